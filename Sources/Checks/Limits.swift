@@ -6,13 +6,18 @@ package enum Limits {
     /// Positions of one bucket, whatever a service's `bucketSize` says: granting one reads so many rows.
     package static let bucketPositions = 1000
 
+    /// Users in a bucket of a Bluesky service, whatever its `bucketSize` says. A result with the longest handle, DID and note
+    /// takes 600 bytes, and the report of a whole bucket must fit an entry's 256 KiB.
+    package static let handlesPerBucket = 400
+
     /// Buckets that are formed after one entry, beyond those it filled itself: a row each, so that a pause's end stays within some milliseconds.
     package static let bucketsPerEntry = 128
 
     /// Buckets that one grant forms at most to find one that its client may see; the others stay ready.
     package static let formingAttempts = 4
 
-    /// Buckets whose users' names stay in memory, by shard: a report then reads no user row. 64 x 180 names are below 1 MiB.
+    /// Buckets whose users' names stay in memory, by shard: a report then reads no user row. 64 x 180 names are below 1 MiB,
+    /// and below 6 MiB with the longest handles.
     package static let rememberedBuckets = 64
 
     /// Clients whose records stay in memory between commits, by shard.

@@ -49,9 +49,9 @@ struct AccountsTests {
         let shards = try Shards()
         #expect(try add(shards, rounded).added == 1)
         #expect(try add(shards, exact).existing == 1)
-        #expect(try shards.user("a")?.user.accountID?.digits == exact)
+        #expect(try shards.user("a")?.user.accountID?.text == exact)
         #expect(try add(shards, rounded, replacing: true).existing == 1)
-        #expect(try shards.user("a")?.user.accountID?.digits == exact)
+        #expect(try shards.user("a")?.user.accountID?.text == exact)
     }
 
     @Test("a stored id that lost digits costs no result, and the operator sees what it should be")
@@ -62,7 +62,7 @@ struct AccountsTests {
         #expect(try report(shards, try shards.lease(one)[0], exact).accepted == 1)
         let user = try #require(try shards.user("a"))
         #expect(user.verdicts.map(\.verdict) == [.nonDM])
-        #expect(user.possiblyRenamed && user.accountMismatches.map(\.account.digits) == [exact])
+        #expect(user.possiblyRenamed && user.accountMismatches.map(\.account.text) == [exact])
         _ = try add(shards, exact)
         #expect(try shards.user("a")?.possiblyRenamed == false)
     }
@@ -77,7 +77,7 @@ struct AccountsTests {
         let lease = try shards.lease(one)[0]
         #expect(try report(shards, lease, "6").rejected.map(\.reason) == [.accountMismatch])
         let user = try #require(try shards.user("a"))
-        #expect(user.user.accountID?.digits == "5" && user.possiblyRenamed)
+        #expect(user.user.accountID?.text == "5" && user.possiblyRenamed)
         #expect(
             user.accountMismatches == [
                 AccountMismatch(account: try #require(AccountID("6")), client: one.id, lease: lease.id, at: shards.now)

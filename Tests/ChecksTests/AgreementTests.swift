@@ -113,7 +113,7 @@ struct AgreementTests {
         try shards.apply(
             .addUsers([known, UserReference(screenName: name("b"))], mark: Marking(service: .dmcheck, lane: .normal)))
         let lease = try shards.lease(one)[0]
-        #expect(lease.users[0].accountID?.digits == "007")
+        #expect(lease.users[0].accountID?.text == "007")
         let rows = [
             ReportedResult(screenName: name("a"), accountID: AccountID("7"), verdict: .dm),
             ReportedResult(screenName: name("b"), accountID: AccountID("9"), verdict: .dm),

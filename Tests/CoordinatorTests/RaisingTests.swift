@@ -1,3 +1,5 @@
+import Checks
+import ClusterSimulation
 import Coordinator
 import HashRing
 import Testing
@@ -30,6 +32,27 @@ struct RaisingTests {
         #expect(mixed.stateVersion == 2)
         try apply(.member(member(3, program: 1)), to: &mixed)
         #expect(mixed.members.map(\.stateVersion) == [2, 2, 3], "an older program is not a member's any more")
+    }
+
+    @Test("an upgraded cluster gets the service for Bluesky")
+    func blueskyService() throws {
+        var registry = try registry(programs: [2, 2])
+        #expect(registry.service(.dmcheckBluesky) == nil)
+        try apply(.raiseStateVersion(2), to: &registry)
+        #expect(registry.service(.dmcheckBluesky)?.platform == .bluesky)
+    }
+
+    @Test("a handle is refused while a member could not apply it", arguments: [UInt32(1), 2])
+    func handlesWait(version: UInt32) throws {
+        var design = ClusterDesign()
+        design.stateVersion = version
+        let node = try LoneNode(seed: 1, shards: 1, store: Script(), design: design)
+        try node.runUntilReady()
+        let handle = try #require(ScreenName("ann.example"))
+        let answer = try node.answer(to: .deleteUser(.node, handle))
+        let isConflict = if case .conflict? = answer?.refusal { true } else { false }
+        #expect(isConflict == (version == 1))
+        #expect(answer?.isDone == (version == 2))
     }
 
     @Test("a node whose program is too old is not taken in")

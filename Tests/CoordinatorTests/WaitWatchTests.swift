@@ -10,11 +10,13 @@ struct WaitWatchTests {
         let test = try TestNode()
         let marked = test.node.now.wall.adding(seconds: -waitingSeconds)
         test.script.onQuery = { query, shard in
-            guard case .counts = query, shard == test.shards[2] else { return nil }
+            guard case .statistics = query, shard == test.shards[2] else { return nil }
             var counts = ShardCounts()
             counts.pending = 1
             counts.oldestWaiting = marked
-            return .counts(counts)
+            var statistics = ShardStatistics()
+            statistics.services = [.init(service: .dmcheck, counts: counts)]
+            return .statistics(statistics)
         }
         try test.node.run(for: .seconds(70))
         #expect(test.script.exchange.isEmpty, "nothing is written for it")

@@ -2,9 +2,9 @@ import Foundation
 
 /// A user, named. An account id is a string: 64-bit ids do not survive JSON numbers.
 public struct UserReference: Codable, Hashable, Sendable {
-    /// The screen name.
+    /// An X screen name, or a Bluesky handle. Only a handle has a dot.
     public var screenName: String
-    /// The platform's number of the account, 1-19 digits, where it is known.
+    /// The account's id, 1-19 digits (X) or a DID (Bluesky), where it is known.
     public var accountID: String?
 
     /// A user.

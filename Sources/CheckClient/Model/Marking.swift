@@ -47,6 +47,8 @@ public struct MarkOutcome: Decodable, Hashable, Sendable {
     public let already: Int
     /// Names that nobody added.
     public let unknown: [String]
+    /// Users of another platform than the service's; `nil` from a node that knows only X.
+    public let unsuitable: [String]?
 }
 
 /// What a re-check did.
@@ -57,4 +59,6 @@ public struct RecheckOutcome: Decodable, Hashable, Sendable {
     public let running: Int
     /// Names that nobody added.
     public let unknown: [String]
+    /// Users of another platform than the service's; `nil` from a node that knows only X.
+    public let unsuitable: [String]?
 }

@@ -4,6 +4,8 @@ public struct Service: Decodable, Hashable, Sendable {
     public let name: String
     /// What a result says.
     public let schema: String
+    /// The platform whose users it checks: `x` or `bluesky`.
+    public let platform: String
     /// `active`, `paused` or `revoked`.
     public let state: String
     /// The numbers that can be set, by name.
@@ -16,11 +18,12 @@ public struct Service: Decodable, Hashable, Sendable {
         init?(intValue: Int) { nil }
     }
 
-    /// Reads the three words; every whole number beside them is a setting.
+    /// Reads the four words; every whole number beside them is a setting.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: Name.self)
         name = try container.decode(String.self, forKey: Name(stringValue: "name"))
         schema = try container.decode(String.self, forKey: Name(stringValue: "schema"))
+        platform = try container.decodeIfPresent(String.self, forKey: Name(stringValue: "platform")) ?? "x"
         state = try container.decode(String.self, forKey: Name(stringValue: "state"))
         var settings: [String: Int] = [:]
         for key in container.allKeys {

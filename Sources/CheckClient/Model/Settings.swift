@@ -18,6 +18,8 @@ public struct Settings: Decodable, Hashable, Sendable {
     public let registrationsPerMinutePerSource: Int
     /// Users that one network may be shown within an hour without reporting them, besides twice what it reports.
     public let unreportedUsersPerSource: Int
+    /// Whether the page for volunteers is open to anyone; `nil` from a node that has no such page.
+    public let publicPage: Bool?
     /// Requests a second from one client.
     public let requestsPerSecondPerClient: Int
     /// How long a node is dead before its replicas are replaced.

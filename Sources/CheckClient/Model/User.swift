@@ -46,6 +46,8 @@ public struct ImportOutcome: Decodable, Hashable, Sendable {
     public let existing: Int
     /// New tasks.
     public let marked: Int
+    /// Users of another platform than the service's: stored, but not marked. `nil` from a node that knows only X.
+    public let unsuitableCount: Int?
     /// Rows that were not taken.
     public let invalidCount: Int
     /// The first hundred of them.

@@ -2,12 +2,15 @@
 public struct ServiceChange: Encodable, Hashable, Sendable {
     /// What a result says; said when the service is made.
     public var schema: String?
+    /// `x` or `bluesky`; said when the service is made.
+    public var platform: String?
     /// Numbers by their names in the interface.
     public var settings: [String: Int]
 
     /// A change.
-    public init(schema: String? = nil, settings: [String: Int] = [:]) {
+    public init(schema: String? = nil, platform: String? = nil, settings: [String: Int] = [:]) {
         self.schema = schema
+        self.platform = platform
         self.settings = settings
     }
 
@@ -15,6 +18,7 @@ public struct ServiceChange: Encodable, Hashable, Sendable {
     public func encode(to encoder: any Encoder) throws {
         var fields = settings.mapValues { JSONValue.integer(Int64($0)) }
         if let schema { fields["schema"] = .string(schema) }
+        if let platform { fields["platform"] = .string(platform) }
         try fields.encode(to: encoder)
     }
 }

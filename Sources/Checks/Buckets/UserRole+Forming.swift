@@ -50,7 +50,8 @@ extension UserRole {
 
     /// The tasks of the next bucket: from the first that waits to the `size`-th.
     private func waitingTasks(_ id: Int, size: Int, for client: ClientID?) throws -> [Task] {
-        let limit = min(max(1, size), Limits.bucketPositions, queues[id].waiting)
+        let largest = platform(of: queues[id].service) == .bluesky ? Limits.handlesPerBucket : Limits.bucketPositions
+        let limit = min(max(1, size), largest, queues[id].waiting)
         let looks = client != nil && !exclusions.isEmpty
         var range: [Task] = []
         var live = 0

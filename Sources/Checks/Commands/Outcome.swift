@@ -138,6 +138,8 @@ public struct UserTally: Hashable, Sendable {
     public var existing = 0
     /// New tasks.
     public var marked = 0
+    /// Rows that were stored but not marked, because they are of another platform than the service's.
+    public var unsuitable = 0
     /// Positions (in the command) of rows whose account id differs from the stored one; nothing of them was taken.
     public var accountMismatches: [Int] = []
     /// Nothing yet.
@@ -152,6 +154,8 @@ public struct MarkTally: Hashable, Sendable {
     public var already = 0
     /// Names that no user has.
     public var unknown: [ScreenName] = []
+    /// Users of another platform than the service's.
+    public var unsuitable: [ScreenName] = []
     /// Nothing yet.
     public init() {}
 }
@@ -164,6 +168,8 @@ public struct RecheckTally: Hashable, Sendable {
     public var running = 0
     /// Names that no user has.
     public var unknown: [ScreenName] = []
+    /// Users of another platform than the service's.
+    public var unsuitable: [ScreenName] = []
     /// Nothing yet.
     public init() {}
 }

@@ -13,6 +13,13 @@ private let clusterSettings: [any WritableKeyPath<ClusterSettings, Int> & Sendab
     \.unreportedUsersPerSource,
 ]
 
+extension Platform {
+    /// Empty for X, so that a service of X has the same bytes in every state version.
+    package var wire: String { self == .x ? "" : rawValue }
+
+    package init?(wire: String) { self.init(rawValue: wire.isEmpty ? Platform.x.rawValue : wire) }
+}
+
 extension DomainConfiguration {
     var wire: WireConfiguration {
         .with {
@@ -21,11 +28,13 @@ extension DomainConfiguration {
                 .with {
                     $0.name = service.name.text
                     $0.schema = service.schema.rawValue
+                    $0.platform = service.platform.wire
                     $0.state = service.state.rawValue
                     $0.settings = serviceSettings.map { UInt32(clamping: service.settings[keyPath: $0]) }
                 }
             }
             $0.enrollment = settings.enrollment.rawValue
+            $0.publicPage = settings.publicPage
             $0.settings =
                 clusterSettings.map { UInt32(clamping: settings[keyPath: $0]) } + [settings.malfunction.enabled ? 1 : 0]
         }
@@ -35,18 +44,22 @@ extension DomainConfiguration {
         var services: [Service] = []
         for message in wire.services {
             guard let schema = Service.Schema(rawValue: message.schema),
+                let platform = Platform(wire: message.platform),
                 let state = Service.State(rawValue: message.state)
             else { throw .malformed("service \(message.name)") }
             var settings = ServiceSettings()
             for (path, value) in zip(serviceSettings, message.settings) { settings[keyPath: path] = Int(value) }
             services.append(
-                Service(name: try WireField.service(message.name), schema: schema, state: state, settings: settings))
+                Service(
+                    name: try WireField.service(message.name), schema: schema, platform: platform, state: state,
+                    settings: settings))
         }
         var settings = ClusterSettings()
         guard let enrollment = ClusterSettings.Enrollment(rawValue: wire.enrollment) else {
             throw .malformed("enrollment \(wire.enrollment)")
         }
         settings.enrollment = enrollment
+        settings.publicPage = wire.publicPage
         for (path, value) in zip(clusterSettings, wire.settings) { settings[keyPath: path] = Int(value) }
         if wire.settings.count > clusterSettings.count {
             settings.malfunction.enabled = wire.settings[clusterSettings.count] != 0

@@ -1,4 +1,4 @@
-/// Its length in a byte, then the folded name.
+/// Its length as a varint, then the folded name.
 extension ScreenName: PackedRecord {
     func pack(into writer: inout PackedWriter) { writer.text(folded) }
     init(from reader: inout PackedReader) throws(CommandDecodingError) { self = try reader.screenName() }

@@ -1,8 +1,9 @@
 /// The rows of a command, packed.
 ///
 /// - A *user*: one byte with the name's length in its low four bits and 0x10 set when an account id follows; the name; the
-///   account id's length in a byte and its digits.
-/// - A *name*: its length in a byte, then the name.
+///   account id's length as a varint and its text. For a name of more than 15 bytes the four bits are 0, and its length
+///   stands before it as a varint.
+/// - A *name*: its length as a varint, then the name.
 /// - A *result*: the same first byte with 0x20 for `checkedAt` and 0x40 for a note; the verdict's byte with 0x80 for
 ///   `followsChecker`; the name; what the bits announce, in this order: account id, moment, note.
 enum PackedRows {
@@ -10,6 +11,8 @@ enum PackedRows {
     private static let hasMoment: UInt8 = 0x20
     private static let hasNote: UInt8 = 0x40
     private static let follows: UInt8 = 0x80
+
+    fileprivate static func lengthBits(_ length: Int) -> UInt8 { length <= 0xF ? UInt8(length) : 0 }
 
     static func pack(users: [UserReference]) -> [UInt8] {
         var writer = PackedWriter(capacity: users.count * 16)
@@ -44,14 +47,14 @@ enum PackedRows {
         var writer = PackedWriter(capacity: results.count * 16)
         for row in results {
             let name = row.screenName.folded.utf8
-            var head = UInt8(name.count)
+            var head = lengthBits(name.count)
             if row.accountID != nil { head |= hasAccount }
             if row.checkedAt != nil { head |= hasMoment }
             if row.note != nil { head |= hasNote }
             writer.byte(head)
             writer.byte(row.verdict.rawValue | (row.followsChecker ? follows : 0))
-            writer.raw(name)
-            if let account = row.accountID { writer.text(account.digits) }
+            writer.rowName(name)
+            if let account = row.accountID { writer.text(account.text) }
             if let moment = row.checkedAt { writer.time(moment) }
             if let note = row.note { writer.text(note) }
         }
@@ -66,7 +69,7 @@ enum PackedRows {
             let head = reader.byte()
             let said = reader.byte()
             guard let verdict = Verdict(rawValue: said & ~follows) else { throw .malformed("verdict") }
-            let name = try reader.screenName(Int(head & 0xF))
+            let name = try reader.rowName(head: head)
             results.append(
                 ReportedResult(
                     screenName: name, accountID: head & hasAccount == 0 ? nil : try reader.account(),
@@ -83,16 +86,30 @@ enum PackedRows {
 extension UserReference: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         let name = screenName.folded.utf8
-        writer.byte(UInt8(name.count) | (accountID == nil ? 0 : PackedRows.hasAccount))
-        writer.raw(name)
-        if let accountID { writer.text(accountID.digits) }
+        writer.byte(PackedRows.lengthBits(name.count) | (accountID == nil ? 0 : PackedRows.hasAccount))
+        writer.rowName(name)
+        if let accountID { writer.text(accountID.text) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         let head = reader.byte()
         guard head & ~(0xF | PackedRows.hasAccount) == 0 else { throw .malformed("user") }
         self.init(
-            screenName: try reader.screenName(Int(head & 0xF)),
+            screenName: try reader.rowName(head: head),
             accountID: head & PackedRows.hasAccount == 0 ? nil : try reader.account())
+    }
+}
+
+extension PackedWriter {
+    fileprivate mutating func rowName(_ name: String.UTF8View) {
+        if PackedRows.lengthBits(name.count) == 0 { count(name.count) }
+        raw(name)
+    }
+}
+
+extension PackedReader {
+    fileprivate mutating func rowName(head: UInt8) throws(CommandDecodingError) -> ScreenName {
+        let length = head & 0xF == 0 ? count() : Int(head & 0xF)
+        return try screenName(length)
     }
 }

@@ -1,8 +1,11 @@
+// A tally is a whole field of a message. It ends with `unsuitable` only if there are such users, so state version 1 can read it.
+
 /// Added, existing, marked, then the rows whose account differs.
 extension UserTally: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         for count in [added, existing, marked, accountMismatches.count] { writer.count(count) }
         for row in accountMismatches { writer.count(row) }
+        if unsuitable > 0 { writer.count(unsuitable) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -14,6 +17,7 @@ extension UserTally: PackedRecord {
             if reader.atEnd { throw .malformed("rows") }
             accountMismatches.append(try reader.tally())
         }
+        if !reader.atEnd { unsuitable = try reader.tally() }
     }
 }
 
@@ -23,6 +27,7 @@ extension MarkTally: PackedRecord {
         writer.count(marked)
         writer.count(already)
         unknown.pack(into: &writer)
+        if !unsuitable.isEmpty { unsuitable.pack(into: &writer) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -30,6 +35,7 @@ extension MarkTally: PackedRecord {
         marked = try reader.tally()
         already = try reader.tally()
         unknown = try [ScreenName](from: &reader)
+        if !reader.atEnd { unsuitable = try [ScreenName](from: &reader) }
     }
 }
 
@@ -39,6 +45,7 @@ extension RecheckTally: PackedRecord {
         writer.count(requeued)
         writer.count(running)
         unknown.pack(into: &writer)
+        if !unsuitable.isEmpty { unsuitable.pack(into: &writer) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -46,5 +53,6 @@ extension RecheckTally: PackedRecord {
         requeued = try reader.tally()
         running = try reader.tally()
         unknown = try [ScreenName](from: &reader)
+        if !reader.atEnd { unsuitable = try [ScreenName](from: &reader) }
     }
 }

@@ -20,7 +20,7 @@ extension UserRecord: PackedRecord {
 /// Account, client, lease, when.
 extension AccountMismatch: PackedRecord {
     func pack(into writer: inout PackedWriter) {
-        writer.text(account.digits)
+        writer.text(account.text)
         writer.varint(client.rawValue)
         writer.lease(lease)
         writer.time(at)

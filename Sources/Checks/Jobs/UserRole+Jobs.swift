@@ -15,7 +15,8 @@ extension UserRole {
             return .jobStep(more: jobs.count > 0)
         }
         let queue = try queues.queue(job.marking)
-        for user in batch where user.name != nil {
+        let platform = platform(of: job.marking.service)
+        for user in batch where user.name?.platform == platform {
             switch job.work {
             case .markUnmarked: _ = try mark(user, job.marking, queue)
             case .recheck(let moment):

@@ -3,7 +3,7 @@ extension UserRole {
     func counts(_ service: ServiceName) throws -> ShardCounts {
         let kept = queues.counts[service] ?? ServiceCounts()
         var counts = ShardCounts()
-        counts.unmarked = totals.users - kept.marked
+        counts.unmarked = totals.userCount(of: platform(of: service)) - kept.marked
         counts.pending = kept.pending
         counts.bucketed = kept.bucketed
         counts.leased = kept.leased

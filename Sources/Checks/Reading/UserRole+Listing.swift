@@ -5,6 +5,8 @@ extension UserRole {
         var items: [UserListItem] = []
         for (position, user) in rows.enumerated() {
             guard let reference = user.reference, user.possiblyRenamed || !filter.possiblyRenamed else { continue }
+            // As in the counts: a user that the service cannot mark is not one of its unmarked users.
+            if filter.state == .unmarked, reference.screenName.platform != platform(of: filter.service) { continue }
             let item = try item(user, reference, service: filter.service)
             guard filter.state.map({ $0 == item.state }) ?? true, filter.lane.map({ $0 == item.lane }) ?? true else {
                 continue

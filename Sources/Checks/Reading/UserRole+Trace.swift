@@ -20,7 +20,7 @@ extension UserRole {
             events.append(
                 EventRecord(
                     at: correction.at, kind: "accountReplaced",
-                    details: [.init(name: "accountID", value: .text(correction.account.digits))]))
+                    details: [.init(name: "accountID", value: .text(correction.account.text))]))
         }
         let ordered = events.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }
             .map(\.element)
@@ -47,7 +47,7 @@ extension UserRole {
                 events.append(event("reported", testimony.at, details))
             }
             for mismatch in mismatches where mismatch.lease == lease.id {
-                let account = EventRecord.Detail(name: "accountID", value: .text(mismatch.account.digits))
+                let account = EventRecord.Detail(name: "accountID", value: .text(mismatch.account.text))
                 events.append(event("accountMismatch", mismatch.at, [account]))
             }
             // A user that was held again had waited again; whoever held it last has decided, if anybody has.

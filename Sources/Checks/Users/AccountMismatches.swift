@@ -64,7 +64,7 @@ final class AccountMismatches {
     {
         insert.bind(1, uid)
         insert.bind(2, Int64(bitPattern: client.rawValue))
-        insert.bind(3, account.digits)
+        insert.bind(3, account.text)
         insert.bind(4, lease)
         insert.bind(5, at.milliseconds)
         try insert.run()

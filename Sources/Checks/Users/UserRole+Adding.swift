@@ -1,19 +1,27 @@
 extension UserRole {
-    /// Adds users, and marks them if asked; existing users are joined, not doubled.
+    /// Adds users, and marks them if asked; existing users are joined, not doubled. Users of another platform than the
+    /// service's are added but not marked.
     func add(_ references: [UserReference], mark marking: Marking?, replacingAccounts: Bool) throws -> Outcome {
         if let marking, let refusal = refusal(for: marking) { return .refused(refusal) }
-        let queue = try marking.map { try queues.queue($0) }
+        let markingQueue = try marking.map { try queues.queue($0) }
+        let markingPlatform = marking.map { platform(of: $0.service) }
+        var fresh = 0
         var tally = UserTally()
         for (row, reference) in references.enumerated() {
+            let platform = reference.screenName.platform
+            let queue = platform == markingPlatform ? markingQueue : nil
+            let isUnsuitable = markingQueue != nil && queue == nil
             let generation = try tombstones.generation(of: reference.screenName) + 1
             let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
             let uid = users.nextUID
             if try users.add(reference, at: now, last: key, generation: generation) {
                 tally.added += 1
-                totals.users += 1
+                if isUnsuitable { tally.unsuitable += 1 }
+                totals.addUsers(1, of: platform)
                 if generation > 1 { totals.deleted -= 1 }
                 if let queue {
                     try append(uid: uid, to: queue, previous: nil)
+                    fresh += 1
                     tally.marked += 1
                 } else {
                     totals.unmarked += 1
@@ -29,10 +37,10 @@ extension UserRole {
                 user = joined
             }
             tally.existing += 1
+            if isUnsuitable { tally.unsuitable += 1 }
             if let marking, let queue, try mark(user, marking, queue) { tally.marked += 1 }
         }
         if let marking {
-            let fresh = tally.added
             queues.count(marking.service) {
                 $0.marked += fresh
                 $0.pending += fresh
@@ -46,9 +54,14 @@ extension UserRole {
         if let refusal = refusal(for: marking) { return .refused(refusal) }
         let queue = try queues.queue(marking)
         var tally = MarkTally()
+        let platform = platform(of: marking.service)
         for name in names {
             guard let user = try users.find(name) else {
                 tally.unknown.append(name)
+                continue
+            }
+            guard name.platform == platform else {
+                tally.unsuitable.append(name)
                 continue
             }
             if try mark(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
@@ -61,9 +74,14 @@ extension UserRole {
         if let refusal = refusal(for: marking) { return .refused(refusal) }
         let queue = try queues.queue(marking)
         var tally = RecheckTally()
+        let platform = platform(of: marking.service)
         for name in names {
             guard let user = try users.find(name) else {
                 tally.unknown.append(name)
+                continue
+            }
+            guard name.platform == platform else {
+                tally.unsuitable.append(name)
                 continue
             }
             if try recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }

@@ -16,7 +16,7 @@ extension UserRole {
         }
         try mismatches.erase(user.uid)
         if user.possiblyRenamed { totals.possiblyRenamed -= 1 }
-        totals.users -= 1
+        totals.addUsers(-1, of: name.platform)
         if user.last == nil { totals.unmarked -= 1 }
         totals.deleted += 1
         return .done

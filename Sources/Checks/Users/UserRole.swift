@@ -66,6 +66,8 @@ final class UserRole {
     /// The settings of a service; those of a service that is not known any more are the defaults.
     func settings(_ service: ServiceName) -> ServiceSettings { context.service(service)?.settings ?? ServiceSettings() }
 
+    func platform(of service: ServiceName) -> Platform { context.service(service)?.platform ?? .x }
+
     func service(of key: TaskKey) -> ServiceName { queues[key.queue].service }
     func lane(of key: TaskKey) -> Lane { queues[key.queue].lane }
 }

@@ -1,7 +1,9 @@
 /// Counters of a shard as a whole. Kept in memory, written back before a commit.
 struct UserTotals: Equatable {
     /// Users that are not deleted.
-    var users = 0
+    private(set) var users = 0
+    /// Of `users`, those of Bluesky.
+    private var handles = 0
     /// Users that were deleted and not added again.
     var deleted = 0
     /// Of `users`, those that no service ever marked.
@@ -21,6 +23,19 @@ struct UserTotals: Equatable {
         possiblyRenamed = reader.count()
         leasesGranted = reader.count()
         resultsAccepted = reader.count()
+        if !reader.atEnd { handles = reader.count() }
+    }
+
+    func userCount(of platform: Platform) -> Int {
+        switch platform {
+        case .x: users - handles
+        case .bluesky: handles
+        }
+    }
+
+    mutating func addUsers(_ change: Int, of platform: Platform) {
+        users += change
+        if platform == .bluesky { handles += change }
     }
 
     func packed() -> [UInt8] {
@@ -28,6 +43,8 @@ struct UserTotals: Equatable {
         for value in [users, deleted, unmarked, possiblyRenamed, leasesGranted, resultsAccepted] {
             writer.count(value)
         }
+        // Left out while 0: replicas must have equal bytes during an upgrade from state version 1.
+        if handles > 0 { writer.count(handles) }
         return writer.bytes
     }
 }

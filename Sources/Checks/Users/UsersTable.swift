@@ -149,10 +149,10 @@ final class UsersTable {
     /// An account id as a number where that keeps its digits, else as text.
     private static func bind(_ statement: Statement, _ position: Int32, _ account: AccountID?) {
         guard let account else { return statement.bindNull(position) }
-        if let number = Int64(account.digits), account.digits.utf8.first != UInt8(ascii: "0") || account.digits == "0" {
+        if let number = Int64(account.text), account.text.utf8.first != UInt8(ascii: "0") || account.text == "0" {
             statement.bind(position, number)
         } else {
-            statement.bind(position, account.digits)
+            statement.bind(position, account.text)
         }
     }
 

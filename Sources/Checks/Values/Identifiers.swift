@@ -1,27 +1,49 @@
-/// The platform's number of an account: 1 to 19 decimal digits, kept as text because 64-bit ids do not survive JavaScript.
+/// The lasting id of an account: 1 to 19 decimal digits (X) or a DID (Bluesky).
+///
+/// Digits are kept as text, too, because 64-bit ids do not survive JavaScript.
 public struct AccountID: Hashable, Sendable, CustomStringConvertible {
-    /// The digits as they were given.
-    public let digits: String
+    /// The id as it was given. A DID is case-sensitive.
+    public let text: String
 
-    /// `nil` when `text` is not 1 to 19 decimal digits.
+    /// The longest DID, in bytes.
+    package static let maximumDIDLength = 128
+
+    /// `nil` when `text` is neither 1 to 19 decimal digits nor a DID.
     public init?(_ text: String) {
         let utf8 = text.utf8
-        guard (1...19).contains(utf8.count), utf8.allSatisfy({ $0 >= 0x30 && $0 <= 0x39 }) else { return nil }
-        digits = text
+        let isNumber = (1...19).contains(utf8.count) && utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
+        guard isNumber || Self.isDID(utf8) else { return nil }
+        self.text = text
     }
 
-    /// The digits.
-    public var description: String { digits }
+    /// `did:METHOD:IDENTIFIER`, by the DID syntax of the AT Protocol.
+    private static func isDID(_ text: String.UTF8View) -> Bool {
+        guard text.count <= maximumDIDLength, text.starts(with: "did:".utf8) else { return false }
+        let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
+        let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
+        let method = text.dropFirst(4).prefix { letters.contains($0) }
+        let rest = text[method.endIndex...]
+        guard !method.isEmpty, rest.first == UInt8(ascii: ":"), rest.last != UInt8(ascii: ":"),
+            rest.last != UInt8(ascii: "%")
+        else { return false }
+        return rest.allSatisfy { letters.contains($0 | 0x20) || digits.contains($0) || "._:%-".utf8.contains($0) }
+    }
+
+    /// Only a DID starts with a letter.
+    package var platform: Platform { text.utf8.first == UInt8(ascii: "d") ? .bluesky : .x }
+
+    /// The id.
+    public var description: String { text }
 
     /// Whether this is `exact` with its last digits lost: spreadsheets and JavaScript keep 15 to 17 of them and write zeros.
     ///
     /// Two accounts are never that close: they would be made in the same millisecond.
     public func isRounded(from exact: AccountID) -> Bool {
-        let length = digits.utf8.count
-        guard length > 15, exact.digits.utf8.count == length, exact != self, let value = UInt64(digits),
-            let whole = UInt64(exact.digits)
+        let length = text.utf8.count
+        guard length > 15, exact.text.utf8.count == length, exact != self, let value = UInt64(text),
+            let whole = UInt64(exact.text)
         else { return false }
-        let zeros = digits.utf8.reversed().prefix { $0 == UInt8(ascii: "0") }.count
+        let zeros = text.utf8.reversed().prefix { $0 == UInt8(ascii: "0") }.count
         let lost = (0..<min(zeros, length - 15)).reduce(UInt64(1)) { unit, _ in unit * 10 }
         // Cut off, or rounded to the nearest.
         return value < whole ? whole - value < lost : value - whole <= lost / 2

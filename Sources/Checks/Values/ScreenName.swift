@@ -1,21 +1,38 @@
-/// The key of a user: a platform's screen name folded to lower case, 1 to 15 of `a-z 0-9 _`.
+/// The social network that an account belongs to. The form of a name or of an account id tells which one it is.
+public enum Platform: String, Hashable, Sendable, CaseIterable { case x, bluesky }
+
+/// The key of a user, folded to lower case: an X screen name (1 to 15 of `a-z 0-9 _`) or a Bluesky handle (a domain name).
 ///
-/// A value that exists is valid. At most 15 bytes, so that Swift keeps it inline: no allocation, comparison is cheap.
+/// A value that exists is valid. Swift keeps up to 15 bytes inline, so an X screen name needs no allocation.
 public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The folded name.
     public let folded: String
 
-    /// The longest name, in bytes: the platform's own rule.
+    /// The longest X screen name, in bytes.
     public static let maximumLength = 15
+    /// The longest Bluesky handle, in bytes.
+    package static let maximumHandleLength = 253
+    /// The longest label of a domain name (RFC 1035, section 2.3.4).
+    private static let maximumLabelLength = 63
+    /// Bluesky shows this for every account whose handle is broken, so it identifies nobody.
+    private static let brokenHandle = "handle.invalid"
 
-    /// Folds and checks `text`; `nil` when it is not 1 to 15 of `A-Z a-z 0-9 _`. O(length).
+    /// Only a handle has a dot.
+    package var platform: Platform { folded.utf8.contains(UInt8(ascii: ".")) ? .bluesky : .x }
+
+    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
     public init?(_ text: String) { self.init(folding: text.utf8) }
 
-    /// Folds and checks `text`; `nil` when it is not 1 to 15 of `A-Z a-z 0-9 _`. O(length).
+    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
     public init?(_ text: Substring) { self.init(folding: text.utf8) }
 
     // Generic in here only: across modules it would be called unspecialised, for every row of every report.
-    private init?(folding text: some Sequence<UInt8>) {
+    private init?(folding text: some Collection<UInt8>) {
+        guard let name = Self.foldedScreenName(text) ?? Self.foldedHandle(text) else { return nil }
+        folded = name
+    }
+
+    private static func foldedScreenName(_ text: some Collection<UInt8>) -> String? {
         var bytes: (UInt64, UInt64) = (0, 0)
         var count = 0
         for byte in text {
@@ -28,7 +45,33 @@ public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertibl
             count += 1
         }
         guard count > 0 else { return nil }
-        self.folded = withUnsafeBytes(of: &bytes) { String(decoding: $0.prefix(count), as: UTF8.self) }
+        return withUnsafeBytes(of: &bytes) { String(decoding: $0.prefix(count), as: UTF8.self) }
+    }
+
+    /// Follows the handle syntax of the AT Protocol. The last label starts with a letter, which excludes numbers and addresses.
+    private static func foldedHandle(_ text: some Collection<UInt8>) -> String? {
+        guard text.count <= maximumHandleLength else { return nil }
+        let bytes = text.map { fold($0) ?? $0 }
+        let labels = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        guard labels.count >= 2, labels.allSatisfy(isLabel), let initial = labels.last?.first,
+            initial >= UInt8(ascii: "a")
+        else { return nil }
+        let handle = String(decoding: bytes, as: UTF8.self)
+        return handle == brokenHandle ? nil : handle
+    }
+
+    private static func isLabel(_ label: ArraySlice<UInt8>) -> Bool {
+        let hyphen = UInt8(ascii: "-")
+        guard (1...maximumLabelLength).contains(label.count), label.first != hyphen, label.last != hyphen else {
+            return false
+        }
+        return label.allSatisfy { $0 == hyphen || ($0 != UInt8(ascii: "_") && fold($0) != nil) }
+    }
+
+    /// Whether `text` has the characters and the length of the beginning of a name.
+    package static func isPrefix(_ text: String) -> Bool {
+        (1...maximumHandleLength).contains(text.utf8.count)
+            && text.utf8.allSatisfy { fold($0) != nil || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") }
     }
 
     /// Takes a name that was folded and checked before it was stored.
@@ -37,7 +80,7 @@ public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertibl
         folded = stored
     }
 
-    /// The folded byte, or `nil` for a byte that no name holds.
+    /// The folded byte, or `nil` for a byte that no X screen name holds.
     private static func fold(_ byte: UInt8) -> UInt8? {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "_"): byte

@@ -10,15 +10,18 @@ public struct Service: Hashable, Sendable {
     public let name: ServiceName
     /// What a result says; never changes.
     public let schema: Schema
+    /// The platform whose users it checks; never changes.
+    public let platform: Platform
     /// Whether it forms and grants buckets.
     public var state: State
     /// Everything that can be set.
     public var settings: ServiceSettings
 
     /// A service.
-    public init(name: ServiceName, schema: Schema, state: State, settings: ServiceSettings) {
+    public init(name: ServiceName, schema: Schema, platform: Platform = .x, state: State, settings: ServiceSettings) {
         self.name = name
         self.schema = schema
+        self.platform = platform
         self.state = state
         self.settings = settings
     }
@@ -42,6 +45,8 @@ public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertib
 
     /// The service where none is named: whether a user can be messaged.
     public static let dmcheck = ServiceName(stored: "dmcheck")
+    /// The same check for users of Bluesky.
+    package static let dmcheckBluesky = ServiceName(stored: "dmcheck-bluesky")
 
     /// By name.
     public static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
@@ -108,6 +113,8 @@ public struct ClusterSettings: Hashable, Sendable {
     public var registrationsPerMinutePerSource = 120
     /// Users that one network may be shown within an hour without reporting them, besides twice what it reports.
     public var unreportedUsersPerSource = 2000
+    /// Whether the page for volunteers and its figures are open to anyone.
+    public var publicPage = false
     /// Requests a second from one client.
     public var requestsPerSecondPerClient = 100
     /// How long a node is dead before its replicas are replaced.

@@ -4,6 +4,7 @@ import HashRing
 
 /// What a simulated cluster is founded with.
 package struct ClusterDesign: Sendable {
+    package var stateVersion = StateVersion.newest
     package var shardCount = 4
     package var replicationFactor = 3
     /// By name, with the hash of their secret.
@@ -40,6 +41,7 @@ package struct ClusterDesign: Sendable {
                 certificate: next, key: [], crossCertificate: isCompromised ? [] : secrets.authorityCertificate + next)
         }
         identity.secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: [UInt8](repeating: 1, count: 32))]
+        identity.stateVersion = stateVersion
         return identity
     }
 }

@@ -192,6 +192,8 @@ public struct PageRequest: Hashable, Sendable {
 public struct ServiceChange: Hashable, Sendable {
     /// Counts when the service is created; must not differ later.
     public var schema: Service.Schema?
+    /// Counts when the service is created; must not differ later.
+    public var platform: Platform?
     /// Applied in order.
     public var settings: [Setting]
 
@@ -209,8 +211,9 @@ public struct ServiceChange: Hashable, Sendable {
     }
 
     /// Puts one together.
-    public init(schema: Service.Schema?, settings: [Setting]) {
+    public init(schema: Service.Schema?, platform: Platform? = nil, settings: [Setting]) {
         self.schema = schema
+        self.platform = platform
         self.settings = settings
     }
 }

@@ -32,6 +32,7 @@ extension Registry {
     /// Never down: what was proposed at a version must be understood for ever.
     mutating func raiseStateVersion(to wanted: UInt32) -> RegistryOutcome {
         if wanted > stateVersion, wanted <= commonStateVersion {
+            if stateVersion < StateVersion.bluesky { addBlueskyService() }
             stateVersion = wanted
             changed(configuration: false)
         }

@@ -46,13 +46,22 @@ extension Registry {
         if configuration { configurationVersion = version }
     }
 
+    /// Adds the built-in service for Bluesky. An operator's own service of that name stays as it is.
+    mutating func addBlueskyService() {
+        _ = put(.dmcheckBluesky, ServiceChange(schema: .verdict, platform: .bluesky, settings: []))
+    }
+
     private mutating func put(_ name: ServiceName, _ change: ServiceChange) -> RegistryOutcome {
         let position = services.firstIndex { $0.name == name }
         guard position != nil || services.count < Limits.services else { return .refused(.tooManyServices) }
         let old = position.map { services[$0] }
         if let old, let schema = change.schema, schema != old.schema { return .refused(.otherSchema) }
+        if let old, let platform = change.platform, platform != old.platform { return .refused(.otherPlatform) }
         var service =
-            old ?? Service(name: name, schema: change.schema ?? .verdict, state: .active, settings: ServiceSettings())
+            old
+            ?? Service(
+                name: name, schema: change.schema ?? .verdict, platform: change.platform ?? .x, state: .active,
+                settings: ServiceSettings())
         for setting in change.settings { service.settings[keyPath: setting.name.keyPath] = setting.value }
         if service == old { return .service(service, created: false) }
         if let position {

@@ -1,7 +1,7 @@
 import Checks
 
 extension Registry {
-    /// The registry of a new cluster: one member, the service that checks whether users can be messaged, a sample of a
+    /// The registry of a new cluster: one member, the services that check whether users can be messaged, a sample of a
     /// further service that forms nothing yet, and the operators that the founding minted.
     static func founding(_ identity: NodeIdentity, at moment: Timestamp) -> Registry {
         var registry = Registry()
@@ -16,6 +16,8 @@ extension Registry {
             registry.services.append(
                 Service(name: sample, schema: .verdict, state: .paused, settings: ServiceSettings()))
         }
+        registry.stateVersion = identity.stateVersion
+        if identity.stateVersion >= StateVersion.bluesky { registry.addBlueskyService() }
         registry.operators = identity.foundingOperators
             .map { Operator(name: $0.name, secret: $0.secret, createdAt: moment, node: $0.node) }
             .sorted { $0.name < $1.name }

@@ -52,19 +52,20 @@ extension Registry.Invite {
 extension Service {
     init(_ wire: WireRegistryService) throws(WireError) {
         guard let name = ServiceName(wire.name), let schema = Schema(rawValue: wire.schema),
-            let state = State(rawValue: wire.state)
+            let platform = Platform(wire: wire.platform), let state = State(rawValue: wire.state)
         else { throw WireError("a service") }
         var settings = ServiceSettings()
         for setting in try mapAll(wire.settings, { wire throws(WireError) in try ServiceChange.Setting(wire) }) {
             settings[keyPath: setting.name.keyPath] = setting.value
         }
-        self.init(name: name, schema: schema, state: state, settings: settings)
+        self.init(name: name, schema: schema, platform: platform, state: state, settings: settings)
     }
 
     var wire: WireRegistryService {
         var wire = WireRegistryService()
         wire.name = name.text
         wire.schema = schema.rawValue
+        wire.platform = platform.wire
         wire.state = state.rawValue
         wire.settings = ServiceSettingName.allCases.map {
             ServiceChange.Setting(name: $0, value: settings[keyPath: $0.keyPath]).wire
@@ -100,6 +101,7 @@ extension ClusterSettings {
         malfunction.minimumBuckets = Int(wire.minimumBuckets)
         malfunction.windowFactor = Int(wire.windowFactor)
         unreportedUsersPerSource = Int(wire.unreportedUsersPerSource)
+        publicPage = wire.publicPage
     }
 
     var wire: WireRegistrySettings {
@@ -113,6 +115,7 @@ extension ClusterSettings {
         wire.minimumBuckets = Int64(malfunction.minimumBuckets)
         wire.windowFactor = Int64(malfunction.windowFactor)
         wire.unreportedUsersPerSource = Int64(unreportedUsersPerSource)
+        wire.publicPage = publicPage
         return wire
     }
 }

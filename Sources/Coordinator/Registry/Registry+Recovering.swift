@@ -39,6 +39,7 @@ extension Registry {
         registry.shardCount = 0
         var member = founder
         member.joined = version + 1
+        member.stateVersion = stateVersion
         registry.members = [member]
         _ = registry.layOut(layout)
         return registry

@@ -71,6 +71,7 @@ public enum RegistryOutcome: Hashable, Sendable {
 public enum RegistryRefusal: String, Error, Hashable, Sendable {
     case unknownService
     case otherSchema
+    case otherPlatform
     case revoked
     case tooManyServices
     case tooManyInvites
@@ -106,6 +107,7 @@ public enum RegistryRefusal: String, Error, Hashable, Sendable {
         switch self {
         case .unknownService: .notFound("no such service")
         case .otherSchema: .conflict("the service has another schema")
+        case .otherPlatform: .conflict("the service has another platform")
         case .revoked: .conflict("the service is revoked")
         case .tooManyServices: .conflict("there are already \(Limits.services) services")
         case .tooManyInvites: .conflict("there are already \(Limits.invites) open invites")

@@ -42,7 +42,9 @@ extension RegistryCommand {
             let settings = try mapAll(change.settings) { wire throws(WireError) in try ServiceChange.Setting(wire) }
             let schema = Service.Schema(rawValue: change.schema)
             guard schema != nil || change.schema.isEmpty else { throw WireError("a schema") }
-            self = .putService(name, ServiceChange(schema: schema, settings: settings))
+            let platform = Platform(rawValue: change.platform)
+            guard platform != nil || change.platform.isEmpty else { throw WireError("a platform") }
+            self = .putService(name, ServiceChange(schema: schema, platform: platform, settings: settings))
         case .serviceState(let change):
             guard let name = ServiceName(change.name), let state = Service.State(rawValue: change.state) else {
                 throw WireError("a service's state")
@@ -66,6 +68,7 @@ extension RegistryCommand {
             var wire = WireRegistryServiceChange()
             wire.name = name.text
             wire.schema = change.schema?.rawValue ?? ""
+            wire.platform = change.platform?.rawValue ?? ""
             wire.settings = change.settings.map(\.wire)
             return .service(wire)
         case .setServiceState(let name, let state):

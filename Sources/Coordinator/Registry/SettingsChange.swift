@@ -9,6 +9,8 @@ public struct SettingsChange: Hashable, Sendable {
     public var registrationsPerMinutePerSource: Int?
     /// Users that one network may be shown within an hour without reporting them.
     public var unreportedUsersPerSource: Int?
+    /// Whether the page for volunteers is open to anyone.
+    public var publicPage: Bool?
     /// Requests a second from one client.
     public var requestsPerSecondPerClient: Int?
     /// How long a node is dead before its replicas are replaced.
@@ -32,6 +34,7 @@ extension ClusterSettings {
         if let value = change.enrollment { settings.enrollment = value }
         if let value = change.registrationsPerMinutePerSource { settings.registrationsPerMinutePerSource = value }
         if let value = change.unreportedUsersPerSource { settings.unreportedUsersPerSource = value }
+        if let value = change.publicPage { settings.publicPage = value }
         if let value = change.requestsPerSecondPerClient { settings.requestsPerSecondPerClient = value }
         if let value = change.replaceAfterSeconds { settings.replaceAfterSeconds = value }
         if let value = change.malfunctionEnabled { settings.malfunction.enabled = value }
@@ -54,6 +57,7 @@ extension SettingsChange {
         registrationsPerMinutePerSource =
             wire.hasRegistrationsPerMinutePerSource ? Int(wire.registrationsPerMinutePerSource) : nil
         unreportedUsersPerSource = wire.hasUnreportedUsersPerSource ? Int(wire.unreportedUsersPerSource) : nil
+        publicPage = wire.hasPublicPage ? wire.publicPage : nil
         requestsPerSecondPerClient = wire.hasRequestsPerSecondPerClient ? Int(wire.requestsPerSecondPerClient) : nil
         replaceAfterSeconds = wire.hasReplaceAfterSeconds ? Int(wire.replaceAfterSeconds) : nil
         malfunctionEnabled = wire.hasMalfunctionEnabled ? wire.malfunctionEnabled : nil
@@ -73,6 +77,7 @@ extension SettingsChange {
         if let value = deadShareThousandths { wire.deadShareThousandths = Int64(value) }
         if let value = minimumBuckets { wire.minimumBuckets = Int64(value) }
         if let value = windowFactor { wire.windowFactor = Int64(value) }
+        if let publicPage { wire.publicPage = publicPage }
         return wire
     }
 }

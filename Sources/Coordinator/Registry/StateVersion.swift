@@ -1,3 +1,5 @@
+import Checks
+
 /// Versions of what logs and states hold: of every command, of every state that commands make.
 ///
 /// The registry holds the one in force. A program applies all versions up to its newest and proposes nothing above the one in
@@ -6,5 +8,25 @@
 public enum StateVersion {
     /// The newest that this program applies. Whoever adds a command, or changes what one does, adds one, and proposes it only
     /// where ``Registry/stateVersion`` says that it may be.
-    public static let newest: UInt32 = 1
+    public static let newest: UInt32 = 2
+
+    /// Brought handles, DIDs, the platform of a service and the setting `publicPage`.
+    static let bluesky: UInt32 = 2
+}
+
+extension Request {
+    /// Whether the request holds something that a program of state version 1 cannot apply.
+    var needsBlueskyVersion: Bool {
+        switch self {
+        case .addUsers(_, let users, _, _): users.contains { $0.screenName.platform == .bluesky }
+        case .mark(_, let names, _), .recheck(_, let names, _): names.contains { $0.platform == .bluesky }
+        case .user(_, let name, _), .userEvents(_, let name, _), .deleteUser(_, let name): name.platform == .bluesky
+        case .report(_, _, let rows, _, _): rows.contains { $0.screenName.platform == .bluesky }
+        case .register(_, let registration, _): ScreenName(registration.screenName)?.platform == .bluesky
+        case .putService(_, _, let change): change.platform == .bluesky
+        case .putSettings(_, let settings): settings.publicPage
+        case .patchSettings(_, let change): change.publicPage == true
+        default: false
+        }
+    }
 }

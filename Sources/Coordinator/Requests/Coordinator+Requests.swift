@@ -54,6 +54,10 @@ extension Coordinator {
     }
 
     private mutating func beginHere(_ id: RequestID, _ request: Request, isStale: Bool) {
+        if node.registry.stateVersion < StateVersion.bluesky, node.registry.version > 0, request.needsBlueskyVersion {
+            return refuseAtOnce(
+                id, .conflict("Bluesky and the public page need the new program on every node; finish the upgrade"))
+        }
         switch request {
         case .register(let client, let registration, let invite):
             let digest = invite.map { node.identity.inviteDigest($0) }

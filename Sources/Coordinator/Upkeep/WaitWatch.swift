@@ -6,8 +6,7 @@ import HashRing
 /// service of which one has. Done by whoever leads the registry; reads only, so an idle cluster writes nothing.
 struct WaitWatch: Conversation {
     let term: Term
-    private var services: [Service] = []
-    private var oldest: [Timestamp?] = []
+    private var totals = ShardStatistics()
     private var outstanding = 0
 
     init(term: Term) { self.term = term }
@@ -21,33 +20,28 @@ struct WaitWatch: Conversation {
             guard node.isInOffice(.registry, term: term) else { return .finished }
             node.wake(at: node.now.monotonic + Limits.waitWatch)
             if outstanding == 0 { look(in: &node) }
-        case .answer(let service, let result):
+        case .answer(_, let result):
             outstanding -= 1
-            if case .success(.counts(let counts)) = result, let waiting = counts.oldestWaiting {
-                oldest[service] = min(oldest[service] ?? waiting, waiting)
-            }
+            if case .success(.statistics(let part)) = result { totals.add(part) }
             if outstanding == 0 { judge(in: &node) }
         default: break
         }
         return .goesOn
     }
 
+    /// Asks each shard once, however many services there are.
     private mutating func look(in node: inout NodeState) {
-        services = node.registry.services.filter { $0.state == .active }
-        oldest = services.map { _ in nil }
-        for (position, service) in services.enumerated() {
-            for shard in node.shards {
-                outstanding += 1
-                node.ask(.counts(service.name), of: shard, step: position)
-            }
-        }
+        totals = ShardStatistics()
+        outstanding = node.shards.count
+        for shard in node.shards { node.ask(.statistics, of: shard, step: 0) }
     }
 
     private func judge(in node: inout NodeState) {
-        for (service, waiting) in zip(services, oldest) {
-            guard let waiting, waiting.adding(seconds: service.settings.maxWaitSeconds) < node.now.wall else {
-                continue
-            }
+        for part in totals.services {
+            guard let service = node.registry.service(part.service), service.state == .active,
+                let waiting = part.counts.oldestWaiting,
+                waiting.adding(seconds: service.settings.maxWaitSeconds) < node.now.wall
+            else { continue }
             node.raise(.waitExceeded(service.name, oldest: waiting))
         }
     }

@@ -32,9 +32,9 @@ package struct HTTPLimits: Sendable {
     static let longPollsPerSource = 1024
     static let longPollsPerClient = 64
 
-    /// Bytes of all request bodies that the node holds at a time: 16 of the largest, or some 5,000 reports.
+    /// Bytes of all request bodies that the node holds at a time: 8 of the largest, or some 5,000 reports.
     package var bodyMemory = 64 * 1024 * 1024
-    /// What one source may hold of it: four of the largest, or a thousand reports from behind one address.
+    /// What one source may hold of it: two of the largest, or a thousand reports from behind one address.
     package var bodyMemoryPerSource = 16 * 1024 * 1024
     /// Bytes of each body that do not count there. A registration and the report of a usual lease have no more, so that they
     /// find room whatever others send. There are no more such bodies than connections.
@@ -52,8 +52,8 @@ package struct HTTPLimits: Sendable {
     package static let smallBody = 64 * 1024
     /// Results of one lease: 180 rows need 11 KB, and notes may fill the rest.
     package static let resultsBody = 1024 * 1024
-    /// 18,000 users of at most 75 bytes, twice over for white space.
-    package static let usersBody = 4 * 1024 * 1024
+    /// 18,000 users of at most 414 bytes (the longest handle and DID), and some white space.
+    package static let usersBody = 8 * 1024 * 1024
 
     /// Rows of `POST /v1/users`, names of `POST /v1/marks` and `/rechecks`; the Interface article says so (Operators).
     package static let usersPerRequest = 18_000

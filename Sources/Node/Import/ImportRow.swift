@@ -22,13 +22,13 @@ package struct InvalidRow: Equatable, Sendable {
     }
 
     package var line: Int
-    /// What was refused, shortened to ``ImportLimits/shownCharacters``.
+    /// What was refused, shortened by ``ImportLimits/shown(_:)``.
     package var value: String
     package var reason: Reason
 
     package init(line: Int, value: String, reason: Reason) {
         self.line = line
-        self.value = String(value.unicodeScalars.prefix(ImportLimits.shownCharacters))
+        self.value = ImportLimits.shown(value)
         self.reason = reason
     }
 }
@@ -42,13 +42,14 @@ package struct ImportBatch: Equatable, Sendable {
 
     package var isEmpty: Bool { rows.isEmpty && invalid.isEmpty }
 
-    /// Takes a row if its fields are a name and an account id or none.
+    /// Takes a row if its fields are a name and an account id of the same platform, or none.
     mutating func judge(_ screenName: String, _ accountID: String, line: Int) {
         guard let name = ImportedField.screenName(screenName) else {
             return refuse(line, screenName.utf8, .invalidScreenName)
         }
         switch ImportedField.account(accountID) {
         case .none: rows.append(ImportRow(line: line, user: UserReference(screenName: name)))
+        case .known(let id) where id.platform != name.platform: refuse(line, accountID.utf8, .invalidAccountID)
         case .known(let id): rows.append(ImportRow(line: line, user: UserReference(screenName: name, accountID: id)))
         case .invalid(let reason): refuse(line, accountID.utf8, reason)
         }
@@ -90,4 +91,9 @@ package enum ImportLimits {
     static let beginningBytes = 256
     /// Of an invalid value that is shown in the answer.
     package static let shownCharacters = 64
+
+    /// A refused value as an answer shows it. A valid name stays whole, so that the caller can find its user.
+    static func shown(_ value: String) -> String {
+        ScreenName(value) == nil ? String(value.unicodeScalars.prefix(shownCharacters)) : value
+    }
 }

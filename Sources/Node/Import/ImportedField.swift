@@ -14,7 +14,7 @@ enum ImportedField {
         // Nearly all are clean.
         if let name = ScreenName(text) { return name }
         guard let plain = trimmed(text) else { return nil }
-        return ScreenName(withoutAt(pageOwner(plain) ?? plain))
+        return ScreenName(withoutAt(plain)) ?? pageOwner(plain)
     }
 
     static func account(_ text: String) -> Account {
@@ -73,17 +73,26 @@ enum ImportedField {
     }
 
     /// Whose page an address is: `alice` for `https://mobile.twitter.com/alice/status/1?s=20`; `nil` when it is nobody's.
-    private static func pageOwner(_ text: Substring) -> Substring? {
+    private static func pageOwner(_ text: Substring) -> ScreenName? {
         var parts = text.split(separator: "/")[...]
         if let scheme = parts.first?.lowercased(), scheme == "https:" || scheme == "http:" { parts = parts.dropFirst() }
-        guard let host = parts.first?.lowercased(), hosts.contains(host) else { return nil }
-        parts = parts.dropFirst()
-        if parts.first == "#!" { parts = parts.dropFirst() }
+        guard let host = parts.popFirst()?.lowercased() else { return nil }
+        let platform: Platform
+        if xHosts.contains(host) {
+            platform = .x
+            if parts.first == "#!" { parts = parts.dropFirst() }
+        } else if blueskyHosts.contains(host), parts.popFirst() == "profile" {
+            platform = .bluesky
+        } else {
+            return nil
+        }
         let owner = parts.first?.prefix { $0 != "?" && $0 != "#" } ?? ""
-        return ownPages.contains(owner.lowercased()) ? nil : owner
+        guard !ownPages.contains(owner.lowercased()), let name = ScreenName(withoutAt(owner)) else { return nil }
+        return name.platform == platform ? name : nil
     }
 
-    private static let hosts = Set(["", "www.", "m.", "mobile."].flatMap { [$0 + "twitter.com", $0 + "x.com"] })
+    private static let blueskyHosts = ["bsky.app", "www.bsky.app"]
+    private static let xHosts = Set(["", "www.", "m.", "mobile."].flatMap { [$0 + "twitter.com", $0 + "x.com"] })
 
     /// Pages of the platform itself, which look like somebody's.
     private static let ownPages: Set<String> = [
@@ -101,12 +110,13 @@ struct ImportHeadings {
     static let screenName = ImportHeadings(
         words: [
             "screenname", "username", "handle", "userscreenname", "userhandle", "twitterhandle", "twitterusername",
-            "twitterscreenname", "xhandle", "xusername", "name", "twitter", "account", "profile", "user",
-        ], sure: 11)
+            "twitterscreenname", "xhandle", "xusername", "blueskyhandle", "name", "twitter", "account", "profile",
+            "user",
+        ], sure: 12)
 
     /// Not `id`: in many lists that is the row's number, or a post's.
     static let accountID = ImportHeadings(
-        words: ["accountid", "userid", "useridstr", "twitterid", "twitteruserid"], sure: 5)
+        words: ["accountid", "userid", "useridstr", "twitterid", "twitteruserid", "did"], sure: 6)
 
     /// The column that a header names so, if any.
     func column(in header: [CSVFields.Field]) throws(ImportError) -> Int? {

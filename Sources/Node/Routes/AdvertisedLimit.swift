@@ -27,6 +27,8 @@ struct AdvertisedLimit: Sendable {
                 name: "shards", value: 1024, unit: "shards",
                 source: "chosen at founding; more groups would be a node's idle work"),
             .init(name: "screenName", value: ScreenName.maximumLength, unit: "characters", source: "platform"),
+            .init(name: "handle", value: ScreenName.maximumHandleLength, unit: "characters", source: "a domain name"),
+            .init(name: "did", value: AccountID.maximumDIDLength, unit: "characters", source: "four times a did:plc"),
             .init(
                 name: "usersPerRequest", value: HTTPLimits.usersPerRequest, unit: "rows",
                 source: "100 buckets"),
@@ -34,7 +36,7 @@ struct AdvertisedLimit: Sendable {
                 name: "rowsPerReport", value: HTTPLimits.rowsPerReport, unit: "rows", source: "100 buckets"),
             .init(
                 name: "usersBody", value: HTTPLimits.usersBody, unit: "bytes",
-                source: "rows per request at 75 bytes, thrice"),
+                source: "rows per request with the longest handles and DIDs"),
             .init(
                 name: "resultsBody", value: HTTPLimits.resultsBody, unit: "bytes",
                 source: "180 rows at 60 bytes, with notes"),

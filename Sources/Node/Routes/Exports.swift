@@ -70,7 +70,7 @@ enum ExportCSV {
         bytes.reserveCapacity(rows.count * 80)
         for row in rows {
             let fields = [
-                row.user.screenName.folded, row.user.accountID?.digits ?? "", row.state.rawValue,
+                row.user.screenName.folded, row.user.accountID?.text ?? "", row.state.rawValue,
                 row.verdict?.name ?? "", row.conditional ? "true" : "false", row.validFrom?.text ?? "",
                 row.clients.map(\.description).joined(separator: " "),
             ]

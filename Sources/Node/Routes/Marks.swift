@@ -66,6 +66,7 @@ extension Endpoints {
             $0.field("marked", tally.marked)
             $0.field("already", tally.already)
             $0.strings("unknown", tally.unknown.lazy.map(\.folded))
+            $0.strings("unsuitable", tally.unsuitable.lazy.map(\.folded))
         }
     }
 
@@ -93,6 +94,7 @@ extension Endpoints {
             $0.field("requeued", tally.requeued)
             $0.field("running", tally.running)
             $0.strings("unknown", tally.unknown.lazy.map(\.folded))
+            $0.strings("unsuitable", tally.unsuitable.lazy.map(\.folded))
         }
     }
 

@@ -29,8 +29,12 @@ struct ReportRows {
         guard let row = ReportRow(value, fault: &fault) else {
             return reject(value["screenName"]?.string, .malformedRow, field: fault)
         }
+        let name = ScreenName(row.screenName)
+        if let name, let account = row.accountID, account.platform != name.platform {
+            return reject(row.screenName, .malformedRow, field: "accountID")
+        }
         wellFormed += 1
-        guard let name = ScreenName(row.screenName) else { return reject(row.screenName, .invalidScreenName) }
+        guard let name else { return reject(row.screenName, .invalidScreenName) }
         guard let verdict = Verdict(name: row.verdict) else { return reject(row.screenName, .invalidVerdict) }
         rows.append(
             ReportedResult(
@@ -45,7 +49,7 @@ struct ReportRows {
     }
 
     private mutating func reject(_ screenName: String?, _ reason: RowRejection, field: String? = nil) {
-        let shown = String((screenName ?? "").unicodeScalars.prefix(ImportLimits.shownCharacters))
+        let shown = ImportLimits.shown(screenName ?? "")
         rejectedHere.append(Rejected(index: count, screenName: shown, reason: reason, field: field))
     }
 

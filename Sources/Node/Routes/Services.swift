@@ -35,7 +35,10 @@ extension Endpoints {
     }
 
     private static let change = JSONSchema.object(
-        [.optional("schema", .string(.oneOf([Service.Schema.verdict.rawValue])), "never changes")]
+        [
+            .optional("schema", .string(.oneOf([Service.Schema.verdict.rawValue])), "never changes"),
+            .optional("platform", .string(.oneOf(Platform.allCases.map(\.rawValue))), "x if not given; never changes"),
+        ]
             + ServiceSettingName.allCases.map {
                 JSONProperty(name: $0.fieldName, schema: .integer($0.allowed), isRequired: false, note: "")
             })
@@ -45,7 +48,8 @@ extension Endpoints {
         let name = try call.serviceName()
         let fields = try call.fields()
         var change = ServiceChange(
-            schema: try fields.optionalString("schema").flatMap { Service.Schema(rawValue: $0) }, settings: [])
+            schema: try fields.optionalString("schema").flatMap { Service.Schema(rawValue: $0) },
+            platform: try fields.optionalString("platform").flatMap { Platform(rawValue: $0) }, settings: [])
         for setting in ServiceSettingName.allCases {
             guard let value = try fields.optionalInteger(setting.fieldName) else { continue }
             change.settings.append(ServiceChange.Setting(name: setting, value: value))

@@ -56,6 +56,7 @@ extension Endpoints {
         .optional(
             "unreportedUsersPerSource", .integer(1...1_000_000_000),
             "users that one network may be shown within an hour without reporting them, besides twice what it reports"),
+        .optional("publicPage", .boolean, "whether the page for volunteers and its figures are open to anyone"),
         .optional("requestsPerSecondPerClient", .integer(1...1_000_000)),
         .optional("replaceAfterSeconds", .integer(1...Int(Int32.max))),
         .optional(
@@ -74,6 +75,7 @@ extension Endpoints {
         change.enrollment = try fields.optionalString("enrollment").flatMap { ClusterSettings.Enrollment(rawValue: $0) }
         change.registrationsPerMinutePerSource = try fields.optionalInteger("registrationsPerMinutePerSource")
         change.unreportedUsersPerSource = try fields.optionalInteger("unreportedUsersPerSource")
+        change.publicPage = try fields.optionalBoolean("publicPage")
         change.requestsPerSecondPerClient = try fields.optionalInteger("requestsPerSecondPerClient")
         change.replaceAfterSeconds = try fields.optionalInteger("replaceAfterSeconds")
         guard let malfunction = try fields.optionalObject("malfunction") else { return change }

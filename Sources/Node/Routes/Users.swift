@@ -21,7 +21,7 @@ extension Endpoints {
                 .get, "/v1/users", "Users by state", access: .token(.operator),
                 query: [
                     .service, QueryParameter("state", .text(.oneOf(TaskState.allCases.map(\.rawValue)))),
-                    QueryParameter("priority", .text(.lane)), QueryParameter("prefix", .text(.screenName)),
+                    QueryParameter("priority", .text(.lane)), QueryParameter("prefix", .text(.namePrefix)),
                     QueryParameter("possiblyRenamed", .flag, "true: those under whose name another account was found"),
                     .limit, .cursor,
                 ],
@@ -135,6 +135,7 @@ struct ImportTally {
         counts.added += stored.added
         counts.existing += stored.existing
         counts.marked += stored.marked
+        counts.unsuitable += stored.unsuitable
         let mismatches = stored.accountMismatches.filter(batch.rows.indices.contains).map { position in
             let row = batch.rows[position]
             return InvalidRow(line: row.line, value: row.user.screenName.folded, reason: .accountMismatch)
@@ -150,6 +151,7 @@ struct ImportTally {
             $0.field("added", counts.added)
             $0.field("existing", counts.existing)
             $0.field("marked", counts.marked)
+            $0.field("unsuitableCount", counts.unsuitable)
             $0.field("invalidCount", invalidCount)
             $0.array("invalid") {
                 for row in invalid {

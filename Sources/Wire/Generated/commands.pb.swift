@@ -378,6 +378,9 @@ package nonisolated struct WireService: Sendable {
   /// In the order of `ServiceSettings`.
   package var settings: [UInt32] = []
 
+  /// Empty: X.
+  package var platform: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -396,6 +399,8 @@ package nonisolated struct WireConfiguration: Sendable {
 
   /// In the order of `ClusterSettings`, malfunction included.
   package var settings: [UInt32] = []
+
+  package var publicPage: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1523,7 +1528,7 @@ nonisolated extension WireNothing: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0\u{1}platform\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1535,6 +1540,7 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 2: try { try decoder.decodeSingularStringField(value: &self.schema) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.settings) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.platform) }()
       default: break
       }
     }
@@ -1553,6 +1559,9 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.settings.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.settings, fieldNumber: 4)
     }
+    if !self.platform.isEmpty {
+      try visitor.visitSingularStringField(value: self.platform, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1561,6 +1570,7 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.schema != rhs.schema {return false}
     if lhs.state != rhs.state {return false}
     if lhs.settings != rhs.settings {return false}
+    if lhs.platform != rhs.platform {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1568,7 +1578,7 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Configuration"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}services\0\u{1}enrollment\0\u{1}settings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}services\0\u{1}enrollment\0\u{1}settings\0\u{3}public_page\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1580,6 +1590,7 @@ nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.services) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.enrollment) }()
       case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.settings) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.publicPage) }()
       default: break
       }
     }
@@ -1598,6 +1609,9 @@ nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.settings.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.settings, fieldNumber: 4)
     }
+    if self.publicPage != false {
+      try visitor.visitSingularBoolField(value: self.publicPage, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1606,6 +1620,7 @@ nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.services != rhs.services {return false}
     if lhs.enrollment != rhs.enrollment {return false}
     if lhs.settings != rhs.settings {return false}
+    if lhs.publicPage != rhs.publicPage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

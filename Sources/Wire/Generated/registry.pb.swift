@@ -318,6 +318,9 @@ package nonisolated struct WireRegistryService: Sendable {
   /// In the order of their names.
   package var settings: [WireRegistrySetting] = []
 
+  /// Empty: X.
+  package var platform: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -359,6 +362,8 @@ package nonisolated struct WireRegistrySettings: Sendable {
   package var windowFactor: Int64 = 0
 
   package var unreportedUsersPerSource: Int64 = 0
+
+  package var publicPage: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -810,6 +815,15 @@ package nonisolated struct WireRegistrySettingsPatch: Sendable {
   /// Clears the value of `unreportedUsersPerSource`. Subsequent reads from it will return its default value.
   package mutating func clearUnreportedUsersPerSource() {self._unreportedUsersPerSource = nil}
 
+  package var publicPage: Bool {
+    get {_publicPage ?? false}
+    set {_publicPage = newValue}
+  }
+  /// Returns true if `publicPage` has been explicitly set.
+  package var hasPublicPage: Bool {self._publicPage != nil}
+  /// Clears the value of `publicPage`. Subsequent reads from it will return its default value.
+  package mutating func clearPublicPage() {self._publicPage = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -823,6 +837,7 @@ package nonisolated struct WireRegistrySettingsPatch: Sendable {
   fileprivate var _minimumBuckets: Int64? = nil
   fileprivate var _windowFactor: Int64? = nil
   fileprivate var _unreportedUsersPerSource: Int64? = nil
+  fileprivate var _publicPage: Bool? = nil
 }
 
 package nonisolated struct WireRegistryServiceChange: Sendable {
@@ -837,6 +852,9 @@ package nonisolated struct WireRegistryServiceChange: Sendable {
 
   /// Applied in order.
   package var settings: [WireRegistrySetting] = []
+
+  /// Empty: as it is, or the default.
+  package var platform: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1417,7 +1435,7 @@ nonisolated extension WireRegistryMember: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistryService"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0\u{1}platform\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1429,6 +1447,7 @@ nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularStringField(value: &self.schema) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.settings) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.platform) }()
       default: break
       }
     }
@@ -1447,6 +1466,9 @@ nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.settings.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.settings, fieldNumber: 4)
     }
+    if !self.platform.isEmpty {
+      try visitor.visitSingularStringField(value: self.platform, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1455,6 +1477,7 @@ nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.schema != rhs.schema {return false}
     if lhs.state != rhs.state {return false}
     if lhs.settings != rhs.settings {return false}
+    if lhs.platform != rhs.platform {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1497,7 +1520,7 @@ nonisolated extension WireRegistrySetting: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireRegistrySettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistrySettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}enrollment\0\u{3}registrations_per_minute_per_source\0\u{3}requests_per_second_per_client\0\u{3}replace_after_seconds\0\u{3}malfunction_enabled\0\u{3}dead_share_thousandths\0\u{3}minimum_buckets\0\u{3}window_factor\0\u{3}unreported_users_per_source\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}enrollment\0\u{3}registrations_per_minute_per_source\0\u{3}requests_per_second_per_client\0\u{3}replace_after_seconds\0\u{3}malfunction_enabled\0\u{3}dead_share_thousandths\0\u{3}minimum_buckets\0\u{3}window_factor\0\u{3}unreported_users_per_source\0\u{3}public_page\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1514,6 +1537,7 @@ nonisolated extension WireRegistrySettings: SwiftProtobuf.Message, SwiftProtobuf
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.minimumBuckets) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.windowFactor) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.unreportedUsersPerSource) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.publicPage) }()
       default: break
       }
     }
@@ -1547,6 +1571,9 @@ nonisolated extension WireRegistrySettings: SwiftProtobuf.Message, SwiftProtobuf
     if self.unreportedUsersPerSource != 0 {
       try visitor.visitSingularInt64Field(value: self.unreportedUsersPerSource, fieldNumber: 9)
     }
+    if self.publicPage != false {
+      try visitor.visitSingularBoolField(value: self.publicPage, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1560,6 +1587,7 @@ nonisolated extension WireRegistrySettings: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.minimumBuckets != rhs.minimumBuckets {return false}
     if lhs.windowFactor != rhs.windowFactor {return false}
     if lhs.unreportedUsersPerSource != rhs.unreportedUsersPerSource {return false}
+    if lhs.publicPage != rhs.publicPage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2219,7 +2247,7 @@ nonisolated extension WireRegistryRemoval: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireRegistrySettingsPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistrySettingsPatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}enrollment\0\u{3}registrations_per_minute_per_source\0\u{3}requests_per_second_per_client\0\u{3}replace_after_seconds\0\u{3}malfunction_enabled\0\u{3}dead_share_thousandths\0\u{3}minimum_buckets\0\u{3}window_factor\0\u{3}unreported_users_per_source\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}enrollment\0\u{3}registrations_per_minute_per_source\0\u{3}requests_per_second_per_client\0\u{3}replace_after_seconds\0\u{3}malfunction_enabled\0\u{3}dead_share_thousandths\0\u{3}minimum_buckets\0\u{3}window_factor\0\u{3}unreported_users_per_source\0\u{3}public_page\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2236,6 +2264,7 @@ nonisolated extension WireRegistrySettingsPatch: SwiftProtobuf.Message, SwiftPro
       case 7: try { try decoder.decodeSingularInt64Field(value: &self._minimumBuckets) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self._windowFactor) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self._unreportedUsersPerSource) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self._publicPage) }()
       default: break
       }
     }
@@ -2273,6 +2302,9 @@ nonisolated extension WireRegistrySettingsPatch: SwiftProtobuf.Message, SwiftPro
     try { if let v = self._unreportedUsersPerSource {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 9)
     } }()
+    try { if let v = self._publicPage {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2286,6 +2318,7 @@ nonisolated extension WireRegistrySettingsPatch: SwiftProtobuf.Message, SwiftPro
     if lhs._minimumBuckets != rhs._minimumBuckets {return false}
     if lhs._windowFactor != rhs._windowFactor {return false}
     if lhs._unreportedUsersPerSource != rhs._unreportedUsersPerSource {return false}
+    if lhs._publicPage != rhs._publicPage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2293,7 +2326,7 @@ nonisolated extension WireRegistrySettingsPatch: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistryServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}settings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}settings\0\u{1}platform\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2304,6 +2337,7 @@ nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftPro
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.schema) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.settings) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.platform) }()
       default: break
       }
     }
@@ -2319,6 +2353,9 @@ nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftPro
     if !self.settings.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.settings, fieldNumber: 3)
     }
+    if !self.platform.isEmpty {
+      try visitor.visitSingularStringField(value: self.platform, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2326,6 +2363,7 @@ nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftPro
     if lhs.name != rhs.name {return false}
     if lhs.schema != rhs.schema {return false}
     if lhs.settings != rhs.settings {return false}
+    if lhs.platform != rhs.platform {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -12,8 +12,8 @@ struct ServiceCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await cluster.list(.services, TextTable("NAME", "SCHEMA", "STATE")) { service in
-                [service.name, service.schema, service.state]
+            try await cluster.list(.services, TextTable("NAME", "SCHEMA", "STATE", "PLATFORM")) { service in
+                [service.name, service.schema, service.state, service.platform]
             }
         }
     }
@@ -43,24 +43,31 @@ struct ServiceCommand: AsyncParsableCommand {
         @Option(help: "What a result says; only when the service is made.", completion: .list(["verdict"]))
         var schema: String?
 
+        @Option(help: "x or bluesky; only when the service is made.", completion: .list(["x", "bluesky"]))
+        var platform: String?
+
         @OptionGroup var cluster: ClusterOptions
 
-        func validate() throws { _ = try numbers() }
+        func validate() throws { _ = try change() }
 
         func run() async throws {
-            let change = ServiceChange(schema: schema, settings: try numbers())
+            let change = try change()
             try await cluster.show(.setService(name, change), \.text)
         }
 
-        private func numbers() throws -> [String: Int] {
-            var numbers: [String: Int] = [:]
+        private func change() throws -> ServiceChange {
+            var change = ServiceChange(schema: schema, platform: platform)
             for setting in settings {
+                if setting.path == ["platform"] {
+                    change.platform = setting.value.text
+                    continue
+                }
                 guard case .integer(let value) = setting.value, let number = Int(exactly: value) else {
                     throw ValidationError("\(setting.path.joined(separator: ".")) takes a whole number.")
                 }
-                numbers[setting.path.joined(separator: ".")] = number
+                change.settings[setting.path.joined(separator: ".")] = number
             }
-            return numbers
+            return change
         }
     }
 
@@ -102,7 +109,10 @@ extension Service {
     /// What people read about a service.
     fileprivate var text: String {
         TextTable.facts(
-            [(name: "name", value: name), (name: "schema", value: schema), (name: "state", value: state)]
+            [
+                (name: "name", value: name), (name: "schema", value: schema), (name: "platform", value: platform),
+                (name: "state", value: state),
+            ]
                 + settings.sorted { $0.key < $1.key }.map { (name: $0.key, value: "\($0.value)") })
     }
 }

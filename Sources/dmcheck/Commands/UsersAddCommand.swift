@@ -72,6 +72,10 @@ struct UsersAddCommand: AsyncParsableCommand {
         if !isMarking, outcome.added > 0 {
             facts.append(("", "nobody checks users before they are marked: dmcheck users mark --unmarked"))
         }
+        if let count = outcome.unsuitableCount, count > 0 {
+            facts.append(("unsuitable", "\(count) of another platform than the service's: stored, but not marked"))
+            facts.append(("", "mark them: dmcheck users mark --unmarked --service dmcheck-bluesky (for X: dmcheck)"))
+        }
         for row in outcome.invalid { facts.append(("line \(row.line)", "\(row.reason): \(row.value ?? "")")) }
         if outcome.invalid.contains(where: { $0.reason == "accountMismatch" }) {
             facts.append(("", "another account id is stored; if the list is right, add it again with --replace-ids"))

@@ -20,7 +20,7 @@ struct UsersCommand: AsyncParsableCommand {
     struct Mark: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Have users checked.")
 
-        @Argument(help: "Screen names.")
+        @Argument(help: "Screen names or handles.")
         var names: [String] = []
 
         @Flag(help: "Every user that was never marked for the service.")
@@ -39,9 +39,10 @@ struct UsersCommand: AsyncParsableCommand {
             let marking = Marking(
                 service: lane.service, priority: lane.priority, selection: unmarked ? .unmarked : .names(names))
             try await cluster.show(.mark(marking)) { outcome in
-                TextTable.facts(
+                let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
+                return TextTable.facts(
                     [("marked", "\(outcome.marked)"), ("already marked", "\(outcome.already)")]
-                        + outcome.unknown.map { ("unknown", $0) })
+                        + outcome.unknown.map { ("unknown", $0) } + unsuitable)
             }
         }
     }
@@ -49,7 +50,7 @@ struct UsersCommand: AsyncParsableCommand {
     struct Recheck: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Have users checked again.")
 
-        @Argument(help: "Screen names.")
+        @Argument(help: "Screen names or handles.")
         var names: [String] = []
 
         @Option(help: ArgumentHelp("Every user whose verdict is older, as in 30d or 12h.", valueName: "age"))
@@ -68,9 +69,10 @@ struct UsersCommand: AsyncParsableCommand {
             let selection = olderThan.map { UserSelection.olderThan(seconds: $0.seconds) } ?? .names(names)
             let marking = Marking(service: lane.service, priority: lane.priority, selection: selection)
             try await cluster.show(.recheck(marking)) { outcome in
-                TextTable.facts(
+                let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
+                return TextTable.facts(
                     [("queued again", "\(outcome.requeued)"), ("waiting already", "\(outcome.running)")]
-                        + outcome.unknown.map { ("unknown", $0) })
+                        + outcome.unknown.map { ("unknown", $0) } + unsuitable)
             }
         }
     }
@@ -116,7 +118,7 @@ struct UsersCommand: AsyncParsableCommand {
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Delete a user and all that is known of it.")
 
-        @Argument(help: "The screen name.")
+        @Argument(help: "The screen name or handle.")
         var name: String
 
         @OptionGroup var cluster: ClusterOptions

@@ -101,11 +101,14 @@ enum CommandCase: CallCase {
     private static var configurations: [DomainConfiguration] {
         var cluster = ClusterSettings()
         cluster.enrollment = .invite
+        cluster.publicPage = true
         cluster.malfunction.enabled = false
         var settings = ServiceSettings()
         settings.maxConnections = 7
         let services = Service.State.allCases.map {
-            Service(name: Sample.service, schema: .verdict, state: $0, settings: settings)
+            Service(
+                name: Sample.service, schema: .verdict, platform: $0 == .paused ? .bluesky : .x, state: $0,
+                settings: settings)
         }
         return [
             DomainConfiguration(version: UInt64.max, services: services, settings: cluster),

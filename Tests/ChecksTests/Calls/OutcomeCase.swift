@@ -42,18 +42,21 @@ enum OutcomeCase: CallCase {
             [UserTally()].map {
                 var tally = $0
                 (tally.added, tally.existing, tally.marked, tally.accountMismatches) = (1, 2, 3, [0, 499])
+                tally.unsuitable = 4
                 return .added(tally)
             }
         case .marked:
             [MarkTally()].map {
                 var tally = $0
                 (tally.marked, tally.already, tally.unknown) = (1, 2, [Sample.longName, name("x")])
+                tally.unsuitable = [name("a.example")]
                 return .marked(tally)
             }
         case .rechecked:
             [RecheckTally()].map {
                 var tally = $0
                 (tally.requeued, tally.running, tally.unknown) = (1, 2, [Sample.longName, name("x")])
+                tally.unsuitable = [name("a.example")]
                 return .rechecked(tally)
             }
         case .jobStarted: [.jobStarted(0), .jobStarted(UInt64.max)]

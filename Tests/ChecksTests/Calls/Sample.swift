@@ -21,6 +21,7 @@ enum Sample {
     static let users = [
         UserReference(screenName: name("a"), accountID: AccountID("9999999999999999999")),
         UserReference(screenName: longName, accountID: AccountID("0")), UserReference(screenName: name("B_1")),
+        UserReference(screenName: name("sixteen.bytes.ab"), accountID: AccountID("did:web:Example.org")),
     ]
 
     static let verdictCounts = Verdict.allCases.map { VerdictCount(verdict: $0, count: Int($0.rawValue) * 1000) }

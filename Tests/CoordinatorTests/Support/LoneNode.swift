@@ -8,8 +8,8 @@ final class LoneNode {
     let cluster: SimulatedCluster
     private let node: SimulatedNode
 
-    init(seed: UInt64, shards: Int, store: any SimulatedShardStore) throws {
-        var design = ClusterDesign()
+    init(seed: UInt64, shards: Int, store: any SimulatedShardStore, design: ClusterDesign = ClusterDesign()) throws {
+        var design = design
         design.shardCount = shards
         design.operators = [("root", .simulated(1))]
         cluster = try SimulatedCluster(seed: seed, design: design, store: store)

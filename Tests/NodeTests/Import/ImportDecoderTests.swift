@@ -105,6 +105,27 @@ struct ImportDecoderTests {
         #expect(Self.rows(none) == ["a -", "b -", "c -", "d -"])
     }
 
+    @Test("handles and DIDs are read like names and ids, but one row cannot mix platforms")
+    func handles() throws {
+        let text = """
+            handle,did
+            @Ann.example, did:plc:Ab
+            https://bsky.app/profile/bob.example/post/3k?x=1,
+             bsky.app ,
+            carol,7
+            https://bsky.app/profile/did:plc:ab,
+            https://bsky.app/profile/dave,
+            https://x.com/erin.example,
+            handle.invalid,did:plc:ab
+            frank,did:plc:ab
+            grace.example,7
+            """
+        let batch = try Self.decode(.csv, Self.utf8(text))
+        #expect(Self.rows(batch) == ["ann.example did:plc:Ab", "bob.example -", "bsky.app -", "carol 7"])
+        #expect(batch.invalid.filter { $0.reason == .invalidScreenName }.map(\.line) == [6, 7, 8, 9])
+        #expect(batch.invalid.filter { $0.reason == .invalidAccountID }.map(\.line) == [10, 11])
+    }
+
     @Test("what is no name, and an id that has lost digits, are invalid with the reason")
     func invalidFields() throws {
         let text = """
@@ -281,7 +302,7 @@ struct ImportDecoderTests {
     }
 
     private static func rows(_ batch: ImportBatch) -> [String] {
-        batch.rows.map { "\($0.user.screenName) \($0.user.accountID?.digits ?? "-")" }
+        batch.rows.map { "\($0.user.screenName) \($0.user.accountID?.text ?? "-")" }
     }
 
     private static func utf8(_ text: String) -> [UInt8] { Array(text.utf8) }

@@ -104,7 +104,7 @@ struct CallTests {
             let answer = try #require(try await server.send("POST", "/v1/users", token: token, body: Array(json.utf8)))
             #expect(
                 answer.text == """
-                    {"added":1,"existing":0,"marked":0,"invalidCount":3,"invalid":[\
+                    {"added":1,"existing":0,"marked":0,"unsuitableCount":0,"invalidCount":3,"invalid":[\
                     {"line":2,"value":"!","reason":"invalidScreenName"},{"line":3,"value":"renamed","reason":"accountMismatch"},\
                     {"line":4,"value":"5","reason":"malformedRow"}]}
                     """)

@@ -61,7 +61,7 @@ struct UnreadBodyTests {
     func answerIsNotLost() async throws {
         try await TestServer.run { server in
             let answer = try await server.send(
-                "POST", "/v1/users", token: Self.stranger, body: Self.marks(HTTPLimits.usersBody))
+                "POST", "/v1/users", token: Self.stranger, body: Self.marks(HTTPLimits.usersBody / 2))
             #expect(answer?.status == 401)
         }
     }

@@ -2,7 +2,7 @@ import Checks
 
 extension ShardCounts {
     /// Adds another shard's.
-    mutating func add(_ other: ShardCounts) {
+    package mutating func add(_ other: ShardCounts) {
         unmarked += other.unmarked
         pending += other.pending
         bucketed += other.bucketed

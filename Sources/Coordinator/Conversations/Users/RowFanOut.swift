@@ -100,15 +100,18 @@ struct RowFanOut: Conversation {
             added.added += tally.added
             added.existing += tally.existing
             added.marked += tally.marked
+            added.unsuitable += tally.unsuitable
             added.accountMismatches += tally.accountMismatches.map { part.rows[$0] }
         case .marked(let tally):
             marked.marked += tally.marked
             marked.already += tally.already
             marked.unknown += tally.unknown
+            marked.unsuitable += tally.unsuitable
         case .rechecked(let tally):
             rechecked.requeued += tally.requeued
             rechecked.running += tally.running
             rechecked.unknown += tally.unknown
+            rechecked.unsuitable += tally.unsuitable
         case .refused(let refusal): return Refusal(refusal)
         default: return .strangeAnswer
         }
@@ -122,17 +125,19 @@ struct RowFanOut: Conversation {
             node.reply(request, .added(added))
         case .mark(let names, _):
             marked.unknown = inOrder(marked.unknown, of: names)
+            marked.unsuitable = inOrder(marked.unsuitable, of: names)
             node.reply(request, .marked(marked))
         case .recheck(let names, _):
             rechecked.unknown = inOrder(rechecked.unknown, of: names)
+            rechecked.unsuitable = inOrder(rechecked.unsuitable, of: names)
             node.reply(request, .rechecked(rechecked))
         }
         return .finished
     }
 
-    /// The unknown names in the order in which the request named them.
-    private func inOrder(_ unknown: [ScreenName], of names: [ScreenName]) -> [ScreenName] {
-        var remaining = Set(unknown)
+    /// Some names in the order in which the request named them.
+    private func inOrder(_ subset: [ScreenName], of names: [ScreenName]) -> [ScreenName] {
+        var remaining = Set(subset)
         return names.filter { remaining.remove($0) != nil }
     }
 }

@@ -54,10 +54,19 @@ extension JSONStringRule {
     package static let serviceName = JSONStringRule("the name of a service", pattern: "^[a-z][a-z0-9-]{0,31}$") {
         ServiceName($0) != nil
     }
-    package static let screenName = JSONStringRule("1 to 15 of A-Z a-z 0-9 _", pattern: "^[A-Za-z0-9_]{1,15}$") {
+    package static let screenName = JSONStringRule(
+        "1 to 15 of A-Z a-z 0-9 _, or a Bluesky handle (a domain name of at most 253 characters)",
+        pattern: "^([A-Za-z0-9_]{1,15}|[A-Za-z0-9-]{1,63}([.][A-Za-z0-9-]{1,63})+)$"
+    ) {
         ScreenName($0) != nil
     }
-    package static let accountID = JSONStringRule("1 to 19 decimal digits", pattern: "^[0-9]{1,19}$") {
+    static let namePrefix = JSONStringRule("1 to 253 of A-Z a-z 0-9 _ . -", pattern: "^[A-Za-z0-9_.-]{1,253}$") {
+        ScreenName.isPrefix($0)
+    }
+    package static let accountID = JSONStringRule(
+        "1 to 19 decimal digits, or for a handle a DID of at most 128 characters",
+        pattern: "^([0-9]{1,19}|did:[a-z]+:[A-Za-z0-9._:%-]*[A-Za-z0-9._-])$"
+    ) {
         AccountID($0) != nil
     }
     package static let lane = JSONStringRule.oneOf(Lane.allCases.map(\.name))

@@ -25,9 +25,13 @@ extension Endpoints {
     /// How far the work is; `nil` while that is not to be had, for want of a leader.
     private func work(_ caller: Caller) async throws -> DashboardPage.Work? {
         do {
-            async let counts = counts(caller)
-            return try await DashboardPage.Work(
-                statistics: statistics(caller), counts: counts, now: environment.now())
+            async let countsOfX = counts(caller)
+            let report = try await statistics(caller)
+            var both = try await countsOfX
+            for part in report.statistics.totals.services where part.service == .dmcheckBluesky {
+                both.add(part.counts)
+            }
+            return DashboardPage.Work(statistics: report, counts: both, now: environment.now())
         } catch let refusal as Refusal {
             switch refusal {
             case .unavailable, .timeout: return nil

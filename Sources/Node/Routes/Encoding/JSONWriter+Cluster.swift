@@ -73,6 +73,7 @@ extension JSONWriter {
     mutating func members(of service: Service) {
         field("name", service.name.text)
         field("schema", service.schema.rawValue)
+        field("platform", service.platform.rawValue)
         field("state", service.state.rawValue)
         for setting in ServiceSettingName.allCases {
             key(named: setting.rawValue)
@@ -84,6 +85,7 @@ extension JSONWriter {
         field("enrollment", settings.enrollment.rawValue)
         field("registrationsPerMinutePerSource", settings.registrationsPerMinutePerSource)
         field("unreportedUsersPerSource", settings.unreportedUsersPerSource)
+        field("publicPage", settings.publicPage)
         field("requestsPerSecondPerClient", settings.requestsPerSecondPerClient)
         field("replaceAfterSeconds", settings.replaceAfterSeconds)
         object("malfunction") {

@@ -25,6 +25,6 @@ extension JSONWriter {
 
     mutating func members(of user: UserReference) {
         field("screenName", user.screenName.folded)
-        field("accountID", ifPresent: user.accountID?.digits)
+        field("accountID", ifPresent: user.accountID?.text)
     }
 }

@@ -18,7 +18,7 @@ extension JSONWriter {
         array("accountMismatches") {
             for mismatch in record.accountMismatches {
                 $0.object {
-                    $0.field("accountID", mismatch.account.digits)
+                    $0.field("accountID", mismatch.account.text)
                     $0.field("client", mismatch.client.description)
                     $0.field("lease", mismatch.lease.description)
                     $0.field("at", time: mismatch.at)

@@ -7,6 +7,7 @@ extension AnswerShape {
         "Service",
         [
             .always("name", .text), .always("schema", .words([Service.Schema.verdict.rawValue])),
+            .always("platform", .words(Platform.allCases.map(\.rawValue))),
             .always("state", .words(Service.State.allCases.map(\.rawValue))),
         ] + ServiceSettingName.allCases.map { .always($0.rawValue, .count) })
 
@@ -15,7 +16,7 @@ extension AnswerShape {
         [
             .always("enrollment", .words(["open", "invite"])), .always("registrationsPerMinutePerSource", .count),
             .always("unreportedUsersPerSource", .count), .always("requestsPerSecondPerClient", .count),
-            .always("replaceAfterSeconds", .count),
+            .always("replaceAfterSeconds", .count), .always("publicPage", .flag),
             .always("malfunction", .shape(malfunction)),
         ])
 

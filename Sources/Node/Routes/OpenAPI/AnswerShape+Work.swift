@@ -3,10 +3,13 @@ import Checks
 /// What adding, marking, rechecking and counting users is answered.
 extension AnswerShape {
     static let addition = AnswerShape(
-        "Addition", note: "invalid: the first \(HTTPLimits.invalidRowsShown) rows that were not stored",
+        "Addition",
+        note: "invalid: the first \(HTTPLimits.invalidRowsShown) rows that were not stored; "
+            + "unsuitableCount: users of another platform than the service's, stored but not marked",
         [
             .always("added", .count), .always("existing", .count), .always("marked", .count),
-            .always("invalidCount", .count), .always("invalid", .list(.shape(invalidRow))),
+            .always("unsuitableCount", .count), .always("invalidCount", .count),
+            .always("invalid", .list(.shape(invalidRow))),
         ])
 
     private static let invalidRow = AnswerShape(
@@ -17,12 +20,21 @@ extension AnswerShape {
         ])
 
     static let marking = AnswerShape(
-        "Marking", note: "marked: new tasks; unknown: names that were never added",
-        [.always("marked", .count), .always("already", .count), .always("unknown", .list(.text))])
+        "Marking",
+        note: "marked: new tasks; unknown: names that were never added; unsuitable: users of another platform",
+        [
+            .always("marked", .count), .always("already", .count), .always("unknown", .list(.text)),
+            .always("unsuitable", .list(.text)),
+        ])
 
     static let recheck = AnswerShape(
-        "Recheck", note: "running: tasks that wait already; unknown: names that were never added",
-        [.always("requeued", .count), .always("running", .count), .always("unknown", .list(.text))])
+        "Recheck",
+        note:
+            "running: tasks that wait already; unknown: names that were never added; unsuitable: users of another platform",
+        [
+            .always("requeued", .count), .always("running", .count), .always("unknown", .list(.text)),
+            .always("unsuitable", .list(.text)),
+        ])
 
     static let taskCounts = ["unmarked", "pending", "bucketed", "leased", "done", "failed", "deleted"]
 
