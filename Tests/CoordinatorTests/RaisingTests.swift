@@ -34,25 +34,26 @@ struct RaisingTests {
         #expect(mixed.members.map(\.stateVersion) == [2, 2, 3], "an older program is not a member's any more")
     }
 
-    @Test("an upgraded cluster gets the service for Bluesky")
-    func blueskyService() throws {
-        var registry = try registry(programs: [2, 2])
-        #expect(registry.service(.dmcheckBluesky) == nil)
-        try apply(.raiseStateVersion(2), to: &registry)
-        #expect(registry.service(.dmcheckBluesky)?.platform == .bluesky)
-    }
-
-    @Test("a handle is refused while a member could not apply it", arguments: [UInt32(1), 2])
-    func handlesWait(version: UInt32) throws {
+    @Test("handles are refused until the upgrade is complete; then every shard knows the service for Bluesky")
+    func upgrade() throws {
         var design = ClusterDesign()
-        design.stateVersion = version
-        let node = try LoneNode(seed: 1, shards: 1, store: Script(), design: design)
+        design.stateVersion = 1
+        let script = Script()
+        let node = try LoneNode(seed: 1, shards: 2, store: script, design: design)
         try node.runUntilReady()
-        let handle = try #require(ScreenName("ann.example"))
-        let answer = try node.answer(to: .deleteUser(.node, handle))
+        let request = Request.deleteUser(.node, try #require(ScreenName("ann.example")))
+        let answer = try node.answer(to: request)
         let isConflict = if case .conflict? = answer?.refusal { true } else { false }
-        #expect(isConflict == (version == 1))
-        #expect(answer?.isDone == (version == 2))
+        #expect(isConflict)
+
+        node.upgrade()
+        try node.run(for: .seconds(10))
+        #expect(try node.answer(to: request)?.isDone == true)
+        let configured = script.commands.filter { entry in
+            guard case .configure(let domain) = entry.command else { return false }
+            return domain.services.contains { $0.name == .dmcheckBluesky && $0.platform == .bluesky }
+        }
+        #expect(Set(configured.map(\.shard)).count == 2)
     }
 
     @Test("a node whose program is too old is not taken in")

@@ -6,7 +6,7 @@ import HashRing
 package final class SimulatedNode {
     /// Its place among the cluster's nodes.
     package let number: Int
-    package private(set) var identity: NodeIdentity
+    package var identity: NodeIdentity
     /// How many times as long its disk takes.
     package var slowness = 1
     package private(set) var crashes = 0

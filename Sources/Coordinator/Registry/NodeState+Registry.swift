@@ -38,6 +38,10 @@ extension NodeState {
             effects.append(.settingsChanged(registry.settings))
         }
         followRegistry(since: before)
+        // A new state version may bring services. A shard without a leader is configured by its next one.
+        if before.version > 0, registry.stateVersion > before.stateVersion {
+            for shard in shards where leads(shard) { propose(.configure(registry.domain), to: shard) }
+        }
     }
 
     private mutating func answerRegistry(_ outcome: RegistryOutcome, at index: LogIndex) {

@@ -48,6 +48,12 @@ final class LoneNode {
         cluster.after(pause) { [node] in try node.boot() }
     }
 
+    /// Starts again with the newest program.
+    func upgrade() {
+        crash()
+        node.identity.stateVersion = StateVersion.newest
+    }
+
     /// Lets everything happen until the node serves.
     func runUntilReady() throws {
         let end = cluster.time + .seconds(30)
