@@ -77,13 +77,12 @@ package struct CertificateFolder: Sendable {
         try store(contents)
     }
 
-    /// Writes the authority first, then the node's certificate and key as one file, then each of the two by itself: a crash in
-    /// between leaves the old pair or the new one, never half of each.
+    /// Writes the authority, the node's certificates and its key to `node.new`, and then each to its own file. After a
+    /// crash at any point, ``load(now:)`` finds either the old set or the new one.
     package func store(_ contents: Contents) throws(StartError) {
         try PrivateFile.makeFolder(path)
         if let key = contents.authorityKey { try write(key.pem, to: authorityKeyFile) }
-        try write(contents.authority.pem, to: authorityFile)
-        let certificates = [contents.node.certificate] + contents.node.chain
+        let certificates = [contents.authority, contents.node.certificate] + contents.node.chain
         try write(certificates.map(\.pem).joined() + contents.node.key.pem, to: nextFile)
         try settle()
     }
@@ -95,11 +94,14 @@ package struct CertificateFolder: Sendable {
     private func settle() throws(StartError) {
         guard let next = try PrivateFile.read(nextFile) else { return }
         let text = String(decoding: next, as: UTF8.self)
-        guard let end = text.range(of: Self.certificateEnd, options: .backwards)?.upperBound else {
+        guard let start = text.range(of: Self.certificateEnd)?.upperBound,
+            let end = text.range(of: Self.certificateEnd, options: .backwards)?.upperBound, start < end
+        else {
             throw StartError("\(nextFile) holds no certificate", remedy: "restore it from a backup of this folder")
         }
         try write(String(text[end...]), to: nodeKeyFile)
-        try write(String(text[..<end]), to: nodeFile)
+        try write(String(text[..<start]), to: authorityFile)
+        try write(String(text[start..<end]), to: nodeFile)
         try remove(nextFile)
     }
 

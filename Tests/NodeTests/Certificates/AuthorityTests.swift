@@ -111,27 +111,31 @@ struct AuthorityTests {
         }
     }
 
-    @Test("a crash between the two files of a renewal leaves the new pair", arguments: ["none", "key", "both"])
-    func crash(written: String) throws {
-        try Self.withFolder { folder in
+    @Test(
+        "a change of the authority that stops at any file leaves the old certificates or the new ones",
+        arguments: ["node.new", "node.key", "ca.pem", "node.pem"])
+    func interrupted(at file: String) throws {
+        func contents() throws -> CertificateFolder.Contents {
             let authority = try CertificateAuthority.found(cluster: "c", now: Self.now)
-            let old = try authority.issue(node: "n1", hosts: [], now: Self.now)
-            let new = try authority.issue(node: "n1", hosts: [], now: Self.now)
-            try folder.store(.init(authority: authority.certificate, node: old))
-            try Self.withFolder { other in
-                try other.store(.init(authority: authority.certificate, node: new))
-                func file(_ name: String, in folder: CertificateFolder) -> URL {
-                    URL(fileURLWithPath: folder.path + "/" + name)
-                }
-                let certificate = try Data(contentsOf: file("node.pem", in: other))
-                let key = try Data(contentsOf: file("node.key", in: other))
-                try (certificate + key).write(to: file("node.new", in: folder))
-                if written != "none" { try key.write(to: file("node.key", in: folder)) }
-                if written == "both" { try certificate.write(to: file("node.pem", in: folder)) }
-            }
+            let node = try authority.issue(node: "n1", hosts: [], now: Self.now)
+            return .init(authority: authority.certificate, node: node)
+        }
+        try Self.withFolder { folder in
+            let (old, new) = try (contents(), contents())
+            try folder.store(old)
+            // A folder in the file's place makes its write fail.
+            let place = URL(fileURLWithPath: folder.path + "/" + file, isDirectory: false)
+            let saved = try? Data(contentsOf: place)
+            if saved != nil { try FileManager.default.removeItem(at: place) }
+            try FileManager.default.createDirectory(at: place, withIntermediateDirectories: false)
+            #expect(throws: StartError.self) { try folder.store(new) }
+            try FileManager.default.removeItem(at: place)
+            try saved?.write(to: place)
+
             let loaded = try #require(try folder.load(now: Self.now))
-            #expect(loaded.node.certificate == new.certificate)
-            #expect(loaded.node.isWhole)
+            let expected = file == "node.new" ? old : new
+            #expect(loaded.authority == expected.authority)
+            #expect(loaded.node.certificate == expected.node.certificate)
             #expect(!FileManager.default.fileExists(atPath: folder.path + "/node.new"))
         }
     }
