@@ -34,15 +34,22 @@ struct BoundsTests {
         #expect(try activity(of: one, in: shards).count == 5)
     }
 
-    @Test("of a client's activity the newest entries are kept")
+    @Test("of each client's activity the newest entries are kept, also when clients take turns")
     func activityIsBounded() throws {
         let shards = try Shards()
-        try shards.register(one)
-        let entries = Checks.Limits.activityPerClient + 200
-        for number in 0..<entries { try shards.apply(.quarantine(one.id, reason: "\(number)")) }
-        let kept = try activity(of: one, in: shards)
-        #expect((Checks.Limits.activityPerClient...Checks.Limits.activityPerClient + 64).contains(kept.count))
-        #expect(kept.last?.details.last?.value == .text("\(entries - 1)"))
+        let clients = [one, Volunteer(12)]
+        for client in clients { try shards.register(client) }
+        let limit = Checks.Limits.activityPerClient
+        let entries = limit + 1000
+        for number in 0..<entries {
+            for client in clients { try shards.apply(.quarantine(client.id, reason: "\(number)")) }
+        }
+        for client in clients {
+            let kept = try activity(of: client, in: shards)
+            // Trims come at random, after 64 entries on average.
+            #expect((limit...limit + 400).contains(kept.count))
+            #expect(kept.last?.details.last?.value == .text("\(entries - 1)"))
+        }
     }
 
     @Test("of a client's idempotency keys the last are remembered")
@@ -51,7 +58,7 @@ struct BoundsTests {
         settings.bucketSize = 1
         let shards = try Shards(settings: settings)
         try shards.register(one)
-        let keys = Checks.Limits.keysPerClient + 40
+        let keys = Checks.Limits.keysPerClient + 100
         try shards.add((0..<keys + 10).map { "user\($0)" })
         for number in 0..<keys {
             for lease in try shards.lease(one, key: "key-\(number)") { try shards.report(one, lease) }

@@ -147,6 +147,22 @@ struct ClientsTests {
         #expect(try shards.lease(one).map(\.users.count) == [6])
     }
 
+    @Test("a quarantine outlasts unregistering, and ends with an operator's reset", arguments: [false, true])
+    func quarantineStays(isReset: Bool) throws {
+        let shards = try Shards()
+        try shards.register(one)
+        try shards.apply(.quarantine(one.id, reason: "lies"))
+        let begun = try shards.beginUnregister(one.id, by: isReset ? .operatorResets : .client(one.secret))
+        guard case .ending(let generation, _) = begun else {
+            Issue.record("not ending: \(begun)")
+            return
+        }
+        try shards.apply(.finishUnregister(one.id, generation: generation))
+        try shards.register(one)
+        let outcome = try shards.apply(.reserve(shards.reservation(one)))
+        #expect((outcome == .refused(.quarantined(reason: "lies"))) == !isReset)
+    }
+
     @Test("a client that asks faster than it can check is throttled, then quarantined, and can be reinstated")
     func malfunction_asksTooFast() throws {
         let shards = try Shards()

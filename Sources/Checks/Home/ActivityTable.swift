@@ -3,6 +3,7 @@ import ShardStore
 /// What clients did, append-only: the log that an operator reads and a revert goes by. What a client can repeat at will is
 /// counted in one entry an hour, and of each client only the newest ``Limits/activityPerClient`` entries are kept.
 final class ActivityTable {
+    private let context: ShardContext
     private let insert: Statement
     private let select: Statement
     private let recent: Statement
@@ -17,7 +18,9 @@ final class ActivityTable {
         ) STRICT, WITHOUT ROWID;
         """
 
-    init(_ connection: Connection) throws {
+    init(_ context: ShardContext) throws {
+        self.context = context
+        let connection = context.connection
         insert = try connection.prepare("INSERT INTO activity VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7)")
         select = try connection.prepare(
             """
@@ -57,14 +60,14 @@ final class ActivityTable {
         insert.bind(7, details.isEmpty ? nil : Self.pack(details))
         try insert.run()
         nextNumber += 1
-        guard nextNumber.isMultiple(of: Self.entriesBetweenCuts) else { return }
+        guard context.happens(oneIn: Self.entriesBetweenCuts) else { return }
         shorten.bind(1, Int64(bitPattern: client.rawValue))
         shorten.bind(2, Limits.activityPerClient)
         try shorten.run()
     }
 
-    /// How many entries of all clients there are between two looks at whether a client has too many: looking reads them all.
-    private static let entriesBetweenCuts: Int64 = 64
+    /// The average number of a client's entries between two trims. A trim reads all entries of the client.
+    private static let entriesBetweenCuts: UInt64 = 64
     /// How far back it is looked for an entry that a repetition is counted in.
     private static let entriesLookedAt = 32
 

@@ -120,10 +120,16 @@ struct HomeClient: Hashable {
         statistics.usersInWindow = window.users(within: capability.windowSeconds, at: now)
         statistics.agreeing = counters.agreeing
         statistics.judged = counters.judged
+        let isSanctioned = state == .throttled || state == .quarantined
         return ClientRecord(
-            id: id, screenName: screenName, state: state, reason: state == .active ? nil : reason,
+            id: id, screenName: screenName, state: state, reason: isSanctioned ? reason : nil,
             firstRegisteredAt: firstRegisteredAt, lastRegisteredAt: lastRegisteredAt, lastAccessAt: lastAccessAt,
             capability: capability, statistics: statistics)
+    }
+
+    /// Registers the client again. A throttle or a quarantine outlasts unregistering: only an operator lifts it.
+    mutating func resume() {
+        standing = if throttledUntil != nil { .throttled } else if reason != nil { .quarantined } else { .active }
     }
 
     func isThrottled(at now: Timestamp) -> Bool {

@@ -13,8 +13,6 @@ extension HomeRole {
         case .active, .throttled, .quarantined:
             client.standing = .ending
             client.endsInReset = reset
-            client.reason = nil
-            client.throttledUntil = nil
             try clients.save(client)
         case .ending where reset && !client.endsInReset:
             client.endsInReset = true
@@ -63,6 +61,10 @@ extension HomeRole {
         }
         guard open.isEmpty else { return .ending(generation: generation, open: open) }
         client.standing = client.endsInReset ? .reset : .unregistered
+        if client.endsInReset {
+            client.reason = nil
+            client.throttledUntil = nil
+        }
         try clients.save(client)
         try activity.add(client.endsInReset ? "reset" : "unregistered", of: id, at: context.now)
         return .done

@@ -11,7 +11,7 @@ extension HomeRole {
             try activity.add("registered", of: id, at: context.now)
             return .registered(client.record(at: context.now), created: true)
         }
-        if !client.isRegistered { client.standing = .active }
+        if !client.isRegistered { client.resume() }
         client.generation += 1
         client.screenName = registration.screenName
         client.secret = registration.secret

@@ -142,7 +142,7 @@ extension HomeRole {
             )
             try keys.save(row, key.key, of: client.id)
             // Looking reads all keys of the client, so it is not done each time.
-            if answer.slots.contains(where: { $0.slot.rawValue.isMultiple(of: 16) }) {
+            if context.happens(oneIn: 16) {
                 for id in try keys.shorten(client.id) { try slots.forgetClosed(id) }
             }
         }

@@ -29,7 +29,7 @@ final class HomeRole {
         clients = try ClientsTable(context.connection)
         slots = try SlotsTable(context.connection)
         keys = try KeysTable(context.connection)
-        activity = try ActivityTable(context.connection)
+        activity = try ActivityTable(context)
         sources = try SourcesTable(context.connection)
         lanes = LaneTurn()
         if let bytes = try context.load("home") {

@@ -74,6 +74,9 @@ final class ShardContext {
         faults.contains(.localDraw) ? connection.statements : UInt64(truncatingIfNeeded: draw.rawValue)
     }
 
+    /// True for one log entry in `entries` on average. All replicas agree, and no client can arrange to be left out.
+    func happens(oneIn entries: UInt64) -> Bool { choice.isMultiple(of: entries) }
+
     /// Takes over a newer configuration; an older one changes nothing.
     func configure(_ newer: DomainConfiguration) throws {
         guard newer.version > configuration.version else { return }
