@@ -85,6 +85,11 @@ public struct Coordinator: Sendable {
     /// How many groups this node leads, the registry's among them, as far as it knows.
     package var leaderships: Int { node.groups.count { $0.leads } }
 
+    /// The type of each operation under way, by its number. The simulation checks that every one ends.
+    package var unfinished: [UInt64: any Sendable.Type] {
+        conversations.reduce(into: [:]) { $0[$1.key.rawValue] = type(of: $1.value) }
+    }
+
     /// What consensus found broken; ends the process but with a planted fault.
     package var broken: String? { node.groups.lazy.compactMap { $0.raft?.broken }.first }
 

@@ -110,8 +110,9 @@ extension NodeState {
         if registry.version >= version {
             events.append((ticket.conversation, .registry(ticket.step, .success(outcome))))
         } else {
-            awaitingVersion.append(AwaitedVersion(version: version, ticket: ticket, outcome: outcome))
-            timers.add(.awaitedVersion, due: now.monotonic + Limits.callTimeout)
+            let due = now.monotonic + Limits.callTimeout
+            awaitingVersion.append(AwaitedVersion(version: version, ticket: ticket, outcome: outcome, due: due))
+            timers.add(.awaitedVersion, due: due)
         }
     }
 
@@ -181,4 +182,6 @@ struct AwaitedVersion: Sendable {
     let version: UInt64
     let ticket: Ticket
     let outcome: RegistryOutcome
+    /// When the wait is given up, on the monotonic clock.
+    let due: Duration
 }

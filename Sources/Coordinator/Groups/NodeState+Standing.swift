@@ -99,7 +99,7 @@ extension NodeState {
         leases[shard.index] = LeaseClock()
         callers[shard.index] = KnownCallers()
         upkeep[shard.index] = Upkeep()
-        outboxes.forget(source: shard)
+        for waiter in outboxes.forget(source: shard) { finishDrain(of: waiter) }
         readiness.forget(shard)
         sources.end(shard)
     }

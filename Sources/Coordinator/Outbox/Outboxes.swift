@@ -99,8 +99,11 @@ struct Outboxes: Sendable {
         if sources[pair.target]?.isEmpty == true { sources[pair.target] = nil }
     }
 
-    /// This node does not lead the source any more.
-    mutating func forget(source: ShardID) {
-        for pair in pairs(of: source) { remove(pair) }
+    /// Drops the channels of a shard that this node no longer leads. Returns the waiters, once for each channel.
+    mutating func forget(source: ShardID) -> [ConversationID] {
+        let dropped = pairs(of: source)
+        let waiters = dropped.flatMap { channels[$0]?.drains.map(\.conversation) ?? [] }
+        for pair in dropped { remove(pair) }
+        return waiters
     }
 }

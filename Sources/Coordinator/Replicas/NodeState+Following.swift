@@ -39,10 +39,11 @@ extension NodeState {
 
     /// This node's copy of the registry does not get there: the change is done, but not here.
     mutating func giveUpAwaitedVersions() {
-        for awaited in awaitingVersion {
+        let time = now.monotonic
+        for awaited in awaitingVersion where awaited.due <= time {
             events.append((awaited.ticket.conversation, .registry(awaited.ticket.step, .failure(.deposed))))
         }
-        awaitingVersion = []
+        awaitingVersion.removeAll { $0.due <= time }
     }
 
     // MARK: Replicas

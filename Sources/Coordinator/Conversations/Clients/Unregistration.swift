@@ -67,7 +67,7 @@ struct Unregistration: Conversation {
         case (.cancelling(let generation, _), .begin): cancel(generation, in: &node)
         case (.beginning, .outcome(_, let result)): return begun(result, in: &node)
         case (.cancelling(let generation, let outstanding), .outcome(let step, let result)):
-            cancelled(step, result, generation, outstanding, in: &node)
+            return cancelled(step, result, generation, outstanding, in: &node)
         case (.finishing(let generation), .outcome(_, let result)): return finished(result, generation, in: &node)
         case (.resting(let generation), .due): finish(generation, in: &node)
         default: break
@@ -128,16 +128,18 @@ struct Unregistration: Conversation {
 
     private mutating func cancelled(
         _ step: Int, _ result: Result<Outcome, Loss>, _ generation: UInt64, _ outstanding: Int, in node: inout NodeState
-    ) {
+    ) -> Progress {
         if step >= Step.cancel, case .success = result {
             let slot = slots[step - Step.cancel]
             node.propose(.slotCancelled(slot: slot.slot, lease: slot.lease), to: home(in: node), step: Step.closed)
-            return
+            return .goesOn
         }
         if case .failure = result { hasLost = true }
         state = .cancelling(generation: generation, outstanding: outstanding - 1)
-        guard outstanding == 1 else { return }
-        if hasLost { _ = rest(generation, in: &node) } else { finish(generation, in: &node) }
+        guard outstanding == 1 else { return .goesOn }
+        if hasLost { return rest(generation, in: &node) }
+        finish(generation, in: &node)
+        return .goesOn
     }
 
     private mutating func finish(_ generation: UInt64, in node: inout NodeState) {

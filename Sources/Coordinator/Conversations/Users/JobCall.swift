@@ -44,9 +44,9 @@ struct JobCall: Conversation {
         case .outcome(_, .success(.jobStarted)), .outcome(_, .success(.done)):
             outstanding -= 1
             if outstanding == 0 { awaitJobs(in: &node) }
-        case .ready:
+        case .ready where !isCounted:
             outstanding -= 1
-            if outstanding == 0, !isCounted { return count(in: &node) }
+            if outstanding == 0 { return count(in: &node) }
         case .due:
             if !isCounted { return count(in: &node) }
         case .abandoned where !isStarted:

@@ -1,0 +1,25 @@
+import ClusterSimulation
+import Coordinator
+import Testing
+
+@Suite("Calls that change the registry")
+struct RegistryCallTests {
+    /// A follower answers once its own replica has the change. The timer of one such wait must not end the others.
+    @Test("a steady stream of them through a follower is never refused")
+    func throughFollower() throws {
+        let three = try ThreeNodes(seed: 1)
+        for name in ["n2", "n3"] {
+            let node = try three.node(name)
+            node.slowness = 10
+            let end = three.cluster.time + .seconds(12)
+            while three.cluster.time < end {
+                let request = Request.createInvite(ThreeNodes.caller, uses: 1, expiresInSeconds: 1)
+                if case .failure(let refusal) = try three.answer(to: request, at: node) {
+                    Issue.record("\(name) refuses at \(three.cluster.time): \(refusal)")
+                    return
+                }
+            }
+            node.slowness = 1
+        }
+    }
+}
