@@ -1,11 +1,10 @@
-/// Which shards take no more proposals of a zone: what is known to be refused need not be sorted.
+/// The zones that each shard no longer accepts. Proposals from these zones are dropped before sorting.
 ///
-/// A bit for each shard and zone. From the last bit on zones share one, which is set only when the shard is full: a
-/// proposal that is not known to be refused is still to be judged.
+/// There is one bit per shard and zone. Zones from 63 on share the last bit, which is set only when the shard is full.
+/// So a proposal that passes this filter must still be checked.
 struct ClosedShards {
     private var zonesByShard: [UInt64]
 
-    /// No shard is closed to any zone.
     init(shardCount: Int) {
         zonesByShard = Array(repeating: 0, count: shardCount)
     }
@@ -15,12 +14,12 @@ struct ClosedShards {
         zonesByShard[shard] & Self.bit(of: zone) != 0
     }
 
-    /// Notes that `shard` has all its replicas.
+    /// Records that `shard` has all its replicas.
     mutating func close(_ shard: Int) {
         zonesByShard[shard] = .max
     }
 
-    /// Notes that `zone` holds as many replicas of `shard` as it may.
+    /// Records that `zone` has reached its limit for `shard`.
     mutating func close(_ shard: Int, to zone: Int) {
         if zone < Self.shared { zonesByShard[shard] |= Self.bit(of: zone) }
     }

@@ -1,23 +1,22 @@
-/// The fair shares of all members, and how many replicas of a shard a zone may hold.
+/// The fair shares of all members.
 ///
-/// A share follows the weight as far as two facts allow: a node holds a shard once at most, and a zone holds at most
-/// `zoneLimit` replicas of it. So a member or a zone that weighs more than it can hold is given all that it can hold,
-/// and the others share the rest ("water filling": the weighted max-min fair division; Bertsekas and Gallager,
-/// *Data Networks*, 2nd edition, section 6.5.2).
+/// Shares are proportional to weight, with two caps: a node holds one replica of a shard at most, and a zone at most
+/// `zoneLimit`. The others divide what a capped member or zone cannot hold. This is the weighted max-min fair division
+/// (Bertsekas and Gallager, *Data Networks*, 2nd edition, section 6.5.2).
 struct FairShares {
     /// Replicas of each shard.
     let replicas: Int
-    /// Most replicas of one shard in one zone: one where there are enough zones, else the least that suffices.
+    /// Maximum replicas of a shard in one zone: the smallest number that allows a placement.
     let zoneLimit: Int
-    /// Replicas, of each member.
+    /// Each member's share of replicas.
     let holding: [FairShare]
-    /// Shards led, of each member. Never more than it holds, so that weight alone decides.
+    /// Each member's share of leaderships. It depends only on weight, because the caps never apply to it.
     let leading: [FairShare]
-    /// The number of each member's zone, and the members in each zone.
+    /// The zone number of each member, and the member count of each zone.
     let zones: [Int]
     let population: [Int]
 
-    /// The shares of these members, of which there is at least one.
+    /// `members` must not be empty.
     init(members: [HashRing.Member], shardCount: Int, replicationFactor: Int) {
         let replicas = min(replicationFactor, members.count)
         var numbers: [String: Int] = [:]

@@ -1,10 +1,10 @@
-/// The shards that each node holds, in order: the other direction of ``Placement/holders``, one node behind the other.
+/// The shards of each node, in one flat array: the inverse of `Placement.holders`.
 struct HoldingsByNode {
     private var shards: [Int]
-    /// Where each node's shards begin, and, one further, where they end.
+    /// A node's shards are at `starts[node]..<starts[node + 1]`.
     private var starts: [Int]
 
-    /// What the nodes of a placement hold, in which every shard has all its replicas.
+    /// Every shard of `placement` must have all its replicas.
     init(of placement: Placement) {
         shards = Array(repeating: 0, count: placement.holders.count)
         starts = [0]
@@ -17,6 +17,5 @@ struct HoldingsByNode {
         }
     }
 
-    /// The shards that `node` holds.
     subscript(node: Int) -> ArraySlice<Int> { shards[starts[node]..<starts[node + 1]] }
 }

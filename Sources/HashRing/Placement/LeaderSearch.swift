@@ -1,8 +1,7 @@
-/// A search, in breadth, for a node that could lead one shard more, along shards that could change their leader.
+/// A breadth-first search for a node that can lead one more shard. Its edges are possible changes of leader.
 struct LeaderSearch {
-    /// The shards that were come by: the first, and all that the nodes reached lead.
+    /// The shards visited: the first one, and those led by the nodes reached.
     private(set) var shards: [Int]
-    /// The node that was found.
     private(set) var nodeWithRoom: Int?
     /// For each node reached, the shard that it would lead.
     private var leading: [Int]
@@ -13,15 +12,15 @@ struct LeaderSearch {
         leading = Array(repeating: -1, count: placement.held.count)
     }
 
-    /// The shard that this node, which the search has reached, would lead.
+    /// The shard that a reached node would lead.
     func shard(ledBy node: Int) -> Int { leading[node] }
 
-    /// Notes that `node` could lead `shard`.
+    /// Records that `node` could lead `shard`.
     mutating func reach(_ node: Int, through shard: Int) {
         leading[node] = shard
     }
 
-    /// Searches until a node with room is found or all are reached that can be.
+    /// Searches until it finds a node below its limit or has visited all reachable nodes.
     mutating func run(in placement: Placement) {
         var next = 0
         while next < shards.count {

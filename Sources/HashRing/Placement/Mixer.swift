@@ -5,26 +5,24 @@
 package struct Mixer: RandomNumberGenerator, Sendable {
     private var state: UInt64
 
-    /// The stream of this seed.
     package init(seed: UInt64) {
         state = seed
     }
 
-    /// The stream that belongs to a node.
+    /// Seeds the stream with a node's id.
     init(node: NodeID) {
         let low = UInt64(truncatingIfNeeded: node.rawValue)
         let high = UInt64(truncatingIfNeeded: node.rawValue >> 64)
         state = Self.finalize(Self.finalize(low &+ Self.gamma) ^ high)
     }
 
-    /// The next 64 bits.
     package mutating func next() -> UInt64 {
         state &+= Self.gamma
         return Self.finalize(state)
     }
 
-    /// The next number below `bound`, by multiplication (Lemire, ACM TOMACS 29, 2019); for a bound of at most 1024 it is
-    /// uneven by less than one part in 2^22, and needs no second draw.
+    /// The next number below `bound`, by multiplication (Lemire, ACM TOMACS 29, 2019). For bounds up to 1024 the bias
+    /// is below 2^-22, so no rejection step is needed.
     mutating func next(below bound: Int) -> Int {
         Int(truncatingIfNeeded: ((next() >> 32) &* UInt64(truncatingIfNeeded: bound)) >> 32)
     }

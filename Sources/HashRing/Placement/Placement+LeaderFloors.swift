@@ -1,8 +1,8 @@
 extension Placement {
-    /// Hands leaderships on until no node leads fewer shards than its share, rounded down, as far as its replicas allow.
+    /// Moves leaderships until every node has its minimum (`FairShare.floor`), as far as its replicas allow.
     ///
-    /// The limit alone bounds only the busiest: with 16 shards, four nodes that lead four each leave nothing to a fifth. A
-    /// change of leader copies nothing, so here, unlike among replicas, evenness is cheap.
+    /// The upper limit is not enough: with 16 shards, four nodes could lead four each and a fifth none. A change of
+    /// leader copies no data, so this balancing is cheap.
     mutating func raiseLeaders() {
         let floors = shares.leading.map(\.floor)
         guard led.indices.contains(where: { led[$0] < floors[$0] }) else { return }
@@ -12,14 +12,14 @@ extension Placement {
         }
     }
 
-    /// Gives `root` one more leadership along a shortest path (Ford and Fulkerson 1956) that ends at a node above its
-    /// floor: of several at the end of such a path, one that is the farthest above.
+    /// Gives `root` one more leadership along a shortest path to a node above its floor (Ford and Fulkerson 1956).
+    /// Prefers the node with the largest surplus.
     private mutating func addLeadership(to root: Int, floors: [Int], shards: HoldingsByNode) -> Bool {
-        // For each node reached: the shard whose leadership it would hand on, and to whom; the root hands on nothing.
-        var handing = [Int](repeating: -1, count: led.count)
-        var taker = handing
+        // For each node reached except the root: the shard that it would stop leading, and the new leader.
+        var givenShard = [Int](repeating: -1, count: led.count)
+        var newLeader = givenShard
         var queue = [root]
-        taker[root] = root
+        newLeader[root] = root
         var next = 0
         while next < queue.count {
             let node = queue[next]
@@ -27,9 +27,9 @@ extension Placement {
             var donor: Int?
             for shard in shards[node] {
                 let leader = leaders[shard]
-                guard taker[leader] < 0 else { continue }
-                handing[leader] = shard
-                taker[leader] = node
+                guard newLeader[leader] < 0 else { continue }
+                givenShard[leader] = shard
+                newLeader[leader] = node
                 queue.append(leader)
                 let surplus = led[leader] - floors[leader]
                 if surplus > donor.map({ led[$0] - floors[$0] }) ?? 0 { donor = leader }
@@ -38,8 +38,8 @@ extension Placement {
                 led[node] -= 1
                 led[root] += 1
                 while node != root {
-                    leaders[handing[node]] = taker[node]
-                    node = taker[node]
+                    leaders[givenShard[node]] = newLeader[node]
+                    node = newLeader[node]
                 }
                 return true
             }

@@ -1,26 +1,26 @@
 extension Placement {
-    /// Finds leaders for the shards whose replicas were all at their limit.
+    /// Finds leaders for the shards whose holders were all at their leader limit.
     ///
-    /// Leadership is handed on along a shortest path to a node with room. Where there is none, a node with room first
-    /// takes a replica of one of the shards that the search came by: that is rare (few shards, small zones).
+    /// Leaderships shift along a shortest path to a node below its limit. If there is no path, such a node first takes
+    /// over a replica of a visited shard. That is rare: it needs few shards or small zones.
     mutating func completeLeaders() {
         for shard in 0..<shardCount where leaders[shard] < 0 {
             var search = LeaderSearch(from: shard, in: self)
             search.run(in: self)
             if let node = search.nodeWithRoom {
-                hand(on: search, to: node)
+                shiftLeaders(along: search, to: node)
             } else if let node = admitLeader(among: search.shards) {
                 search.reach(node.leader, through: node.shard)
-                hand(on: search, to: node.leader)
+                shiftLeaders(along: search, to: node.leader)
             } else {
-                // The rank in a shard is by time of proposal: the first would have led it, had there been no limit.
+                // Fall back to the earliest proposer, which would be the leader if there were no limit.
                 leaders[shard] = holders[shard * shares.replicas]
                 led[leaders[shard]] += 1
             }
         }
     }
 
-    private mutating func hand(on search: LeaderSearch, to last: Int) {
+    private mutating func shiftLeaders(along search: LeaderSearch, to last: Int) {
         led[last] += 1
         var node = last
         while node >= 0 {
@@ -31,8 +31,8 @@ extension Placement {
         }
     }
 
-    /// Makes a node with room to lead hold one of these shards, in the place of another node: as one more replica of
-    /// it, or in exchange for one.
+    /// Moves a replica of one of `shards` to a node below its leader limit, if necessary in exchange for another
+    /// replica.
     private mutating func admitLeader(among shards: [Int]) -> (leader: Int, shard: Int)? {
         for exchanging in [false, true] {
             for node in held.indices where led[node] < leadingLimits[node] {

@@ -1,24 +1,22 @@
 extension Placement {
-    /// Lets every node propose itself to all shards, in an order of its own and at the pace of its fair share. A shard
-    /// takes the first that its zones allow; a node stops at its limit.
+    /// Assigns replicas by proposals. Each node proposes itself to all shards in its own random order, at a rate
+    /// proportional to its fair share. A shard accepts the earliest proposals that the zone limit allows. A node stops
+    /// at its limit.
     ///
-    /// Without that limit, a shard's nodes are the first of a fixed order that does not depend on who else is there:
-    /// this is rendezvous hashing (Thaler and Ravishankar, IEEE/ACM ToN 6:1, 1998), and what joins or leaves moves
-    /// nothing but its own replicas. A score would be an independent random number a node and shard; here it is the
-    /// rank in a permutation, as in Maglev (Eisenbud et al., NSDI 2016, section 3.4), divided by the pace. A node's good
-    /// ranks are then as many as its share, not as many as chance gives: with three replicas that leaves 5/16 of the
-    /// variance of its load, so that the limit is met less often. Only what the limit turns away can move without need.
+    /// Without node limits this is rendezvous hashing (Thaler and Ravishankar, IEEE/ACM ToN 6:1, 1998): a join or leave
+    /// moves only that node's replicas. The score is a rank in a permutation, as in Maglev (Eisenbud et al., NSDI 2016,
+    /// section 3.4), divided by the rate. With three replicas, loads then have 5/16 of the variance that independent
+    /// scores give. So fewer nodes reach their limit, and fewer replicas move needlessly.
     ///
-    /// Proposals are made and put in order by stretches of time. A node makes them until it is full when a stretch begins;
-    /// what it proposes after it became full is not heard.
+    /// Proposals are generated and sorted one time window at a time.
     mutating func collectProposals(of members: [HashRing.Member]) {
         var proposers = proposers(for: members)
-        var batch = ProposalBatch(stretchBits: Proposer.unitBits - Self.stretchesInUnit.trailingZeroBitCount)
+        var batch = ProposalBatch(windowBits: Proposer.unitBits - Self.windowsPerUnit.trailingZeroBitCount)
         var closed = ClosedShards(shardCount: shardCount)
         var missing = shardCount * shares.replicas
-        for _ in 0..<Self.horizon * Self.stretchesInUnit where missing > 0 {
+        for _ in 0..<Self.horizon * Self.windowsPerUnit where missing > 0 {
             for node in proposers.indices where held[node] < holdingLimits[node] {
-                proposers[node].propose(before: batch.end, to: &batch, passing: closed)
+                proposers[node].propose(before: batch.end, to: &batch, skipping: closed)
             }
             batch.sort()
             for proposal in batch.proposals where accepts(proposal) {
@@ -36,11 +34,11 @@ extension Placement {
 
     private func proposers(for members: [HashRing.Member]) -> [Proposer] {
         let shards = (0..<shardCount).map { UInt16(truncatingIfNeeded: $0) }
-        let zonePaces = zonePaces()
+        let zoneRates = zoneRates()
         return members.indices.map { node in
             let zone = zones[node]
             return Proposer(
-                id: members[node].id, node: node, zone: zone, pace: shares.holding[node].value * zonePaces[zone],
+                id: members[node].id, node: node, zone: zone, rate: shares.holding[node].value * zoneRates[zone],
                 shards: shards)
         }
     }
@@ -50,7 +48,7 @@ extension Placement {
             && accepts(proposal.shard, proposal.node)
     }
 
-    /// Whether a shard's zones leave room for this node, which does not hold it.
+    /// Whether the zone limit allows adding `node` to `shard`. The node must not hold the shard yet.
     func accepts(_ shard: Int, _ node: Int) -> Bool {
         guard shares.zoneLimit < shares.replicas else { return true }
         let zone = zones[node]
@@ -70,13 +68,12 @@ extension Placement {
         }
     }
 
-    /// How much faster than their fair shares the nodes of each zone propose.
+    /// The factor on the proposal rate of each zone's nodes.
     ///
-    /// Where a zone may hold fewer replicas of a shard than it has nodes, these get in each other's way, the more the
-    /// larger the part x of its places that the zone should fill; they would stay below their share. The whole of the
-    /// loss is about -ln(1 - x) / x. Half of it, 1 / (1 - x / 2), is made good, which leaves the rest to the
-    /// limits: by measurement the least is moved that way, as this factor itself changes with the members.
-    private func zonePaces() -> [Double] {
+    /// If a zone has more nodes than it may hold replicas of a shard, they compete and stay below their share. The
+    /// exact correction is about -ln(1 - x) / x, where x is the zone's share of its capacity. This uses the weaker 1 /
+    /// (1 - x / 2), which moves fewer replicas, because the factor itself changes with the members.
+    private func zoneRates() -> [Double] {
         guard shares.zoneLimit < shares.replicas else {
             return Array(repeating: 1, count: shares.population.count)
         }
@@ -88,11 +85,11 @@ extension Placement {
         }
     }
 
-    /// Units of time after which no more proposals are awaited. Of three places a shard, one unit fills three quarters,
-    /// three units all but one in four hundred; what is open after eight is left to `completeReplicas`.
+    /// The time units after which proposals stop. With three replicas, one unit assigns 75 % of them and three units
+    /// 99.75 %. `completeReplicas` assigns the rest.
     private static let horizon = 8
 
-    /// Stretches of time in a unit, a power of two. In longer ones more proposals are sorted that will be refused; in
-    /// shorter ones each node has few at a time.
-    private static let stretchesInUnit = 8
+    /// Windows per time unit, a power of two. Longer windows sort more proposals that are then refused. Shorter ones
+    /// have more overhead per proposal.
+    private static let windowsPerUnit = 8
 }

@@ -1,9 +1,8 @@
 extension Placement {
-    /// Finds nodes for the replicas that no proposal filled, by augmenting paths (Ford and Fulkerson 1956): a node with
-    /// room takes a replica over from one without, and so on, until the shard has found its node.
+    /// Assigns the remaining replicas by augmenting paths (Ford and Fulkerson 1956): a full node takes the replica and
+    /// passes one of its others on, until a node has room.
     ///
-    /// Fair shares spread evenly over the shards are a fractional flow within all limits, so an integral one exists, and
-    /// so does such a path, as long as a replica is missing.
+    /// A path always exists. The fair shares are a fractional flow within all limits, so there is an integral flow too.
     mutating func completeReplicas() {
         for shard in 0..<shardCount {
             while filled[shard] < shares.replicas, addReplica(to: shard) {}
@@ -18,14 +17,14 @@ extension Placement {
         var giver = [Int](repeating: -1, count: held.count)
         var queue = held.indices.filter { !holds($0, shard) && accepts(shard, $0) }
         for node in queue { taking[node] = shard }
-        // The emptiest first: what is compared is the held part of each limit; then the lower number.
+        // Lowest load relative to the limit first, then lowest number.
         queue.sort { (held[$0] * holdingLimits[$1], $0) < (held[$1] * holdingLimits[$0], $1) }
         var next = 0
         while next < queue.count {
             let node = queue[next]
             next += 1
             if held[node] < holdingLimits[node] {
-                follow(taking, giver, to: node)
+                shiftReplicas(taking, giver, to: node)
                 return true
             }
             for other in 0..<shardCount where other != shard && holds(node, other) {
@@ -40,7 +39,7 @@ extension Placement {
         return false
     }
 
-    private mutating func follow(_ taking: [Int], _ giver: [Int], to last: Int) {
+    private mutating func shiftReplicas(_ taking: [Int], _ giver: [Int], to last: Int) {
         var node = last
         while giver[node] >= 0 {
             replace(giver[node], by: node, in: taking[node])

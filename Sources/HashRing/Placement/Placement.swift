@@ -1,19 +1,19 @@
-/// A placement while it is made.
+/// The working state of the placement algorithm.
 ///
-/// Members are numbered in order of identity, shards from zero; -1 stands for none.
+/// Members are numbered in order of id, shards from zero. -1 means none.
 struct Placement {
     let shardCount: Int
     let shares: FairShares
     /// Zone of each member.
     let zones: [Int]
-    /// Most replicas of each member, and most shards that it leads.
+    /// Each member's maximum number of replicas and of leaderships.
     let holdingLimits: [Int]
     let leadingLimits: [Int]
-    /// Members that hold each shard: `shares.replicas` places a shard, of which the first `filled` are taken, in order
-    /// of proposal.
+    /// The holders of each shard in order of proposal: `shares.replicas` elements per shard, of which the first
+    /// `filled[shard]` are valid.
     var holders: [Int]
     var filled: [Int]
-    /// Replicas of each member.
+    /// The replica count of each member.
     var held: [Int]
     /// Leader of each shard, and shards led by each member.
     var leaders: [Int]
@@ -49,7 +49,6 @@ struct Placement {
         return holders[first..<first + filled[shard]]
     }
 
-    /// Whether `node` holds `shard`.
     func holds(_ node: Int, _ shard: Int) -> Bool {
         let first = shard * shares.replicas
         for place in first..<first + filled[shard] where holders[place] == node { return true }
@@ -61,7 +60,7 @@ struct Placement {
         zones[new] == zones[old] || accepts(shard, new)
     }
 
-    /// Puts one node in the place of another; if that was the leader, the shard has none.
+    /// Moves a replica from `old` to `new`. If `old` was the leader, the shard is left without one.
     mutating func replace(_ old: Int, by new: Int, in shard: Int) {
         let first = shard * shares.replicas
         for place in first..<first + filled[shard] where holders[place] == old { holders[place] = new }

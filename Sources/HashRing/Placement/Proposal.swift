@@ -1,11 +1,10 @@
-/// A node's proposal of itself to a shard, in one word: proposals are sorted by the thousand.
+/// A node's offer to hold a shard, packed into one word for fast sorting.
 ///
-/// The order is that in which they are heard: by time, and of those at the same time by the node's number. A node makes
-/// no two proposals at a time.
+/// Proposals are ordered by time, then by node. A node never makes two at the same time.
 struct Proposal: Comparable {
     private let bits: UInt64
 
-    /// The proposal that `node` makes to `shard`, `time` ticks after the beginning.
+    /// `time` is in ticks since the start.
     init(time: UInt64, node: Int, shard: Int) {
         bits =
             time << (Self.nodeBits + Self.shardBits)
@@ -19,7 +18,7 @@ struct Proposal: Comparable {
 
     static func < (left: Proposal, right: Proposal) -> Bool { left.bits < right.bits }
 
-    /// Enough for `Limits.members` and `Limits.shards`. They leave 44 bits to the time, which is 16 units of it.
+    /// Enough for `Limits.members` and `Limits.shards`. The remaining 44 bits hold 16 time units.
     private static let nodeBits: UInt64 = 10
     private static let shardBits: UInt64 = 10
 }

@@ -1,24 +1,23 @@
-/// The proposals of one stretch of time after another, each put in order by a bucket sort.
+/// The proposals of one time window, ordered by a bucket sort.
 ///
-/// They are spread evenly over a stretch, so with a bucket for each the insertion sort that follows has next to nothing
-/// left to do. (A calendar queue, which does the same for one proposal at a time, took two to three times as long.)
+/// Proposals are spread evenly over the window, so the final insertion sort has little to do.
 struct ProposalBatch {
-    /// When the stretch ends: no proposal is at this time or later.
-    var end: UInt64 { opening + 1 << stretchBits }
+    /// The exclusive end of the window.
+    var end: UInt64 { start + 1 << windowBits }
     /// The proposals; in order once ``sort()`` was called.
     private(set) var proposals: [Proposal] = []
 
-    private var opening: UInt64 = 0
-    private let stretchBits: UInt64
+    private var start: UInt64 = 0
+    private let windowBits: UInt64
     private let bucketBits: UInt64
-    /// Where the next proposal of each bucket goes, while they are sorted.
+    /// The next output position of each bucket during the sort.
     private var places: [Int]
     private var unsorted: [Proposal] = []
 
-    /// The batch of the first stretch; one takes 2^`stretchBits` ticks.
-    init(stretchBits: Int) {
-        self.stretchBits = UInt64(stretchBits)
-        bucketBits = UInt64(stretchBits - Self.bucketCount.trailingZeroBitCount)
+    /// Starts at the first window. A window is 2^`windowBits` ticks long.
+    init(windowBits: Int) {
+        self.windowBits = UInt64(windowBits)
+        bucketBits = UInt64(windowBits - Self.bucketCount.trailingZeroBitCount)
         places = Array(repeating: 0, count: Self.bucketCount)
     }
 
@@ -26,15 +25,13 @@ struct ProposalBatch {
         proposals.append(proposal)
     }
 
-    /// Goes on to the next stretch.
     mutating func advance() {
-        opening = end
+        start = end
         proposals.removeAll(keepingCapacity: true)
     }
 
-    /// Puts the proposals in order.
     mutating func sort() {
-        if proposals.count > Self.fewProposals { distribute() }
+        if proposals.count > Self.insertionSortLimit { distribute() }
         for index in proposals.indices.dropFirst() {
             let proposal = proposals[index]
             var place = index
@@ -60,11 +57,11 @@ struct ProposalBatch {
     }
 
     private func bucket(of proposal: Proposal) -> Int {
-        Int(truncatingIfNeeded: (proposal.time - opening) >> bucketBits)
+        Int(truncatingIfNeeded: (proposal.time - start) >> bucketBits)
     }
 
-    /// Buckets of a stretch, a power of two: about as many as a stretch of 1024 shards has proposals.
+    /// A power of two close to the number of proposals per window at 1024 shards.
     private static let bucketCount = 512
-    /// So many are sorted by insertion alone.
-    private static let fewProposals = 32
+    /// Up to this many proposals are sorted by insertion alone.
+    private static let insertionSortLimit = 32
 }

@@ -1,12 +1,11 @@
-/// One node's proposals: every shard once, in an order of the node's own, one in each interval.
+/// Generates one node's proposals: one per interval, and each shard once.
 ///
-/// Where in its interval a proposal falls, its phase, goes by the golden ratio's multiples modulo one, which spread evenly.
-/// One phase for all of a node's proposals would put the whole node early or late, and its load by half a replica up or down.
+/// The order of shards is a Fisher-Yates shuffle that depends only on the node's id and the number of shards.
 ///
-/// The order is a uniform permutation, drawn one step at a time (Fisher and Yates), and depends on the node's identity
-/// and the number of shards alone.
+/// The offset within each interval, the *phase*, follows multiples of the golden ratio, which spread evenly. A constant
+/// phase would make a node always early or late and shift its load by up to half a replica.
 struct Proposer {
-    /// Ticks, as a power of two, in which a node proposes itself to as many shards as its pace says.
+    /// A time unit is 2^`unitBits` ticks.
     static let unitBits = 40
 
     private let node: Int
@@ -15,38 +14,32 @@ struct Proposer {
     private var order: [UInt16]
     private var position = 0
     private let interval: UInt64
-    /// When the interval of the next proposal begins, and which part of it, in units of 2^-64, passes before the proposal.
-    private var opening: UInt64 = 0
+    /// The start of the next interval, and the proposal's offset in it in units of 2^-64 intervals.
+    private var start: UInt64 = 0
     private var phase: UInt64
 
-    /// The proposals of a node.
-    ///
-    /// - Parameters:
-    ///   - id: the node's identity, from which its order is drawn.
-    ///   - node, zone: its number and that of its zone.
-    ///   - pace: proposals in a unit of time; above zero. It is made by IEEE additions, multiplications and divisions
-    ///     only, which give the same bits on every machine.
-    ///   - shards: every shard, in any order that is the same for all.
-    init(id: NodeID, node: Int, zone: Int, pace: Double, shards: [UInt16]) {
+    /// `rate` is the positive number of proposals per time unit. Compute it only with basic IEEE arithmetic, which is
+    /// identical on every machine. `shards` must have the same order for all nodes.
+    init(id: NodeID, node: Int, zone: Int, rate: Double, shards: [UInt16]) {
         self.node = node
         self.zone = zone
         mixer = Mixer(node: id)
         order = shards
-        interval = UInt64(Double(UInt64(1) << UInt64(Self.unitBits)) / pace)
+        interval = UInt64(Double(UInt64(1) << UInt64(Self.unitBits)) / rate)
         phase = mixer.next()
     }
 
-    /// Makes the proposals that are due before `end`; those that are known to be refused are passed over.
-    mutating func propose(before end: UInt64, to batch: inout ProposalBatch, passing closed: ClosedShards) {
+    /// Adds the proposals due before `end` to `batch`, except those to closed shards.
+    mutating func propose(before end: UInt64, to batch: inout ProposalBatch, skipping closed: ClosedShards) {
         while position < order.count {
-            let time = opening + interval.multipliedFullWidth(by: phase).high
+            let time = start + interval.multipliedFullWidth(by: phase).high
             guard time < end else { return }
-            // What stands before the position is never looked at again, so the shard drawn is not put there.
+            // Half a swap is enough: elements before `position` are never read again.
             let drawn = position + mixer.next(below: order.count - position)
             let shard = Int(order[drawn])
             order[drawn] = order[position]
             position += 1
-            opening += interval
+            start += interval
             phase &+= Mixer.gamma
             if !closed.refuses(zone, at: shard) { batch.append(Proposal(time: time, node: node, shard: shard)) }
         }

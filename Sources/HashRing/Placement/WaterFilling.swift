@@ -1,7 +1,7 @@
-/// Divides a total by weight among members, none above its capacity, no zone above its own.
+/// Divides a total among members by weight, within the capacities of members and zones.
 ///
-/// The level is what one unit of weight receives. All members rise with it together; a member or a zone that is full
-/// first stays where it is, and the others share the rest.
+/// The *level* is the amount per unit of weight. It rises equally for all members. A member or zone that becomes full
+/// is frozen, and the others share the rest.
 struct WaterFilling {
     private let weights: [Int]
     private let zones: [Int]
@@ -32,7 +32,7 @@ struct WaterFilling {
         }
     }
 
-    /// Fixes the members or the zone that are full at the lowest level, if that is below the common one.
+    /// Freezes the members or the zone that become full first. Returns false if none becomes full.
     private mutating func freezeFirstFull() -> Bool {
         let open = shares.indices.filter { shares[$0] == nil }
         guard let heaviest = open.max(by: { weights[$0] < weights[$1] }) else { return false }

@@ -1,14 +1,16 @@
-/// A ring that grows and shrinks by single members around a size, from a seed.
-package struct RingScenario: Sendable, CustomStringConvertible {
-    package let shardCount: Int
-    package let nodes: Int
-    /// Zones among which members are drawn; 1 for no zones.
-    package let zones: Int
-    /// Weights among which members are drawn.
-    package let weights: [Int]
-    package let seed: UInt64
+import HashRing
 
-    package init(shardCount: Int, nodes: Int, zones: Int = 1, weights: [Int] = [100], seed: UInt64 = 1) {
+/// A seeded series of joins and leaves around a given cluster size.
+struct RingScenario: Sendable, CustomStringConvertible {
+    let shardCount: Int
+    let nodes: Int
+    /// The number of zones to choose from.
+    let zones: Int
+    /// The weights to choose from.
+    let weights: [Int]
+    let seed: UInt64
+
+    init(shardCount: Int, nodes: Int, zones: Int = 1, weights: [Int] = [100], seed: UInt64 = 1) {
         self.shardCount = shardCount
         self.nodes = nodes
         self.zones = zones
@@ -16,20 +18,20 @@ package struct RingScenario: Sendable, CustomStringConvertible {
         self.seed = seed
     }
 
-    package var description: String {
+    var description: String {
         "\(shardCount) shards, \(nodes) nodes, \(zones) zones, weights \(weights), seed \(seed)"
     }
 
-    /// What was seen on the way.
-    package struct Outcome: Sendable {
-        package var joins = Movement()
-        package var leaves = Movement()
+    /// The measurements of a run.
+    struct Outcome: Sendable {
+        var joins = Movement()
+        var leaves = Movement()
         /// The largest ratios of load to fair share.
-        package var holdingRatio = 0.0
-        package var leadingRatio = 0.0
+        var holdingRatio = 0.0
+        var leadingRatio = 0.0
         /// Sums over all rings.
-        package var excesses = 0
-        package var zoneViolations = 0
+        var excesses = 0
+        var zoneViolations = 0
 
         fileprivate mutating func note(_ load: RingLoad) {
             holdingRatio = max(holdingRatio, load.holdingRatio)
@@ -39,9 +41,8 @@ package struct RingScenario: Sendable, CustomStringConvertible {
         }
     }
 
-    /// Lets members join up to an eighth above the size and leave down to an eighth below it, until there were at least
-    /// `steps` steps.
-    package func run(steps: Int) throws(HashRingError) -> Outcome {
+    /// Runs `steps` joins and leaves. The size moves between an eighth above and an eighth below `nodes`.
+    func run(steps: Int) throws(HashRingError) -> Outcome {
         var source = Mixer(seed: seed)
         var members = (0..<nodes).map { _ in newMember(&source) }
         var ring = try HashRing(members: members, shardCount: shardCount)

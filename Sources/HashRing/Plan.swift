@@ -1,13 +1,13 @@
 extension HashRing {
     /// One step from one placement to another.
     public struct Move: Hashable, Sendable {
-        /// What changes for a shard.
+        /// The kinds of steps.
         public enum Change: Hashable, Sendable {
-            /// The first node gives its replica up, the second takes one.
+            /// A replica moves from the first node to the second.
             case replace(NodeID, with: NodeID)
-            /// A node takes a replica where there were too few.
+            /// The shard gains a replica on this node.
             case add(NodeID)
-            /// A node gives a replica up that is one too many.
+            /// The shard loses its replica on this node.
             case remove(NodeID)
             /// The preferred leader is now this node.
             case lead(NodeID)
@@ -15,10 +15,10 @@ extension HashRing {
 
         /// The shard that changes.
         public let shard: ShardID
-        /// What changes for it.
+        /// The change to make.
         public let change: Change
 
-        /// A step.
+        /// Creates a step.
         public init(shard: ShardID, change: Change) {
             self.shard = shard
             self.change = change
@@ -33,9 +33,9 @@ extension HashRing {
         }
     }
 
-    /// The steps from one placement to another, in order of shard, a shard's replicas before its leadership.
+    /// The steps from one placement to another, ordered by shard. Replica changes come before the change of leader.
     ///
-    /// A shard that only one of the rings has is listed with the replicas that appear or vanish with it.
+    /// If only one ring has a shard, all its replicas are added or removed.
     public static func plan(from old: HashRing, to new: HashRing) -> [Move] {
         var moves: [Move] = []
         for shard in ShardID.all(count: max(old.shardCount, new.shardCount)) {

@@ -1,42 +1,39 @@
-/// How many replicas were copied in a series of steps, against the fewest by which each step could have been made.
-package struct Movement: Sendable {
-    /// One step.
-    package struct Step: Sendable {
-        /// Replicas copied.
-        package let copied: Int
-        /// The fewest possible. On a join: what the newcomer now holds, or what the others must give up to be within
-        /// their new limits, if that is more. On a leave: what the leaver held.
-        package let fewest: Int
-        /// The fewest by which this step or the one that undoes it can be made: a rule without memory copies as many both
-        /// ways, so a leave costs what the same node's join would force upon the others.
-        package let fewestBothWays: Int
-        /// Whether some member that stayed has another limit than before.
-        package let changesLimits: Bool
+import HashRing
 
-        /// Copied ÷ fewest; a step that needed nothing counts as one that needed a single copy.
-        package var ratio: Double { copied == fewest ? 1 : Double(copied) / Double(max(fewest, 1)) }
+/// The replicas copied in a series of joins or leaves, compared with the minimum.
+struct Movement: Sendable {
+    struct Step: Sendable {
+        /// Replicas copied.
+        let copied: Int
+        /// The minimum. For a join: the new node's replicas, or the others' surplus over their new limits if that is
+        /// larger. For a leave: the leaving node's replicas.
+        let fewest: Int
+        /// The larger minimum of this step and its reverse. A stateless placement copies equally in both directions.
+        let fewestBothWays: Int
+        /// Whether the limit of a remaining member changed.
+        let changesLimits: Bool
+
+        /// Copied ÷ minimum. A minimum of zero counts as one.
+        var ratio: Double { copied == fewest ? 1 : Double(copied) / Double(max(fewest, 1)) }
     }
 
-    package private(set) var steps: [Step] = []
+    private(set) var steps: [Step] = []
 
-    /// A series without a step.
-    package init() {}
-
-    /// Sum of what was copied ÷ sum of the fewest.
-    package var total: Double {
+    /// Total copies ÷ total minimum.
+    var total: Double {
         let fewest = steps.reduce(0) { $0 + $1.fewest }
         return fewest == 0 ? 1 : Double(steps.reduce(0) { $0 + $1.copied }) / Double(fewest)
     }
 
-    /// The steps in which all that stayed kept their limits.
-    package var steady: Movement {
+    /// The steps that changed no remaining member's limit.
+    var steady: Movement {
         var movement = Movement()
         movement.steps = steps.filter { !$0.changesLimits }
         return movement
     }
 
-    /// The same steps, each compared with the fewest for both ways.
-    package var bothWays: Movement {
+    /// The same steps, compared with `fewestBothWays`.
+    var bothWays: Movement {
         var movement = Movement()
         movement.steps = steps.map { step in
             Step(
@@ -46,21 +43,21 @@ package struct Movement: Sendable {
         return movement
     }
 
-    /// Which part of the steps has at most this ratio; 1 without any step.
-    package func part(within ratio: Double) -> Double {
+    /// The fraction of steps with at most this ratio; 1 if there are none.
+    func part(within ratio: Double) -> Double {
         steps.isEmpty ? 1 : Double(steps.count { $0.ratio <= ratio }) / Double(steps.count)
     }
 
-    /// The ratio that a part of the steps does not exceed: 0.5 for the median, 1 for the worst; 1 without any step.
-    package func quantile(_ part: Double) -> Double {
+    /// A quantile of the ratios: 0.5 is the median, 1 the worst. Returns 1 if there are no steps.
+    func quantile(_ part: Double) -> Double {
         let ratios = steps.map(\.ratio).sorted()
         guard let last = ratios.last else { return 1 }
         let index = Int(part * Double(ratios.count))
         return index < ratios.count ? ratios[index] : last
     }
 
-    /// Adds the step that `newcomer`'s arrival makes.
-    package mutating func addJoin(of newcomer: NodeID, from old: HashRing, to new: HashRing) {
+    /// Records a join.
+    mutating func addJoin(of newcomer: NodeID, from old: HashRing, to new: HashRing) {
         var entitlements = new.entitlements
         let position = entitlements.firstIndex { $0.member.id == newcomer }
         let arrival = position.map { RingLoad(of: new).held[$0] } ?? 0
@@ -69,8 +66,8 @@ package struct Movement: Sendable {
         add(from: old, to: new, fewest: (fewest, fewest), stayed: (old.entitlements, entitlements))
     }
 
-    /// Adds the step that `leaver`'s departure makes.
-    package mutating func addLeave(of leaver: NodeID, from old: HashRing, to new: HashRing) {
+    /// Records a leave.
+    mutating func addLeave(of leaver: NodeID, from old: HashRing, to new: HashRing) {
         var entitlements = old.entitlements
         let position = entitlements.firstIndex { $0.member.id == leaver }
         let departure = position.map { RingLoad(of: old).held[$0] } ?? 0
@@ -82,7 +79,7 @@ package struct Movement: Sendable {
             stayed: (entitlements, new.entitlements))
     }
 
-    /// The replicas of `ring` above the limits of `entitlements`, which are those of the same members.
+    /// The number of replicas above the limits. `entitlements` must list the members of `ring`.
     private static func surplus(of ring: HashRing, over entitlements: [HashRing.Entitlement]) -> Int {
         zip(RingLoad(of: ring).held, entitlements).reduce(0) { $0 + max(0, $1.0 - $1.1.holding.limit) }
     }

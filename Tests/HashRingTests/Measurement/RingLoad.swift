@@ -1,18 +1,19 @@
-/// What each member of a ring holds and leads, and how that compares with what it may.
-package struct RingLoad: Sendable {
-    /// Replicas held and shards led, of each member, in order of identity.
-    package let held: [Int]
-    package let led: [Int]
-    /// The largest of (replicas held ÷ fair share), and of (shards led ÷ fair share).
-    package let holdingRatio: Double
-    package let leadingRatio: Double
-    /// Members above a limit, of replicas or of shards led.
-    package let excesses: Int
-    /// Shards of which some zone holds more replicas than it must.
-    package let zoneViolations: Int
+import HashRing
 
-    /// Counts the load of `ring`.
-    package init(of ring: HashRing) {
+/// The load of each member of a ring, compared with its limits.
+struct RingLoad: Sendable {
+    /// Replicas held and shards led per member, sorted by id.
+    let held: [Int]
+    let led: [Int]
+    /// The largest of (replicas held ÷ fair share), and of (shards led ÷ fair share).
+    let holdingRatio: Double
+    let leadingRatio: Double
+    /// The number of members above their replica or leader limit.
+    let excesses: Int
+    /// The number of shards with more replicas in one zone than necessary.
+    let zoneViolations: Int
+
+    init(of ring: HashRing) {
         let entitlements = ring.entitlements
         var held = [Int](repeating: 0, count: ring.members.count)
         var led = held
@@ -42,7 +43,7 @@ package struct RingLoad: Sendable {
         self.excesses = excesses
     }
 
-    /// The least number that allows all replicas of a shard to be placed with no more than that many in one zone.
+    /// The smallest limit per zone that allows all replicas of a shard to be placed.
     private static func replicasInOneZone(of ring: HashRing) -> Int {
         var population: [String: Int] = [:]
         for member in ring.members { population[member.zone, default: 0] += 1 }
