@@ -1,80 +1,132 @@
-/// The protocol's constants, each with its source. Durations are multiplied by local health where that is said.
+/// The protocol's constants, each with its source.
 ///
 /// Sources: *SWIM*: Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
 /// Protocol", 2002. *Lifeguard*: Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate
 /// Failure Detection", 2018. *memberlist*: HashiCorp's implementation with its LAN settings.
 public struct Parameters: Hashable, Sendable {
-    /// One member is probed each period (SWIM, section 3.1; 1 s in memberlist). Times local health.
+    /// The probe interval (SWIM, section 3.1; 1 s in memberlist). Scaled by local health.
     public var protocolPeriod: Duration = .seconds(1)
-    /// An answer later than this makes the prober ask relays. Above the round trip between continents' near halves
-    /// (150 ms); memberlist waits 500 ms, swift-cluster-membership 300 ms. Times local health.
+    /// The wait for a direct answer before relays are asked. It exceeds an intercontinental round trip (150 ms).
+    /// memberlist waits 500 ms, swift-cluster-membership 300 ms. Scaled by local health.
     public var probeTimeout: Duration = .milliseconds(250)
-    /// Since its start, after which a probe has failed. memberlist waits the whole period; what is saved here is
-    /// part of the faster detection. Times local health.
+    /// The total time after which a probe fails. memberlist waits the whole period. Scaled by local health.
     public var probeDeadline: Duration = .milliseconds(600)
-    /// After which a relay answers that it heard nothing: 80 % of what the prober waits for relays (Lifeguard, IV-A).
+    /// The time after which a relay sends a nack: 80 % of the prober's wait for relays (Lifeguard, IV-A).
     public var relayTimeout: Duration = .milliseconds(280)
     /// Relays asked when a direct probe fails (SWIM's k; 3 in memberlist).
     public var relays = 3
 
-    /// The shortest suspicion, times max(1, log10 n). memberlist's is 4 periods; a third of that is enough because
-    /// the suspect is told at once and again each gossip interval, and a refutation reaches all in about a second.
+    /// The shortest suspicion timeout, multiplied by max(1, log10 n). memberlist uses 4 periods. A third of that is
+    /// enough here, because the suspect is notified directly and a refutation spreads in about a second.
     public var suspicionTimeout: Duration = .milliseconds(1200)
-    /// The longest suspicion in shortest ones (`SuspicionMaxTimeoutMult` of memberlist; Lifeguard's beta).
-    public static let suspicionSpread = 6
+    /// The longest timeout as a multiple of the shortest (Lifeguard's beta; memberlist's `SuspicionMaxTimeoutMult`).
+    static let suspicionSpread = 6
     /// Independent confirmations that shorten a suspicion to the shortest (Lifeguard's K is 3; memberlist: 4 - 2).
     public static let confirmations = 2
-    /// The suspicion in shortest ones where nobody else could confirm: two members. Ours: half of the longest.
-    public static let unconfirmableSpread = 3
-    /// Members expected to probe a suspect out of turn for a second opinion. Of 6 expected, at least two with 98 %.
+    /// The multiple in a cluster of two, where no member can confirm: half of the longest timeout.
+    static let unconfirmableSpread = 3
+    /// The expected number of members that probe a suspect for a second opinion. With 6, at least two do so with a
+    /// probability of 98 %.
     public var secondOpinions = 6
-    /// By how much that number grows each time a suspicion has outlived another shortest timeout.
-    public static let secondOpinionGrowth = 4
+    /// The factor by which `secondOpinions` grows with each review of a suspicion.
+    static let secondOpinionGrowth = 4
 
-    /// Local health is below this (Lifeguard's S, 8; `AwarenessMaxMultiplier` of memberlist).
+    /// The exclusive upper bound of the health score (Lifeguard's S; memberlist's `AwarenessMaxMultiplier`).
     public static let healthCeiling = 8
-    /// An input later than its deadline by more than this means that *this* member stood still. Above the jitter of
-    /// a loaded event loop (10 ms), below what a suspicion can bear.
-    public var stallTolerance: Duration = .milliseconds(100)
-    /// What others get on top of the time lost to a stall: their answers are still in this member's socket.
-    public var stallGrace: Duration = .milliseconds(250)
+    /// An input that is later than this indicates a local pause. The value is above the jitter of a busy event loop (10
+    /// ms) and far below a suspicion timeout.
+    var stallTolerance: Duration = .milliseconds(100)
+    /// Extra time after a local pause, to read the answers that wait in the socket.
+    var stallGrace: Duration = .milliseconds(250)
 
-    /// Between two rounds of gossip while there is something to tell (200 ms in memberlist).
-    public var gossipInterval: Duration = .milliseconds(200)
-    /// Members told in a round (3 in memberlist).
-    public var gossipFanout = 3
+    /// The time between gossip rounds while rumors are pending (200 ms in memberlist).
+    var gossipInterval: Duration = .milliseconds(200)
+    /// Recipients per gossip round (3 in memberlist).
+    var gossipFanout = 3
     /// A rumor is sent this many times ceil(log10(n + 1)) by each member (SWIM's lambda; `RetransmitMult` 4).
-    public static let retransmitMultiplier = 4
-    /// For how long gossip also goes to the dead, so that they may refute (30 s in memberlist).
+    static let retransmitMultiplier = 4
+    /// How long dead members still get gossip, so that they can refute (30 s in memberlist).
     public var gossipToTheDead: Duration = .seconds(30)
 
-    /// Between two comparisons of whole views (30 s in memberlist), stretched so that a member's share of the bytes
-    /// does not grow with the cluster: see ``pushPullRows``.
+    /// The time between periodic comparisons of views (30 s in memberlist).
     public var pushPullInterval: Duration = .seconds(30)
-    /// Rows of full state that a member may move each ``pushPullFloor``: 32 (memberlist's `pushPullScaleThreshold`).
-    public static let pushPullRows = 32
-    /// Between two comparisons that a differing digest starts early, per ``pushPullRows`` members.
+    /// Rows that early comparisons may exchange per `pushPullFloor` (memberlist's `pushPullScaleThreshold`).
+    static let pushPullRows = 32
+    /// The minimum time between early comparisons, per `pushPullRows` members.
     public var pushPullFloor: Duration = .seconds(5)
 
-    /// Between two attempts to reach some of the dead, and a seed that nobody answers for. serf tries one each 30 s;
-    /// two survivors of five that were buried by each other would then look for each other for minutes.
-    public var reconnectInterval: Duration = .seconds(10)
-    /// The dead tried at once: as many as hear a round of gossip.
-    public static let reconnectFanout = 3
-    /// For how long the dead and the departed are remembered (`ReconnectTimeout` of serf: 24 h).
-    public var deadRetention: Duration = .seconds(24 * 60 * 60)
-    /// For the good-bye to be told before the member goes (5 s: `BroadcastTimeout` of serf).
-    public var leaveTimeout: Duration = .seconds(5)
-    /// A newcomer passes on what it was told when joining up to this many rows: what a few datagrams carry.
-    public static let newcomerTells = 64
-    /// Between the first attempts to join; doubled each time.
-    public var joinRetry: Duration = .seconds(1)
-    /// At most between two attempts to join.
-    public var joinRetryCeiling: Duration = .seconds(30)
+    /// The time between attempts to reach dead members and seeds. serf tries one member every 30 s. At that rate, two
+    /// survivors of five could need minutes to find each other.
+    var reconnectInterval: Duration = .seconds(10)
+    /// Dead members contacted per attempt, equal to the gossip fanout.
+    static let reconnectFanout = 3
+    /// How long members are remembered after they died or left (serf's `ReconnectTimeout`).
+    var deadRetention: Duration = .seconds(24 * 60 * 60)
+    /// The maximum time spent announcing a departure (serf's `BroadcastTimeout`).
+    var leaveTimeout: Duration = .seconds(5)
+    /// The largest state that a newcomer passes on as rumors: a few datagrams.
+    static let newcomerGossipRows = 64
+    /// The first delay between join attempts. It doubles with each attempt.
+    var joinRetry: Duration = .seconds(1)
+    /// The maximum delay between join attempts.
+    var joinRetryCeiling: Duration = .seconds(30)
 
-    /// The values above.
+    /// The defaults, which suit a local network.
     public static let lan = Parameters()
 
-    /// The values above; change what a network needs.
+    /// Creates the defaults.
     public init() {}
+}
+
+/// The fixed limits of the protocol.
+public enum Limits {
+    /// Maximum size of a sealed datagram. With IPv6 (40), UDP (8) and tunnel headers it fits the 1500 bytes of an
+    /// Ethernet frame. memberlist's `UDPBufferSize` is the same.
+    public static let datagramBytes = 1400
+    /// Bytes left for sealing: header (45), tag (16), and a few to spare.
+    public static let sealBytes = 64
+    /// Maximum size of a datagram before sealing.
+    public static let plainBytes = datagramBytes - sealBytes
+    /// Maximum length of a host: the longest DNS name (RFC 1035, section 2.3.4).
+    public static let hostBytes = 253
+    /// Maximum application data per record. Three records with the longest host still fit in a datagram.
+    public static let applicationBytes = 64
+    /// The greatest incarnation: at one refutation a microsecond it lasts 146,000 years.
+    public static let incarnation: UInt64 = 1 << 62
+    /// Maximum members in a view, including dead ones: four times the largest cluster tested.
+    public static let members = 4096
+    /// Maximum number of seeds: more than an operator lists by hand.
+    public static let seeds = 64
+    /// Seeds contacted per join attempt. One answer is enough, so two may be down.
+    static let seedsAtOnce = 3
+    /// Maximum suspecters per suspicion: the first one and the confirmations.
+    public static let suspecters = 1 + Parameters.confirmations
+    /// Maximum concurrent relayed pings. Three per second are expected at 20 % loss.
+    public static let relayedPings = 64
+    /// Maximum concurrent probes, including second opinions.
+    public static let probes = 8
+    /// Maximum expelled ids remembered. The oldest is dropped first; the registry keeps them all.
+    public static let expelled = 1024
+    /// Notices that a suspecter sends to the suspect: one per gossip interval, for two seconds.
+    static let suspicionNotices = 10
+}
+
+/// The reason why an input was refused. A refused input changes nothing.
+public enum MembershipError: Error, Hashable, Sendable {
+    /// The host is empty or longer than ``Limits/hostBytes``.
+    case hostLength(Int)
+    /// More application bytes than ``Limits/applicationBytes``.
+    case applicationLength(Int)
+    /// An incarnation above ``Limits/incarnation``.
+    case incarnationOutOfRange(UInt64)
+    /// More seeds than ``Limits/seeds``, or none.
+    case seedCount(Int)
+    /// More suspecters than ``Limits/suspecters``, or none.
+    case suspecterCount(Int)
+    /// A datagram larger than ``Limits/datagramBytes``.
+    case datagramSize(Int)
+    /// A full state of more rows than ``Limits/members``.
+    case stateCount(Int)
+    /// The member has left, or is leaving; only joining is possible now.
+    case departed
 }
