@@ -118,13 +118,13 @@ struct HostedGroup: Sendable {
         handedOut = .zero
     }
 
-    init(_ restored: RestoredNode.Group, seed: UInt64, now: Duration, mutations: Mutation) {
+    init(_ restored: RestoredNode.Group, seed: UInt64, now: Duration, rules: any RaftRules) {
         key = restored.key
         handedOut = restored.restored.applied
         generation = restored.generation
         raft = RaftGroup(
             id: restored.replica, settings: Settings(), restored: restored.restored, seed: seed, now: now,
-            mutations: mutations)
+            rules: rules)
     }
 
     /// Proposals whose outcome is not known yet.

@@ -92,7 +92,7 @@ struct NodeState: Sendable {
             let position = Int(found.key.number)
             if groups.indices.contains(position) {
                 groups[position] = HostedGroup(
-                    found, seed: seed, now: now.monotonic, mutations: faults.ofConsensus)
+                    found, seed: seed, now: now.monotonic, rules: faults.ofConsensus)
             }
         }
         let summaries = shards.map { restored.summaries[$0] }

@@ -68,7 +68,7 @@ extension NodeState {
         let generation = groups[position].generation + 1
         groups[position].raft = RaftGroup(
             id: replica, settings: Settings(), restored: .joining, seed: entropySeed(replica), now: now.monotonic,
-            mutations: faults.ofConsensus)
+            rules: faults.ofConsensus)
         groups[position].handedOut = .zero
         groups[position].generation = generation
         var write = GroupWrite(group: key)

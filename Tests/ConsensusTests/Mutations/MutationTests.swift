@@ -22,7 +22,7 @@ struct MutationTests {
                 group.addTask {
                     Mutation.all.indices.filter { $0 % 2 == half }.map { position in
                         let (name, fault) = Mutation.all[position]
-                        let differing = scenarios.filter { $0.run(mutations: fault) != $0.text }.map(\.name)
+                        let differing = scenarios.filter { $0.run(rules: fault) != $0.text }.map(\.name)
                         // Without optimisation there is time for what no scenario notices.
                         let simulation = isOptimised || differing.isEmpty ? Self.simulate(fault) : nil
                         return (position, Finding(name: name, scenarios: differing, simulation: simulation))
@@ -39,17 +39,17 @@ struct MutationTests {
         #expect(found >= 15 || !isOptimised, "the simulation alone must find most of them")
     }
 
-    @Test("cost nothing and change nothing while they are switched off")
+    @Test("are absent from the standard rules")
     func baseline() throws {
         for scenario in try Scenario.all() {
-            #expect(scenario.run(mutations: []) == scenario.text, "\(scenario.name)")
+            #expect(scenario.run(rules: StandardRaftRules()) == scenario.text, "\(scenario.name)")
         }
     }
 
-    private static func simulate(_ fault: Mutation) -> String? {
+    private static func simulate(_ fault: any RaftRules) -> String? {
         for seed in 1...seeds {
             var plan = Plan(seed: seed)
-            plan.mutations = fault
+            plan.rules = fault
             var simulation = Simulation(plan)
             if let violation = simulation.run() { return "seed \(seed): \(violation)" }
         }

@@ -30,12 +30,12 @@ struct QuorumTests {
                 let match = random.below(6)
                 values[id] = match
                 var peer = Progress(
-                    id: id, standing: Progress.Standing(of: id, in: configuration), next: LogIndex(9), now: .zero)
+                    id: id, lists: Progress.Lists(of: id, in: configuration), next: LogIndex(9), now: .zero)
                 peer.match = LogIndex(UInt64(match))
                 progress.append(peer)
             }
             let leader = Leader(progress: progress, first: LogIndex(1), heartbeatDue: .zero)
-            let found = leader.agreed({ $0.match }, mutations: []).map { Int($0.rawValue) }
+            let found = leader.quorumValue({ $0.match }, rules: StandardRaftRules()).map { Int($0.rawValue) }
             #expect(found == Self.agreed(values, configuration), "seed \(seed): \(configuration) \(values)")
         }
     }

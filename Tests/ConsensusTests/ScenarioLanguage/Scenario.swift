@@ -8,9 +8,9 @@ struct Scenario {
     let text: String
 
     /// Runs the commands and returns the text with the traces that they leave.
-    func run(mutations: Mutation = []) -> String {
+    func run(rules: any RaftRules = StandardRaftRules()) -> String {
         var group = ScenarioGroup()
-        group.mutations = mutations
+        group.rules = rules
         var lines: [String] = []
         for line in text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init) {
             if line.hasPrefix("> ") || line.hasPrefix("~ ") {

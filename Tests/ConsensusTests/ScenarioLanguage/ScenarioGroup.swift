@@ -19,7 +19,7 @@ struct ScenarioGroup {
     var now = Duration.zero
     var settings = Settings(
         electionTimeout: .milliseconds(1000), heartbeatInterval: .milliseconds(100), inflightMessages: 8)
-    var mutations: Mutation = []
+    var rules: any RaftRules = StandardRaftRules()
     var trace: [String] = []
 
     var ids: [ReplicaID] { replicas.keys.sorted() }
@@ -33,7 +33,7 @@ struct ScenarioGroup {
         disk.entries = restored.entries
         disk.durableApplied = restored.applied
         let group = RaftGroup(
-            id: id, settings: settings, restored: restored, seed: id.rawValue, now: now, mutations: mutations)
+            id: id, settings: settings, restored: restored, seed: id.rawValue, now: now, rules: rules)
         var replica = Replica(group: group, disk: disk, shownConfiguration: restored.configuration)
         replica.applied = restored.applied
         replica.shown = Wording.describe(group)

@@ -14,7 +14,7 @@ struct Plan: Sendable {
     var voterCrashes: UInt64
     var operations: [Operation]
     var steps = 1000
-    var mutations: Mutation = []
+    var rules: any RaftRules = StandardRaftRules()
 
     /// Links between replicas; times in microseconds, rates per thousand.
     struct Network: Sendable {

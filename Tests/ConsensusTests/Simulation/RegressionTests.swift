@@ -23,9 +23,9 @@ struct RegressionTests {
             fault = options["fault"]
         }
 
-        func run(_ fault: Mutation) -> String? {
+        func run(_ fault: any RaftRules) -> String? {
             var plan = Plan(seed: seed).keeping(kept)
-            plan.mutations = fault
+            plan.rules = fault
             var simulation = Simulation(plan)
             return simulation.run()
         }
@@ -44,7 +44,7 @@ struct RegressionTests {
         let regressions = try Self.all()
         #expect(regressions.count > 10)
         for regression in regressions {
-            let violation = regression.run([])
+            let violation = regression.run(StandardRaftRules())
             #expect(violation == nil, "\(regression.name)")
             guard let name = regression.fault, let known = Mutation.all.first(where: { $0.name == name }) else {
                 continue
@@ -63,7 +63,7 @@ struct RegressionTests {
         for (name, fault) in Mutation.all where only == nil || only == name {
             for seed in 1...20_000 as ClosedRange<UInt64> {
                 var plan = Plan(seed: seed)
-                plan.mutations = fault
+                plan.rules = fault
                 var simulation = Simulation(plan)
                 guard let violation = simulation.run() else { continue }
                 let kept = Minimiser.minimise(plan, violation)

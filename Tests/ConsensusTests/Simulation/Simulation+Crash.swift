@@ -65,7 +65,7 @@ extension Simulation {
         replicas[replica].seenCommit = applied
         replicas[replica].group = RaftGroup(
             id: id, settings: plan.settings, restored: restored, seed: random.next(), now: moment,
-            mutations: plan.mutations)
+            rules: plan.rules)
         settle(replica)
     }
 }

@@ -94,7 +94,7 @@ struct Simulation {
         let id = ReplicaID(UInt64(replicas.count + 1))
         let group = RaftGroup(
             id: id, settings: plan.settings, restored: .founding(founding), seed: random.next(), now: moment,
-            mutations: plan.mutations)
+            rules: plan.rules)
         replicas.append(
             SimulatedReplica(id: id, group: group, disk: SimulatedDisk(configuration: founding)))
         cut.append(0)

@@ -1,0 +1,64 @@
+/// Timeouts and flow control limits. Replicas of a group should use the same values, but differences are safe.
+public struct Settings: Hashable, Sendable {
+    /// The minimum election timeout. Each timeout is random, up to twice this value. It must be several times
+    /// `heartbeatInterval` and far above a network round trip (Raft, section 5.6).
+    public var electionTimeout: Duration
+    /// The time between a leader's heartbeats.
+    public var heartbeatInterval: Duration
+    /// Maximum bytes of entries per append. One entry always fits.
+    public var appendBytes: Int
+    /// Maximum entries per append.
+    public var appendEntries: Int
+    /// Maximum unacknowledged appends per follower.
+    public var inflightMessages: Int
+    /// Maximum unacknowledged bytes per follower.
+    public var inflightBytes: Int
+    /// Maximum bytes that a leader has accepted but not applied. Further proposals are refused.
+    public var unappliedBytes: Int
+    /// Maximum entries that a leader has accepted but not applied.
+    public var unappliedEntries: Int
+    /// Maximum bytes of committed entries per ``Ready``.
+    public var committedBytes: Int
+    /// Maximum committed entries per ``Ready``.
+    public var committedEntries: Int
+
+    /// The defaults suit replicas in one region. The Consensus article explains them.
+    public init(
+        electionTimeout: Duration = .milliseconds(1000),
+        heartbeatInterval: Duration = .milliseconds(150),
+        appendBytes: Int = 512 * 1024,
+        appendEntries: Int = 1024,
+        inflightMessages: Int = 64,
+        inflightBytes: Int = 4 * 1024 * 1024,
+        unappliedBytes: Int = 16 * 1024 * 1024,
+        unappliedEntries: Int = 16384,
+        committedBytes: Int = 1024 * 1024,
+        committedEntries: Int = 1024
+    ) {
+        self.electionTimeout = electionTimeout
+        self.heartbeatInterval = heartbeatInterval
+        self.appendBytes = appendBytes
+        self.appendEntries = appendEntries
+        self.inflightMessages = inflightMessages
+        self.inflightBytes = inflightBytes
+        self.unappliedBytes = unappliedBytes
+        self.unappliedEntries = unappliedEntries
+        self.committedBytes = committedBytes
+        self.committedEntries = committedEntries
+    }
+}
+
+/// The fixed limits of a group.
+package enum Limits {
+    /// Bytes counted per entry besides its payload: index, term and framing, rounded up.
+    static let entryOverhead = 32
+    /// Maximum command size: a quarter of a peer frame, so that one entry delays heartbeats only briefly (256 KiB take
+    /// 2 ms on a 1 Gbit/s link).
+    package static let commandBytes = 256 * 1024
+    /// Maximum number of voters. More would add latency for little gain.
+    package static let voters = 7
+    /// Maximum number of replicas, including learners.
+    package static let replicas = 32
+    /// Maximum number of reads that wait at one leader.
+    static let pendingReads = 4096
+}

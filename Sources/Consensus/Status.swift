@@ -1,0 +1,107 @@
+/// A replica's view of its group, for monitoring and for decisions outside of consensus.
+public struct Status: Hashable, Sendable {
+    /// The current role.
+    public let role: Role
+    /// The current term.
+    public let term: Term
+    /// The leader of the current term, if known. It may be this replica.
+    public let leader: ReplicaID?
+    /// The commit index.
+    public let commit: LogIndex
+    /// The last applied index.
+    public let applied: LogIndex
+    /// The index of the last entry.
+    public let lastIndex: LogIndex
+    /// The end of the compacted prefix.
+    public let base: LogMark
+    /// The active configuration: the last one applied.
+    public let configuration: Configuration
+    /// Whether a configuration change is in progress. Shut a removed replica down only after this is false on a leader
+    /// of the new configuration.
+    public let isChanging: Bool
+    /// Whether this is a leader that has applied an entry of its own term, so that changes and reads may start.
+    public let isEstablished: Bool
+    /// The target of the leadership transfer in progress.
+    public let transferee: ReplicaID?
+    /// On a leader: every replica including itself, in order of their ids. Empty elsewhere.
+    public let followers: [FollowerStatus]
+
+    /// The four roles.
+    public enum Role: Hashable, Sendable {
+        /// Follows a leader or waits for one; learners are always followers.
+        case follower
+        /// Runs a pre-vote.
+        case preCandidate
+        /// Runs an election.
+        case candidate
+        /// Accepts proposals and replicates them.
+        case leader
+    }
+}
+
+/// A leader's view of one replica.
+public struct FollowerStatus: Hashable, Sendable {
+    /// The replica's id.
+    public let id: ReplicaID
+    /// The last index known to match the leader's log and to be on the replica's disk.
+    public let match: LogIndex
+    /// Whether the replica is a learner.
+    public let isLearner: Bool
+    /// Whether the replica is a voter, or a learner that can be promoted (thesis, section 4.2.1).
+    public let isCaughtUp: Bool
+    /// Whether the replica answered within the last election timeout.
+    public let isActive: Bool
+    /// Whether the replica waits for a snapshot.
+    public let needsSnapshot: Bool
+}
+
+extension RaftGroup {
+    /// This replica's view of the group. O(replicas).
+    public var status: Status {
+        var transferee: ReplicaID?
+        var followers: [FollowerStatus] = []
+        var isEstablished = false
+        if case .leader(let leader) = role {
+            transferee = leader.transfer?.to
+            isEstablished = applied >= leader.first
+            followers = leader.progress.map { followerStatus(of: $0) }
+        }
+        return Status(
+            role: statusRole, term: term, leader: leaderID, commit: commit, applied: applied, lastIndex: log.last,
+            base: log.base, configuration: configuration,
+            isChanging: isChanging, isEstablished: isEstablished,
+            transferee: transferee, followers: followers)
+    }
+
+    private var statusRole: Status.Role {
+        switch role {
+        case .follower: .follower
+        case .preCandidate: .preCandidate
+        case .candidate: .candidate
+        case .leader: .leader
+        }
+    }
+
+    private func followerStatus(of peer: Progress) -> FollowerStatus {
+        let timeout = settings.electionTimeout
+        let isActive = peer.id == id || (peer.hasAnswered && clock - peer.lastHeard <= timeout)
+        let keepsUp = peer.catchUp.isCaughtUp(match: peer.match, now: clock, timeout: timeout)
+        var needsSnapshot = false
+        if case .snapshot = peer.mode { needsSnapshot = true }
+        return FollowerStatus(
+            id: peer.id, match: peer.match, isLearner: peer.lists.contains(.learner),
+            isCaughtUp: peer.isVoter || (isActive && keepsUp), isActive: isActive, needsSnapshot: needsSnapshot)
+    }
+
+    /// The time since a leader heard from a quorum, or since a follower heard from its leader. `nil` on a sole voter
+    /// and on a replica without a leader.
+    public func silence(now: Duration) -> Duration? {
+        switch role {
+        case .leader(let leader):
+            if isOnlyVoter { return nil }
+            return leader.quorumValue({ $0.id == id ? now : $0.lastHeard }, rules: rules).map { now - $0 }
+        case .follower(let follower): return follower.leader == nil ? nil : now - follower.lastContact
+        case .preCandidate, .candidate: return nil
+        }
+    }
+}
