@@ -1,6 +1,6 @@
 import CSQLite
 
-/// Why the store cannot go on. The description says what an operator can do about it.
+/// A failure of the store. Its description tells the operator what to do.
 public enum StoreError: Error, Hashable, Sendable {
     /// The disk has no room left.
     case diskFull(file: String)
@@ -8,17 +8,17 @@ public enum StoreError: Error, Hashable, Sendable {
     case readOnly(file: String)
     /// Another process uses the file.
     case locked(file: String)
-    /// The file's contents contradict themselves, or it is no database at all.
+    /// The file is corrupt or is not a database.
     case corrupt(file: String, detail: String)
     /// The file cannot be opened.
     case cannotOpen(file: String, detail: String)
-    /// The file is whole but belongs to something else: another cluster, another node, another shard.
+    /// The file is intact but belongs to another cluster, node, shard or program.
     case foreign(file: String, detail: String)
     /// The file was written by a later version of the program.
     case tooNew(file: String, version: Int)
-    /// Reading or writing failed below the database.
+    /// The operating system reported an I/O error.
     case failedIO(file: String, detail: String)
-    /// The database refused a statement: a fault of this program.
+    /// The database refused a statement, which is a bug in this program.
     case refused(file: String, detail: String)
 }
 
@@ -48,15 +48,15 @@ extension StoreError: CustomStringConvertible {
         }
     }
 
-    /// `SQLITE_IOERR_SHMSIZE`, a macro that Swift does not see.
+    /// `SQLITE_IOERR_SHMSIZE`, a macro that Swift does not import.
     private static let sharedMemorySize = SQLITE_IOERR | 19 << 8
 
-    /// What SQLite's result code means for `file`.
+    /// Converts an SQLite result code.
     init(code: Int32, message: String, file: String) {
         self =
             switch code & 0xFF {
             case SQLITE_FULL: .diskFull(file: file)
-            // The index of a write-ahead log could not grow: its memory is a file on the same disk.
+            // The WAL index could not grow. It is a memory-mapped file on the same disk.
             case SQLITE_IOERR where code == Self.sharedMemorySize: .diskFull(file: file)
             case SQLITE_READONLY, SQLITE_PERM: .readOnly(file: file)
             case SQLITE_BUSY, SQLITE_LOCKED, SQLITE_PROTOCOL: .locked(file: file)

@@ -1,10 +1,9 @@
-/// The folder of a node's shard files: which names there are, and which of them go.
+/// Names, installs and deletes the shard files of a node.
 ///
-/// A generation is never written twice: a snapshot that is installed gets the next one, so no file is ever put in the place of
-/// one that may be open.
+/// An installed snapshot always gets a new generation, so it never replaces a file that may be open.
 public enum ShardFolder {
-    /// What lies beside a shard's file, or is on its way to become one.
-    private static let endings = [".db", ".db-wal", ".db-shm", ".db-journal", ".db.part", ".db.part-journal"]
+    /// The suffixes of a shard file, of SQLite's auxiliary files and of partly received files.
+    private static let suffixes = [".db", ".db-wal", ".db-shm", ".db-journal", ".db.part", ".db.part-journal"]
 
     /// The name of a shard's file: `NNNN-GENERATION.db`.
     public static func name(shard: UInt16, generation: UInt64) -> String {
@@ -12,11 +11,11 @@ public enum ShardFolder {
         return "\(String(repeating: "0", count: max(0, 4 - number.count)))\(number)-\(generation).db"
     }
 
-    /// Deletes what no group refers to: files of other generations, of shards that are not here, and parts of files that were
-    /// on their way. Names that no node writes are left alone. At start, before any file is opened.
+    /// Deletes partial files and files that no group refers to. Files with unknown names are kept. Call it at start,
+    /// before any shard file is opened.
     ///
-    /// - Parameter keeping: the generation in use of each shard of which this node holds a replica.
-    /// - Returns: the names deleted.
+    /// - Parameter keeping: The current generation of each shard on this node.
+    /// - Returns: The names deleted.
     @discardableResult
     public static func discard(in folder: String, keeping: [UInt16: UInt64]) throws(StoreError) -> [String] {
         var discarded: [String] = []
@@ -28,17 +27,17 @@ public enum ShardFolder {
         return discarded
     }
 
-    /// Deletes one file with what lies beside it; it must be closed. Nothing happens when there is none.
+    /// Deletes a closed shard file and its auxiliary files, if they exist.
     public static func discard(shard: UInt16, generation: UInt64, in folder: String) throws(StoreError) {
         let stem = "\(folder)/\(name(shard: shard, generation: generation).dropLast(3))"
-        // The database first: it must never be opened without its write-ahead file.
-        for ending in endings { try Disk.delete(stem + ending) }
+        // Delete the database first, so that it can never be opened without its write-ahead file.
+        for suffix in suffixes { try Disk.delete(stem + suffix) }
         try Disk.sync(folder)
     }
 
-    /// Gives a received file its place, durably.
+    /// Durably renames a received file to the shard file of `generation`.
     ///
-    /// - Throws: ``StoreError`` when there is a file of that generation already, or the disk refuses.
+    /// - Throws: ``StoreError`` if that generation already exists or the disk fails.
     public static func place(
         _ received: String, shard: UInt16, generation: UInt64, in folder: String
     ) throws(StoreError) {
@@ -48,13 +47,13 @@ public enum ShardFolder {
         try Disk.move(received, to: place)
     }
 
-    /// What a name says, when it is one that a node writes.
+    /// Returns `nil` for a name that a node does not create.
     private static func parse(_ name: String) -> (shard: UInt16, generation: UInt64, isPart: Bool)? {
-        guard let ending = endings.last(where: name.hasSuffix) else { return nil }
-        let numbers = name.dropLast(ending.count).split(separator: "-", omittingEmptySubsequences: false)
+        guard let suffix = suffixes.last(where: name.hasSuffix) else { return nil }
+        let numbers = name.dropLast(suffix.count).split(separator: "-", omittingEmptySubsequences: false)
         guard numbers.count == 2, let shard = UInt16(numbers[0]), let generation = UInt64(numbers[1]),
-            name == self.name(shard: shard, generation: generation).dropLast(3) + ending
+            name == self.name(shard: shard, generation: generation).dropLast(3) + suffix
         else { return nil }
-        return (shard, generation, ending.contains(".part"))
+        return (shard, generation, suffix.contains(".part"))
     }
 }

@@ -1,13 +1,13 @@
-/// Checkpoints `node.db` from a background thread, on a connection of its own, so that a write waits for no checkpoint.
+/// Checkpoints `node.db` on a separate connection, so that writes do not wait for checkpoints.
 ///
-/// Owned by one thread, which must not be the log writer's; not `Sendable`. The writer goes on meanwhile: a checkpoint copies
-/// what was committed before it and starts the write-ahead file anew once nothing is left to copy.
+/// It belongs to one background thread, which must not be the log writer's. A checkpoint copies the earlier commits
+/// into the database. The write-ahead file restarts when nothing is left to copy.
 public final class LogCheckpointer {
     private let connection: Connection
     private let version: Statement
     private var lastVersion: Int64 = 0
 
-    /// Opens the file that a ``NodeLog`` has made.
+    /// Opens the file of an existing ``NodeLog``.
     public init(path: String) throws(StoreError) {
         connection = try Connection(path: path)
         try connection.execute("PRAGMA wal_autocheckpoint = 0")
@@ -15,12 +15,10 @@ public final class LogCheckpointer {
         version = try connection.prepare("PRAGMA data_version")
     }
 
-    /// Copies what was committed and syncs the file.
-    ///
-    /// - Returns: whether nothing was left to copy at that moment.
+    /// Copies committed pages into the database and syncs it. Returns whether all were copied.
     public func run() throws(StoreError) -> Bool { try connection.checkpoint(truncating: false) }
 
-    /// Whether the log was written since the last call. Costs no access to the disk.
+    /// Returns whether the log was written since the last call. Does not access the disk.
     public func sawWrites() throws(StoreError) -> Bool {
         guard try version.next() else { return false }
         let found = version.int(0)
@@ -29,10 +27,10 @@ public final class LogCheckpointer {
         return found != lastVersion
     }
 
-    /// Copies everything and empties the write-ahead file: for a log that is idle. A write that comes meanwhile waits only for
-    /// what was committed after the copying, which is mostly nothing.
+    /// Copies everything and empties the write-ahead file. Meant for an idle log. A concurrent write waits only for the
+    /// pages committed after the first copy, usually none.
     ///
-    /// - Returns: whether the write-ahead file is empty; `false` when a write came between.
+    /// - Returns: `false` if a concurrent write prevented the truncation.
     public func truncate() throws(StoreError) -> Bool {
         guard try run() else { return false }
         return try connection.checkpoint(truncating: true)

@@ -6,25 +6,32 @@
     import Darwin
 #endif
 
-/// SQLite reads a write-ahead file up to the first frame whose checksum is wrong, and takes that for the end: so it must be
-/// when power is lost in the middle of a write. But when a frame further up is damaged, everything behind it, synced and
-/// acknowledged long ago, is silently gone. For a log that has promised its contents to others that is worse than none.
-extension WriteAheadFile {
-    /// Looks whether what follows the first wrong frame can't be the rest of one write that was cut short. O(size of the file):
-    /// as much as SQLite itself reads when it opens it.
+/// SQLite's `-wal` file, which holds the commits that have not been checkpointed.
+package enum WriteAheadFile {
+    /// Returns its size, or 0 if it does not exist.
+    package static func bytes(of database: String) -> Int {
+        var status = stat()
+        return stat(database + "-wal", &status) == 0 ? Int(status.st_size) : 0
+    }
+
+    /// Detects damage in the middle of the write-ahead file.
     ///
-    /// Only for a database that syncs each commit before the next begins (`synchronous=FULL`): there a frame behind a commit
-    /// behind a wrong frame proves that the wrong one was on the disk before. Damage in the last transaction, to the file's
-    /// header, or that cuts the file short can't be told from a write that was cut short.
+    /// SQLite treats the first frame with a bad checksum as the end of the file. That is right after a torn write. But
+    /// if an earlier frame is damaged, it silently drops transactions that were acknowledged long ago.
     ///
-    /// - Throws: ``StoreError/corrupt(file:detail:)``; nothing is changed.
-    static func checkSynced(of database: String) throws(StoreError) {
+    /// The database must sync each commit before the next begins (`synchronous=FULL`). Then a bad frame, followed by a
+    /// commit and another frame, proves that the bad frame had been synced. Damage to the last transaction or to the
+    /// header, and a truncated file, look like a torn write and are not detected.
+    ///
+    /// - Complexity: O(size of the file), as for SQLite's own recovery.
+    /// - Throws: ``StoreError/corrupt(file:detail:)``. The file is not changed.
+    static func checkForDamage(of database: String) throws(StoreError) {
         let path = database + "-wal"
         guard Disk.exists(path) else { return }
         guard let file = FrameReader(try ReadableFile(path)) else { return }
         var checksum = file.checksum
         var position = 0
-        while let frame = file.frame(position), file.isOfThisRound(frame) {
+        while let frame = file.frame(position), file.isCurrent(frame) {
             let next = file.checksum(of: frame, after: checksum)
             guard next == FrameReader.Checksum(frame, at: 16) else { break }
             checksum = next
@@ -33,7 +40,7 @@ extension WriteAheadFile {
         let first = position
         var sawCommit = false
         while let frame = file.frame(position) {
-            if file.isOfThisRound(frame) {
+            if file.isCurrent(frame) {
                 if sawCommit {
                     throw .corrupt(
                         file: path, detail: "frame \(first + 1) is not what was written, and others follow that are")
@@ -56,7 +63,7 @@ private struct FrameReader {
             self.second = second
         }
 
-        /// As it is stored at that offset.
+        /// Reads a stored checksum.
         init(_ bytes: [UInt8], at offset: Int) {
             first = FrameReader.number(bytes, offset)
             second = FrameReader.number(bytes, offset + 4)
@@ -71,10 +78,10 @@ private struct FrameReader {
     private let pageBytes: Int
     private let isBigEndian: Bool
     private let salts: Checksum
-    /// With which the first frame's begins.
+    /// The header's checksum, from which the first frame's checksum continues.
     let checksum: Checksum
 
-    /// `nil` when there is no header, or not a valid one: SQLite makes nothing of such a file.
+    /// Returns `nil` if the header is missing or invalid. SQLite ignores such a file.
     init?(_ file: ReadableFile) {
         guard let header = file.bytes(at: 0, count: Self.headerBytes) else { return nil }
         self.file = file
@@ -87,14 +94,14 @@ private struct FrameReader {
         guard checksum == Checksum(header, at: 24) else { return nil }
     }
 
-    /// The frame of that number, from 0 on; `nil` behind the last whole one.
+    /// Returns the frame at a zero-based position, or `nil` after the last complete frame.
     func frame(_ position: Int) -> [UInt8]? {
         let bytes = Self.frameHeaderBytes + pageBytes
         return file.bytes(at: Self.headerBytes + position * bytes, count: bytes)
     }
 
-    /// Whether it was written since the file was last begun anew: what is left of an earlier round has other salts.
-    func isOfThisRound(_ frame: [UInt8]) -> Bool { Checksum(frame, at: 8) == salts }
+    /// Whether the frame was written since the file last restarted. Older frames have different salts.
+    func isCurrent(_ frame: [UInt8]) -> Bool { Checksum(frame, at: 8) == salts }
 
     func isCommit(_ frame: [UInt8]) -> Bool { Self.number(frame, 4) != 0 }
 

@@ -1,0 +1,196 @@
+/// `shards/NNNN-GENERATION.db`: the applied state of one shard. Only the shard's applier uses it, through one
+/// connection with an exclusive lock.
+///
+/// The log holds every entry, so commits need not be durable. The file uses WAL with `synchronous=NORMAL`, and one
+/// transaction can span many entries. After a crash, the entries after ``committedIndex`` are applied again.
+public final class ShardFile {
+    /// The table that the first migration of a shard file must create.
+    package static let positionTable = """
+        CREATE TABLE position(
+            id INTEGER PRIMARY KEY CHECK (id = 0), shard INTEGER NOT NULL, applied INTEGER NOT NULL
+        ) STRICT;
+        """
+
+    /// The migration that adds the cluster id. An older file is assigned to the first cluster that opens it.
+    package static let clusterColumn = "ALTER TABLE position ADD COLUMN cluster TEXT;"
+
+    package let connection: Connection
+    /// `nil` for a database in memory.
+    private let path: String?
+    /// The last entry included in the latest commit.
+    public private(set) var committedIndex: UInt64
+
+    /// The last entry included in a checkpoint by this process. It survives a power loss.
+    private var durableIndex: UInt64 = 0
+    /// Whether the file is being copied. See ``freeze()``.
+    package private(set) var isFrozen = false
+    /// The descriptor used for copying.
+    private var readable: ReadableFile?
+
+    private let begin: Statement
+    private let end: Statement
+    private let setPosition: Statement
+
+    // MARK: Opening
+
+    /// Opens or creates the file of `shard` and migrates it. Does not scan its contents.
+    ///
+    /// - Parameters:
+    ///   - path: `nil` opens a database in memory.
+    ///   - cluster: The expected cluster id, which is stored if the file has none. `nil` skips the check.
+    ///   - creating: `false` if the file must exist and have contents, as a received snapshot must.
+    /// - Throws: ``StoreError/foreign(file:detail:)`` for a file of another shard, cluster or program, or another
+    ///   ``StoreError``. The contents are unchanged then.
+    package convenience init(
+        path: String?, shard: UInt16, cluster: String? = nil, creating: Bool = true, migrations: Migrations
+    ) throws(StoreError) {
+        let connection = try Connection(path: path, creating: creating)
+        if path != nil {
+            try connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+            if !creating, try connection.number("PRAGMA page_count") == 0 {
+                throw .corrupt(file: connection.file, detail: "it is empty")
+            }
+            guard try connection.text("PRAGMA journal_mode = WAL") == "wal" else {
+                throw .cannotOpen(file: connection.file, detail: "its file system has no write-ahead logging")
+            }
+            try connection.execute("PRAGMA wal_autocheckpoint = 0")
+            try connection.execute("PRAGMA synchronous = NORMAL")
+        }
+        try self.init(connection, path: path, shard: shard, cluster: cluster, migrations: migrations)
+    }
+
+    /// Opens a serialized snapshot in memory.
+    package convenience init(
+        image: [UInt8], shard: UInt16, cluster: String? = nil, migrations: Migrations
+    ) throws(StoreError) {
+        try self.init(try Connection(image: image), path: nil, shard: shard, cluster: cluster, migrations: migrations)
+    }
+
+    private init(
+        _ connection: Connection, path: String?, shard: UInt16, cluster: String?, migrations: Migrations
+    ) throws(StoreError) {
+        self.connection = connection
+        self.path = path
+        try connection.execute("PRAGMA cache_size = -\(Limits.shardCacheKiB)")
+        try connection.execute("PRAGMA temp_store = MEMORY")
+        // Overwrite deleted rows, so that a deleted user's name does not stay in free pages.
+        try connection.execute("PRAGMA secure_delete = ON")
+        try migrations.run(on: connection) { connection throws(StoreError) in
+            try Self.claim(connection, shard: shard, cluster: cluster)
+        }
+        committedIndex = UInt64(bitPattern: try connection.number("SELECT applied FROM position"))
+        begin = try connection.prepare("BEGIN IMMEDIATE")
+        end = try connection.prepare("COMMIT")
+        setPosition = try connection.prepare("UPDATE position SET applied = ?1")
+    }
+
+    /// Stores the shard and cluster in a new file, or verifies them in an existing one.
+    private static func claim(_ connection: Connection, shard: UInt16, cluster: String?) throws(StoreError) {
+        let insert = try connection.prepare(
+            "INSERT INTO position(id, shard, applied) VALUES(0, ?1, 0) ON CONFLICT DO NOTHING")
+        insert.bind(1, Int(shard))
+        try insert.run()
+        let found = try connection.number("SELECT shard FROM position")
+        guard found == shard else {
+            throw .foreign(file: connection.file, detail: "it holds shard \(found), not shard \(shard)")
+        }
+        guard let cluster else { return }
+        let owner = try connection.text("SELECT ifnull(cluster, '') FROM position")
+        if owner.isEmpty {
+            let update = try connection.prepare("UPDATE position SET cluster = ?1")
+            update.bind(1, cluster)
+            try update.run()
+        } else if owner != cluster {
+            throw .foreign(file: connection.file, detail: "it is of cluster \(owner), not of cluster \(cluster)")
+        }
+    }
+
+    /// Assigns the file to another cluster when a backup is restored. Durable with the next checkpoint.
+    package func adopt(by cluster: String) throws(StoreError) {
+        let update = try connection.prepare("UPDATE position SET cluster = ?1")
+        update.bind(1, cluster)
+        try update.run()
+    }
+
+    /// Checks every page with `PRAGMA quick_check`. It takes O(size of the file), so it runs only on request.
+    ///
+    /// - Throws: ``StoreError/corrupt(file:detail:)`` with the first problem found.
+    public func check() throws(StoreError) {
+        let found = try connection.text("PRAGMA quick_check(1)")
+        guard found == "ok" else { throw .corrupt(file: connection.file, detail: found) }
+    }
+
+    // MARK: Transactions
+
+    /// Begins a transaction unless one is open.
+    package func openTransaction() throws(StoreError) {
+        if !connection.inTransaction { try begin.run() }
+    }
+
+    /// Stores the applied index and commits, if a transaction is open.
+    package func commit(applied: UInt64) throws(StoreError) {
+        guard connection.inTransaction else { return }
+        setPosition.bind(1, Int64(bitPattern: applied))
+        try setPosition.run()
+        try end.run()
+        committedIndex = applied
+    }
+
+    /// Makes the last commit durable. Does nothing while the file is frozen.
+    ///
+    /// - Returns: The last entry that survives a power loss.
+    package func checkpoint() throws(StoreError) -> UInt64 {
+        if isFrozen { return durableIndex }
+        let durable = committedIndex
+        guard try connection.checkpoint(truncating: true) else { throw .locked(file: connection.file) }
+        durableIndex = durable
+        return durable
+    }
+
+    // MARK: Snapshots
+
+    /// Checkpoints the file and then keeps it unchanged until ``thaw()``. Commits continue in the write-ahead file.
+    ///
+    /// - Complexity: O(data committed since the last checkpoint).
+    /// - Throws: ``StoreError``, also if a transaction is open or the file is already frozen.
+    package func freeze() throws(StoreError) -> FrozenFile {
+        guard let path else {
+            throw .refused(file: connection.file, detail: "a database in memory cannot be frozen")
+        }
+        guard !isFrozen, !connection.inTransaction else {
+            throw .refused(file: path, detail: "one snapshot is taken at a time, between two transactions")
+        }
+        let index = try checkpoint()
+        let file: ReadableFile
+        if let readable { file = readable } else { file = try ReadableFile(path) }
+        readable = file
+        isFrozen = true
+        return FrozenFile(index: index, file: file)
+    }
+
+    /// Allows checkpoints again after ``freeze()``.
+    package func thaw() { isFrozen = false }
+}
+
+/// A shard file between ``ShardFile/freeze()`` and ``ShardFile/thaw()``. New commits stay in the write-ahead file, so
+/// the main file does not change and can be copied.
+public struct FrozenFile: Sendable {
+    /// The last entry applied to the file.
+    public let index: UInt64
+    fileprivate let file: ReadableFile
+
+    /// Makes a durable copy, which is a normal shard file. Call it from any thread that may block.
+    ///
+    /// - Complexity: O(size of the file).
+    /// - Throws: ``StoreError``. A partial copy is deleted.
+    public func copy(into path: String) throws(StoreError) {
+        guard !Disk.exists(path) else { throw .refused(file: path, detail: "a snapshot is written into a new file") }
+        do {
+            try file.copy(into: path)
+            try Disk.syncFolder(of: path)
+        } catch {
+            _ = try? Disk.delete(path)
+            throw error
+        }
+    }
+}
