@@ -42,18 +42,18 @@ struct ScenarioTests {
     @Test("one node: crashes in quick succession change nothing of that", arguments: Seeds.some(12, from: 1001))
     func crashesOften(seed: UInt64) throws {
         var scenario = Scenario.oneNode
-        scenario.habits.pause = 200...1_500
-        scenario.pace.slowWriteOneIn = 5
+        scenario.failures.interval = 200...1_500
+        scenario.latencies.slowWriteOneIn = 5
         scenario.shards = 1 + Int(seed % 4)
         scenario.length = .seconds(40)
         let result = try run(scenario, seed: seed, atLeast: Floor(grants: 2, reports: 15))
-        #expect(result.tally.crashes > 5, "seed \(seed)")
+        #expect(result.counters.crashes > 5, "seed \(seed)")
     }
 
     @Test("one node: nor does a disk that is slow again and again", arguments: Seeds.some(6, from: 2001))
     func slowDisk(seed: UInt64) throws {
         var scenario = Scenario.oneNode
-        scenario.pace.slowWriteOneIn = 8
+        scenario.latencies.slowWriteOneIn = 8
         _ = try run(scenario, seed: seed, atLeast: Floor(grants: 40, reports: 150))
     }
 
@@ -79,7 +79,7 @@ struct ScenarioTests {
     @Test("any, most or all of three nodes crash, again and again", arguments: Seeds.some(8, from: 5001))
     func crashes(seed: UInt64) throws {
         let result = try run(.crashes, seed: seed, atLeast: Floor(grants: 30, reports: 150))
-        #expect(result.tally.crashes > 5, "seed \(seed)")
+        #expect(result.counters.crashes > 5, "seed \(seed)")
     }
 
     @Test("three nodes do not always hear each other, or stand still", arguments: Seeds.some(8, from: 6001))
@@ -92,7 +92,7 @@ struct ScenarioTests {
         arguments: Seeds.some(6, from: 6501))
     func leaders(seed: UInt64) throws {
         let result = try run(.leaders, seed: seed, atLeast: Floor(grants: 25, reports: 120))
-        #expect(result.tally.leadersStruck > 5, "seed \(seed)")
+        #expect(result.counters.leaderFailures > 5, "seed \(seed)")
     }
 
     /// With seed 2 a shard's report is applied while its new leader learns what is undelivered; nothing else is ever reported
@@ -110,8 +110,8 @@ struct ScenarioTests {
     @Test("nodes come, go and are replaced while the work goes on", arguments: Seeds.some(5, from: 8001))
     func changes(seed: UInt64) throws {
         let result = try run(.changes, seed: seed, atLeast: Floor(grants: 50, reports: 150))
-        #expect(result.tally.joins == 5, "seed \(seed)")
-        #expect(result.tally.removals == 2, "seed \(seed)")
+        #expect(result.counters.joins == 5, "seed \(seed)")
+        #expect(result.counters.removals == 2, "seed \(seed)")
     }
 
     @Test("a node comes back with a token that knows nobody who is there now", arguments: Seeds.some(4, from: 8501))
@@ -127,9 +127,9 @@ struct ScenarioTests {
     @Test("disks are full, fail, and damage files", arguments: Seeds.some(6, from: 8601))
     func disks(seed: UInt64) throws {
         let result = try run(.disks, seed: seed, atLeast: Floor(grants: 30, reports: 200))
-        #expect(result.tally.failedWrites > 0, "seed \(seed)")
-        #expect(result.tally.damages > 0, "seed \(seed)")
-        #expect(result.tally.removals >= result.tally.refusals, "seed \(seed)")
+        #expect(result.counters.failedWrites > 0, "seed \(seed)")
+        #expect(result.counters.damages > 0, "seed \(seed)")
+        #expect(result.counters.removals >= result.counters.refusals, "seed \(seed)")
     }
 
     @Test("what nodes send each other is late, out of order, or refused", arguments: Seeds.some(6, from: 8701))
@@ -138,7 +138,7 @@ struct ScenarioTests {
     @Test("volunteers mean ill, and one asks too much", arguments: Seeds.some(4, from: 8801))
     func misconduct(seed: UInt64) throws {
         let result = try run(.misconduct, seed: seed, atLeast: Floor(grants: 30, reports: 100))
-        #expect(result.tally.offences > 5, "seed \(seed)")
+        #expect(result.counters.forbiddenCalls > 5, "seed \(seed)")
     }
 
     /// With seed 9002 a node whose clock runs ahead is contradicted by three, of which two are gone a little later: it believed
@@ -153,7 +153,7 @@ struct ScenarioTests {
         let floor = Floor(grants: 30, reports: 100)
         let first = try run(.everything, seed: 5, atLeast: floor)
         let second = try run(.everything, seed: 5, atLeast: floor)
-        #expect(first.tally == second.tally)
+        #expect(first.counters == second.counters)
         #expect(first.steps == second.steps)
         #expect(first.entries == second.entries)
         #expect(first.grants == second.grants)

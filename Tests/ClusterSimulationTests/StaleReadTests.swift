@@ -36,7 +36,7 @@ struct StaleReadTests {
         #expect(bound >= age && bound >= three.cluster.time - missed, "seed \(seed): \(bound), cut off for \(age)")
         #expect(bound < age + .seconds(4), "seed \(seed): \(bound), cut off for \(age)")
 
-        three.cluster.mendCuts()
+        three.cluster.repairCuts()
         try three.cluster.run(for: .seconds(10))
         let (now, small) = try #require(try staleCount(at: alone, in: three))
         #expect(now > users.count)
@@ -60,7 +60,7 @@ struct StaleReadTests {
         for node in three.cluster.endpoints {
             three.cluster.partition([node])
             try three.cluster.run(for: .seconds(7))
-            three.cluster.mendCuts()
+            three.cluster.repairCuts()
             try three.cluster.run(for: .seconds(3))
             node.pause()
             try three.cluster.run(for: .milliseconds(1500))
@@ -75,7 +75,7 @@ struct StaleReadTests {
             three.cluster.partition([node])
             try node.boot()
             try three.cluster.run(for: .seconds(5))
-            three.cluster.mendCuts()
+            three.cluster.repairCuts()
             try three.cluster.run(for: .seconds(5))
         }
         #expect(reader.wrong.isEmpty, "seed \(seed): \(reader.wrong.first ?? "")")

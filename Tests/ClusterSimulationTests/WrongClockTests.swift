@@ -51,7 +51,7 @@ struct WrongClockTests {
             #expect(leads == 0, "seed \(seed), round \(round)")
         }
         // Its clock is right again, and so is where the ring wants it.
-        wrong.mendClock()
+        wrong.correctClock()
         try three.cluster.run(for: .seconds(30))
         let leads = try three.view(at: right).members.first { $0.name == "n1" }?.leaders
         #expect(try #require(leads) > 0, "seed \(seed)")

@@ -17,8 +17,8 @@ struct ThreeNodes {
         design.operators = [("root", .simulated(0))]
         design.operatorsGoWithFounder = operatorsGoWithFounder
         cluster = try SimulatedCluster(seed: seed, design: design, store: MachineShards())
-        cluster.pace.slowWrite = cluster.pace.write
-        cluster.pace.slowMessage = cluster.pace.message
+        cluster.latencies.slowWrite = cluster.latencies.write
+        cluster.latencies.slowMessage = cluster.latencies.message
         while try cluster.answer(to: .readiness)?.obstacles?.isEmpty != true {
             try cluster.run(for: .milliseconds(100))
         }

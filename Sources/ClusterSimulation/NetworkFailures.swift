@@ -1,0 +1,100 @@
+import Consensus
+import Coordinator
+
+/// The network failures that tests and the adversary can inject.
+extension SimulatedCluster {
+    // MARK: Cuts and losses
+
+    /// Blocks traffic from `one` to `other`, and also the reverse direction unless `oneWay` is set.
+    package func cut(_ one: SimulatedNode, _ other: SimulatedNode, oneWay: Bool = false) {
+        let direction = Direction(from: one.number, to: other.number)
+        network.cut(direction)
+        if !oneWay { network.cut(direction.reversed) }
+    }
+
+    /// Cuts `side` off from all other nodes. With `oneWay`, only its outgoing traffic is blocked.
+    package func partition(_ side: [SimulatedNode], oneWay: Bool = false) {
+        for one in side {
+            for other in nodes where !side.contains(where: { $0 === other }) { cut(one, other, oneWay: oneWay) }
+        }
+    }
+
+    /// Removes all cuts.
+    package func repairCuts() {
+        for direction in network.cuts.sorted(by: { $0.sortKey < $1.sortKey }) { network.repair(direction) }
+    }
+
+    /// Drops one in `times` datagrams, or none if `times` is 0.
+    func loseDatagrams(oneIn times: Int) { network.lossOneIn = times }
+
+    // MARK: Delays
+
+    /// Delays messages and datagrams between two nodes, in both directions.
+    func delay(_ one: SimulatedNode, _ other: SimulatedNode, by milliseconds: ClosedRange<Int>) {
+        let direction = Direction(from: one.number, to: other.number)
+        for direction in [direction, direction.reversed] {
+            network.failures.links[direction] = milliseconds
+            network.failures.datagrams[direction] = milliseconds
+        }
+        onEvent("\(one.identity.name) and \(other.identity.name) hear each other \(milliseconds) ms late")
+    }
+
+    /// Delays messages on the link from `one` to `other`. Datagrams are not affected.
+    func stall(_ one: SimulatedNode, _ other: SimulatedNode, by milliseconds: ClosedRange<Int>) {
+        network.failures.links[Direction(from: one.number, to: other.number)] = milliseconds
+        onEvent("what \(one.identity.name) sends \(other.identity.name) on its link is \(milliseconds) ms late")
+    }
+
+    /// Reorders datagrams and duplicates many of them.
+    func reorderDatagrams(within milliseconds: ClosedRange<Int>, duplicateOneIn times: Int) {
+        network.failures.reordering = milliseconds
+        network.duplicateOneIn = times
+        onEvent("datagrams take \(milliseconds) ms more, one in \(times) comes twice")
+    }
+
+    /// Ends all extra delay, reordering and duplication.
+    func clearDelays() {
+        network.failures.links = [:]
+        network.failures.datagrams = [:]
+        network.failures.reordering = nil
+        network.duplicateOneIn = SimulatedNetwork.defaultDuplicateOneIn
+    }
+
+    // MARK: Refused connections
+
+    /// Closes the node's links and refuses new ones. Datagrams still pass, because they use the cluster's keys and not
+    /// the node's certificate.
+    func refuseLinks(of node: SimulatedNode) {
+        guard network.failures.refused.insert(node.number).inserted else { return }
+        onEvent("nobody lets \(node.identity.name) in")
+        for link in network.links.values.sorted(by: { $0.direction.sortKey < $1.direction.sortKey })
+        where link.direction.from == node.number || link.direction.to == node.number {
+            guard link.state == .up || link.state == .stalled else { continue }
+            network.breakLink(link, noticedAfter: draw(1...50))
+        }
+    }
+
+    /// Undoes ``refuseLinks(of:)``.
+    func admitLinks(of node: SimulatedNode) {
+        network.failures.refused.remove(node.number)
+        onEvent("\(node.identity.name) is let in again")
+    }
+}
+
+/// The active network failures other than cuts. Ranges are in milliseconds.
+struct NetworkFailures {
+    /// Extra delay on links. Messages still arrive in order.
+    var links: [Direction: ClosedRange<Int>] = [:]
+    /// Extra delay of datagrams.
+    var datagrams: [Direction: ClosedRange<Int>] = [:]
+    /// Extra delay of all datagrams, in a range wide enough to reorder them.
+    var reordering: ClosedRange<Int>?
+    /// Nodes that can neither make nor accept connections, as if their certificates had expired.
+    var refused: Set<Int> = []
+
+    func extraDelay(ofDatagramOn direction: Direction, _ random: inout SplitMix64) -> Duration {
+        [datagrams[direction], reordering].compactMap(\.self).reduce(.zero) {
+            $0 + .milliseconds(Int.random(in: $1, using: &random))
+        }
+    }
+}

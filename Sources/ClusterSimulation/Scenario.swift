@@ -1,0 +1,269 @@
+import Checks
+import Coordinator
+import HashRing
+
+/// The description of a simulated run: a cluster, a workload and a mix of failures.
+///
+/// The invariants are checked throughout the run, and again after the failures have ended and the cluster has settled.
+package struct Scenario {
+    package var nodes = 1
+    package var volunteers = 6
+    package var users = 400
+    package var shards = 4
+    /// The number of agreeing observations needed for a verdict.
+    package var redundancy = 1
+    /// The duration of the phase with new work and failures.
+    package var length = Duration.seconds(60)
+    package var failures = FailureMix()
+    /// The membership changes made during the run.
+    package var changes: [NodeOperator.Task] = []
+    package var latencies = Latencies()
+    /// How long the cluster may take to serve again after all failures are repaired.
+    package var recovery = Duration.seconds(30)
+    /// How long the remaining work may take to finish.
+    package var settling = Duration.seconds(300)
+    /// A volunteer unregisters in one of this many steps.
+    package var unregisterOneIn = 200
+    /// A volunteer abandons one of this many leases after a few renewals.
+    package var abandonOneIn = 12
+    /// The bugs planted in the cluster.
+    package var faults: PlantedFaults = []
+    /// Whether every peer message is encoded and decoded on its way.
+    package var encodesMessages = false
+
+    package var trace: Trace?
+
+    package init() {}
+
+    /// Runs the scenario. Equal seeds give equal results.
+    package func run(seed: UInt64) throws -> Result {
+        let run = try ScenarioRun(self, seed: seed)
+        try run.prepare()
+        try run.work()
+        try run.settle()
+        return try run.result()
+    }
+
+    package struct Result {
+        package var violations: [String]
+        package var counters: RunCounters
+        package var entries: Int
+        package var grants: Int
+        package var reports: Int
+        package var unfinished: Int
+        package var steps: Int
+        package var time: Duration
+    }
+}
+
+/// Counts of what happened in a run. Tests use them to check that a scenario exercises what it should.
+package struct RunCounters: Hashable, Sendable {
+    /// Snapshot transfers that were started.
+    package var transfers = 0
+    /// Requests that were forwarded.
+    package var forwardedCalls = 0
+    package var crashes = 0
+    /// Failures aimed at the node that led the most groups.
+    package var leaderFailures = 0
+    /// Nodes that joined.
+    package var joins = 0
+    /// Nodes that were removed.
+    package var removals = 0
+    /// Failed disk writes. Each ended a process or prevented its start.
+    package var failedWrites = 0
+    /// Nodes whose files were damaged.
+    package var damages = 0
+    /// Damaged nodes that refused to start.
+    package var refusals = 0
+    /// Calls that volunteers made without the right to do so.
+    package var forbiddenCalls = 0
+
+    init() {}
+}
+
+// MARK: Standard scenarios
+
+extension Scenario {
+    /// One node, which crashes now and then.
+    package static var oneNode: Scenario {
+        var scenario = Scenario()
+        scenario.failures.crash = 1
+        scenario.failures.interval = 3_000...12_000
+        return scenario
+    }
+
+    /// One node that never restarts, and volunteers that abandon half of their leases after some renewals.
+    package static var silence: Scenario {
+        var scenario = Scenario()
+        scenario.abandonOneIn = 2
+        scenario.length = .seconds(40)
+        return scenario
+    }
+
+    /// Three nodes without failures.
+    package static var quiet: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(30)
+        return scenario
+    }
+
+    /// Three nodes, of which one, two or all crash.
+    package static var crashes: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(40)
+        scenario.failures.crash = 8
+        scenario.failures.crashOfMajority = 2
+        scenario.failures.crashOfAll = 1
+        scenario.failures.slowDisk = 2
+        return scenario
+    }
+
+    /// Three nodes with network partitions and paused processes.
+    package static var partitions: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(40)
+        scenario.failures.partition = 4
+        scenario.failures.pause = 2
+        scenario.failures.datagramLoss = 1
+        return scenario
+    }
+
+    /// Three nodes. The one that leads the most groups is repeatedly crashed, paused or isolated.
+    package static var leaders: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(40)
+        scenario.failures.crashOfLeader = 2
+        scenario.failures.pauseOfLeader = 2
+        scenario.failures.isolationOfLeader = 3
+        return scenario
+    }
+
+    /// Volunteers that often unregister and register again, while short partitions cause changes of leader.
+    package static var comingsAndGoings: Scenario {
+        var scenario = Scenario.partitions
+        scenario.length = .seconds(30)
+        scenario.settling = .seconds(60)
+        scenario.volunteers = 10
+        scenario.unregisterOneIn = 8
+        scenario.failures.interval = 300...1_500
+        scenario.failures.partition = 6
+        scenario.failures.crash = 1
+        return scenario
+    }
+
+    /// Three nodes whose clocks jump and drift.
+    package static var clocks: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(40)
+        scenario.failures.clockJump = 3
+        scenario.failures.clockDrift = 1
+        scenario.failures.crash = 1
+        return scenario
+    }
+
+    /// Three nodes with full disks, write errors and damaged files. A node that refuses to start is replaced.
+    package static var disks: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(60)
+        scenario.failures.fullDisk = 3
+        scenario.failures.writeError = 3
+        scenario.failures.damage = 3
+        scenario.failures.slowDisk = 1
+        scenario.failures.crash = 1
+        return scenario
+    }
+
+    /// Three nodes with delayed messages, reordered datagrams and refused connections.
+    package static var links: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(40)
+        scenario.failures.delay = 3
+        scenario.failures.stall = 3
+        scenario.failures.refusal = 3
+        scenario.failures.datagramReordering = 2
+        scenario.failures.datagramLoss = 1
+        scenario.failures.crash = 1
+        return scenario
+    }
+
+    /// Misbehaving volunteers and a flooding client, while nodes pause and crash.
+    package static var misconduct: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(40)
+        scenario.volunteers = 8
+        scenario.failures.misconduct = 6
+        scenario.failures.flood = 1
+        scenario.failures.stutter = 1
+        scenario.failures.crash = 2
+        return scenario
+    }
+
+    /// Nodes are added, removed, restarted and replaced under load.
+    package static var changes: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(60)
+        scenario.changes = [.add, .add, .remove, .restart, .replace]
+        return scenario
+    }
+
+    /// One of three nodes is off while three join and the other two are removed. It then knows no current member and
+    /// needs a join token to return.
+    package static var absence: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(30)
+        scenario.changes = [.switchOff, .add, .add, .add, .removeOldest, .removeOldest, .bringBack]
+        return scenario
+    }
+
+    /// One of three nodes is off while two join and one is removed. It learns about the new members from the one that
+    /// it still knows.
+    package static var halfAbsence: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(30)
+        scenario.changes = [.switchOff, .add, .add, .removeOldest, .switchOn]
+        return scenario
+    }
+
+    /// All failures and membership changes together.
+    package static var everything: Scenario {
+        var scenario = Scenario()
+        scenario.nodes = 3
+        scenario.length = .seconds(60)
+        scenario.changes = [.add, .restart, .remove, .add, .replace, .restartAll]
+        scenario.encodesMessages = true
+        scenario.failures.crash = 4
+        scenario.failures.crashOfLeader = 2
+        scenario.failures.crashOfMajority = 1
+        scenario.failures.crashOfAll = 1
+        scenario.failures.pause = 1
+        scenario.failures.pauseOfLeader = 1
+        scenario.failures.stutter = 1
+        scenario.failures.partition = 3
+        scenario.failures.isolationOfLeader = 2
+        scenario.failures.delay = 1
+        scenario.failures.stall = 1
+        scenario.failures.refusal = 1
+        scenario.failures.datagramLoss = 1
+        scenario.failures.datagramReordering = 1
+        scenario.failures.slowDisk = 1
+        scenario.failures.fullDisk = 1
+        scenario.failures.writeError = 1
+        scenario.failures.damage = 1
+        scenario.failures.clockJump = 1
+        scenario.failures.clockDrift = 1
+        scenario.failures.misconduct = 2
+        scenario.failures.flood = 1
+        return scenario
+    }
+}

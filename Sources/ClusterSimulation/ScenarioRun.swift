@@ -1,0 +1,312 @@
+import Checks
+import Consensus
+import Coordinator
+import HashRing
+
+/// One run of a scenario, in three phases: ``prepare()``, ``work()`` and ``settle()``.
+final class ScenarioRun {
+    private let scenario: Scenario
+    private let findings = Findings()
+    private let auditor: Auditor
+    private let cluster: SimulatedCluster
+    private let userOperator: UserOperator
+    private let reader: Reader
+    private let nodeOperator: NodeOperator
+    private let adversary: Adversary
+    private let flood: Flood
+    private let volunteers: [Volunteer]
+    private let caller: Caller
+
+    init(_ scenario: Scenario, seed: UInt64) throws {
+        self.scenario = scenario
+        let token = SecretHash.simulated(0)
+        caller = .operator(name: "root", token)
+        var design = ClusterDesign()
+        design.shardCount = scenario.shards
+        design.operators = [("root", token)]
+        auditor = Auditor(findings)
+        cluster = try SimulatedCluster(
+            seed: seed, design: design, store: MachineShards(faults: scenario.faults), findings: findings,
+            faults: scenario.faults)
+        cluster.latencies = scenario.latencies
+        if scenario.encodesMessages { cluster.transformMessage = { try PeerMessage(encoded: $0.encoded()) } }
+        userOperator = UserOperator(caller: caller, limit: scenario.users, findings: findings)
+        nodeOperator = NodeOperator(
+            caller: caller, tasks: Array(repeating: .add, count: scenario.nodes - 1), findings: findings)
+        let blackboard = Blackboard()
+        flood = Flood(blackboard: blackboard, findings: findings)
+        adversary = Adversary(scenario.failures, blackboard: blackboard, nodeOperator: nodeOperator)
+        volunteers = (1...scenario.volunteers).map { [findings] number in
+            Volunteer(
+                id: ClientID(rawValue: UInt64(number)), secret: .simulated(UInt8(number)), blackboard: blackboard,
+                unregisterOneIn: scenario.unregisterOneIn, abandonOneIn: scenario.abandonOneIn,
+                findings: findings)
+        }
+        reader = Reader(caller: caller, userOperator: userOperator, findings: findings)
+        auditor.watch(cluster)
+        scenario.trace?.follow(cluster)
+    }
+
+    // MARK: Preparing
+
+    /// Grows the cluster to its size. Configures small buckets and short leases, so that a minute covers many leases.
+    func prepare() throws {
+        try awaitReadiness()
+        cluster.add(nodeOperator)
+        let hasGrown = try cluster.run(within: .seconds(120)) { nodeOperator.isDone || !findings.isEmpty }
+        if !hasGrown { report("the cluster did not grow to \(scenario.nodes) nodes") }
+        let change = ServiceChange(
+            schema: nil,
+            settings: [
+                .init(name: .bucketSize, value: 8), .init(name: .leaseSeconds, value: 5),
+                .init(name: .graceSeconds, value: 2), .init(name: .maxLeaseSeconds, value: 20),
+                .init(name: .epochSeconds, value: 3), .init(name: .coolDownSeconds, value: 4),
+                .init(name: .maxAttempts, value: 50), .init(name: .redundancy, value: scenario.redundancy),
+            ])
+        _ = try cluster.answer(to: .putService(caller, .dmcheck, change))
+        var settings = ClusterSettings()
+        settings.malfunction.enabled = false
+        // All clients share one source address, and many leases are never reported.
+        settings.unreportedUsersPerSource = 1_000_000
+        settings.replaceAfterSeconds = 60
+        _ = try cluster.answer(to: .putSettings(caller, settings))
+    }
+
+    // MARK: Working
+
+    func work() throws {
+        nodeOperator.tasks = scenario.changes
+        cluster.add(userOperator)
+        cluster.add(reader)
+        for volunteer in volunteers { cluster.add(volunteer, after: cluster.draw(0...500)) }
+        cluster.add(adversary)
+        if scenario.failures.flood > 0 { cluster.add(flood) }
+        let clients = volunteers.map(\.id)
+        let end = cluster.time + scenario.length
+        while cluster.time < end, findings.isEmpty {
+            guard try cluster.step() else { break }
+            guard cluster.steps.isMultiple(of: 500) else { continue }
+            try cluster.auditClients(clients, auditor)
+            cluster.auditPlacement()
+        }
+    }
+
+    // MARK: Settling
+
+    /// Ends all failures and adds no more work. The cluster must recover and finish every task (I6).
+    func settle() throws {
+        guard findings.isEmpty else { return }
+        try adversary.heal(cluster)
+        cluster.latencies.slowMessage = Latencies().slowMessage
+        cluster.latencies.slowMessageOneIn = Latencies().slowMessageOneIn
+        userOperator.isStopped = true
+        reader.isStopped = true
+        for volunteer in volunteers { volunteer.isSteady = true }
+        try awaitReadiness()
+        try awaitBalance()
+        let isOver = try cluster.run(within: scenario.settling) {
+            guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
+            auditor.auditExpiry(at: cluster.time)
+            return try !findings.isEmpty || cluster.unfinished(.dmcheck) == 0
+        }
+        guard findings.isEmpty else { return }
+        try cluster.run(for: .seconds(10))
+        if !isOver { report("I6: \(try cluster.unfinished(.dmcheck)) tasks are neither done nor failed") }
+        // The last leases may have to expire, and a slow disk delays their events.
+        let clients = volunteers.map(\.id)
+        _ = try cluster.run(within: .seconds(60)) {
+            try cluster.time.components.attoseconds == 0 && cluster.homesAreCurrent(for: clients, auditor)
+        }
+        try userOperator.audit(cluster)
+        try cluster.auditClients(clients, auditor, isSettled: true)
+        try auditResults()
+        try auditHistories()
+        try cluster.auditReplicas(auditor)
+    }
+
+    /// Every node must become ready within the scenario's recovery time.
+    private func awaitReadiness() throws {
+        let end = cluster.time + scenario.recovery
+        for node in cluster.endpoints where !node.isSwitchedOff && !node.isDamaged {
+            var obstacles = ["it does not answer"]
+            while findings.isEmpty, !obstacles.isEmpty, cluster.hasMember(node) {
+                guard cluster.time < end else {
+                    report("\(node.identity.name) does not serve after \(scenario.recovery): \(obstacles)")
+                    break
+                }
+                if case .success(.readiness(let found)) = try cluster.answer(to: .readiness, at: node) {
+                    obstacles = found
+                }
+                if !obstacles.isEmpty { try cluster.run(for: .milliseconds(100)) }
+            }
+        }
+    }
+
+    /// Every node must report that all shards have a leader and are placed as the ring says.
+    private func awaitBalance() throws {
+        let isDone = try cluster.run(within: scenario.settling) {
+            !findings.isEmpty || nodeOperator.isDone && !cluster.endpoints.contains(where: \.isDamaged)
+        }
+        if !isDone { report("a membership change does not finish: \(nodeOperator.step)") }
+        for node in cluster.endpoints {
+            var view: ClusterView?
+            let end = cluster.time + scenario.recovery * 2
+            while findings.isEmpty, view?.isSettled != true, cluster.hasMember(node) {
+                guard cluster.time < end else {
+                    report("\(node.identity.name) says the cluster is not balanced: \(view?.summary ?? "no answer")")
+                    break
+                }
+                if case .success(.cluster(let found)) = try cluster.answer(
+                    to: .cluster(caller, digest: false), at: node)
+                {
+                    view = found
+                }
+                if view?.isSettled != true { try cluster.run(for: .milliseconds(500)) }
+            }
+        }
+    }
+
+    // MARK: Final checks
+
+    /// I2 and I7: every acknowledged result supports a verdict of its user, unless the user was deleted.
+    private func auditResults() throws {
+        for volunteer in volunteers {
+            for result in volunteer.acknowledged where !userOperator.everDeleted.contains(result.name) {
+                let verdicts = try cluster.user(result.name)?.verdicts ?? []
+                if !verdicts.contains(where: { $0.leases.contains(result.lease) && $0.verdict == result.verdict }) {
+                    // If the user has other verdicts, a recheck has overwritten this one.
+                    let invariant = verdicts.isEmpty ? "I2" : "I7"
+                    report("\(invariant): \(result.name) under \(result.lease) was acknowledged and is not there")
+                }
+            }
+        }
+    }
+
+    /// I7: a user has at most one current verdict, and each earlier one ended when the next began.
+    private func auditHistories() throws {
+        for name in userOperator.present.sorted() {
+            let verdicts = try cluster.user(name)?.verdicts.filter { !$0.conditional } ?? []
+            let current = verdicts.count { $0.validTo == nil }
+            if current > 1 { report("I7: \(name) has \(current) verdicts at once") }
+            for (earlier, later) in zip(verdicts, verdicts.dropFirst()) where earlier.validTo != later.validFrom {
+                report("I7: \(name) was given a verdict at \(later.validFrom), and the one before did not end then")
+            }
+        }
+    }
+
+    private func report(_ finding: String) { findings.report(finding) }
+
+    func result() throws -> Scenario.Result {
+        Scenario.Result(
+            violations: findings.list, counters: cluster.counters, entries: auditor.entries, grants: auditor.grants,
+            reports: volunteers.reduce(0) { $0 + $1.acknowledged.count }, unfinished: try cluster.unfinished(.dmcheck),
+            steps: cluster.steps, time: cluster.time)
+    }
+}
+
+extension ClusterView {
+    /// A short description for the finding that the cluster has not settled.
+    fileprivate var summary: String {
+        let members = members.map { "\($0.name) \($0.state) \($0.health) \($0.shards)/\($0.leaders)" }
+        let moves = shards.filter { $0.move != nil || $0.leader == nil }.map {
+            "\($0.id): leader \($0.leader.map(\.description) ?? "none"), move \(String(describing: $0.move))"
+        }
+        return "healthy \(healthy), balanced \(balanced), under-replicated \(underReplicated); \(members); \(moves)"
+    }
+}
+
+// MARK: Inspecting the replicas
+
+/// These read the state machines directly, without a request, so they do not affect the run.
+extension SimulatedCluster {
+    /// The running replica of the shard that has applied the most entries.
+    private func machine(_ shard: ShardID) -> (any SimulatedShard)? {
+        nodes.compactMap { $0.process?.appliers[shard]?.machine }.max { $0.appliedIndex < $1.appliedIndex }
+    }
+
+    private func shard(_ key: PlacementKey) -> ShardID? { nodes.first?.identity.placement(key) }
+
+    package func client(_ id: ClientID) throws -> ClientRecord? {
+        guard let home = shard(.client(id)), case .client(let record)? = try machine(home)?.query(.client(id)) else {
+            return nil
+        }
+        return record
+    }
+
+    package func user(_ name: ScreenName) throws -> UserRecord? {
+        guard let shard = shard(.user(name)),
+            case .user(let record)? = try machine(shard)?.query(.user(name, asOf: nil))
+        else { return nil }
+        return record
+    }
+
+    /// The number of the service's tasks that are neither done nor failed.
+    fileprivate func unfinished(_ service: ServiceName) throws -> Int {
+        var sum = 0
+        for shard in allShards {
+            guard case .counts(let counts)? = try machine(shard)?.query(.counts(service)) else { continue }
+            sum += counts.pending + counts.bucketed + counts.leased
+        }
+        return sum
+    }
+
+    /// Whether the homes of these clients have received all events about them.
+    fileprivate func homesAreCurrent(for clients: [ClientID], _ auditor: Auditor) throws -> Bool {
+        try clients.allSatisfy { try client($0).map { auditor.differences($0, isSettled: true).isEmpty } ?? true }
+    }
+
+    /// Checks I4 at the clients' homes. `isSettled` means that no event is in flight.
+    fileprivate func auditClients(_ clients: [ClientID], _ auditor: Auditor, isSettled: Bool = false) throws {
+        for id in clients {
+            guard let record = try client(id) else { continue }
+            let statistics = record.statistics
+            let sum = statistics.bucketsDone + statistics.bucketsReleased + statistics.bucketsHeld
+            if statistics.bucketsAssigned != sum {
+                findings.report("I4: client \(id) has \(statistics.bucketsAssigned) assigned and \(sum) accounted for")
+            }
+            for difference in auditor.differences(record, isSettled: isSettled) { findings.report(difference) }
+        }
+    }
+
+    /// I9: nodes with the same registry version compute the same placement.
+    fileprivate func auditPlacement() {
+        var placements: [UInt64: (node: String, shards: [[NodeID]])] = [:]
+        for node in nodes {
+            guard let coordinator = node.process?.coordinator else { continue }
+            let shards = allShards.map { coordinator.placement(of: $0) }
+            let version = coordinator.registry.version
+            guard let first = placements[version] else {
+                placements[version] = (node.identity.name, shards)
+                continue
+            }
+            if first.shards != shards {
+                findings.report(
+                    "I9: by registry \(version) \(first.node) and \(node.identity.name) place shards on different nodes"
+                )
+            }
+        }
+    }
+
+    /// I8: every replica has the same digest as a new state machine that replays the log up to the same index.
+    fileprivate func auditReplicas(_ auditor: Auditor) throws {
+        for shard in allShards {
+            var digests: [(node: String, applied: UInt64, digest: [UInt8])] = []
+            for node in nodes {
+                guard let machine = node.process?.appliers[shard]?.machine,
+                    case .digest(let digest) = try machine.query(.digest)
+                else { continue }
+                digests.append((node.identity.name, machine.appliedIndex, digest))
+            }
+            let log = auditor.log(of: shard)
+            for applied in Set(digests.map(\.applied)).sorted() {
+                let replayed = try store.open(shard, on: NodeID(rawValue: 0), contents: nil)
+                let entries = log.prefix(Int(applied)).map { ($0.index.rawValue, $0.term.rawValue, $0.command) }
+                _ = try replayed.apply(entries)
+                guard case .digest(let expected) = try replayed.query(.digest) else { continue }
+                for found in digests where found.applied == applied && found.digest != expected {
+                    findings.report("I8: shard \(shard) at \(found.node) and its replayed log differ at \(applied)")
+                }
+            }
+        }
+    }
+}
