@@ -73,10 +73,38 @@ package enum Limits {
     package static let checkerLineBytes = 64 << 10
     /// The profile file: four short fields.
     package static let profileBytes = 64 << 10
-    /// A volunteer's saved work: at most 180 moments and a few leases.
-    package static let savedWorkBytes = 64 << 10
+    /// A volunteer's saved work: a few hundred moments, a few leases, and ``paidResults`` of 150 bytes each.
+    package static let savedWorkBytes = 4 << 20
     /// Processes on one machine that share a profile and keep saved work of their own.
     package static let processesOfProfile = 16
     /// How fast the platform's limit may be exceeded: the demo's look-ups take no time.
     package static let speeds = 0.001...1_000_000
+
+    /// How long a platform may take to answer. Generous, since an abandoned look-up may still be charged.
+    package static let platformAnswerSeconds = 30.0
+    /// The pause at a rate limit whose headers give no time in the future.
+    package static let unstatedRateLimitSeconds = 10.0
+    /// The longest pause at a rate limit: a little more than the longest window, in case a header is wrong.
+    package static let longestRateLimitSeconds = 1000.0
+    /// Failed requests in a row that end the volunteer, if they may have been charged or the platform has never
+    /// answered. They take half a minute.
+    package static let platformFailuresBeforeExit = 6
+    /// Failed requests in a row before the leases go back. They take two minutes.
+    package static let platformFailuresBeforeRelease = 8
+    /// Look-ups at a platform pause while this many results wait for the cluster: two requests to X.
+    package static let unreportedResults = 200
+    /// Paid results that are kept until the cluster confirms them: those of several lost leases.
+    package static let paidResults = 1000
+    /// How long such a result may replace a look-up: the longest life of a lease by default.
+    package static let paidResultSeconds = 7200.0
+    /// The end of ``stopSeconds`` that is kept for reporting. Until then a paid request may still finish.
+    package static let lastReportSeconds = 5.0
+    /// How often a volunteer looks for new services.
+    package static let serviceListingSeconds = 60.0
+    /// The longest account id that the interface takes.
+    package static let accountIDBytes = 128
+    /// A token file: three tokens of some hundred bytes at most.
+    package static let tokenFileBytes = 16 << 10
+    /// How long a login waits for the browser: enough to find a password and a second factor.
+    package static let loginSeconds = 600.0
 }

@@ -14,6 +14,8 @@ struct EndingTests {
         arguments: [
             ["bogus"], ["users"] + ["mark"], ["users", "list", "--limit", "0"], ["work"],
             ["work", "--profile", "p", "--processes", "0"], ["work", "--profile", "p", "--speed", "-1"],
+            ["work", "--profile", "p", "--checker", "x"], ["work", "--profile", "p", "--limit-per-day", "0"],
+            ["work", "--profile", "p", "--checker-token-file", "t"], ["login", "x"],
             ["work", "--profile", "p", "--checker", "magic"], ["invite", "create", "--expires", "soon"],
             ["service", "set", "dmcheck", "leaseSeconds=long"], ["start", "--shards", "0"],
             ["start", "--http", "here"], ["start", "--join", "there"], ["join-token", "create", "--uses", "0"],

@@ -4,10 +4,11 @@ package protocol Checker: Sendable {
     ///
     /// It returns when everything is said. Cancelled, it ends soon; what it says then is dropped.
     ///
-    /// - Throws: ``CheckerFailure`` when it cannot go on; the users it said nothing about are handed to it again.
+    /// - Throws: ``CheckerFailure`` or ``PlatformFailure`` when it cannot go on;
+    ///   the users it said nothing about are handed to it again.
     func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws
 
-    /// Gives back what it holds; called once, after the last run.
+    /// Gives back what it holds; called after the last run. A second call does nothing.
     func close() async
 }
 
@@ -28,6 +29,10 @@ package enum CheckerLine: Hashable, Sendable {
     case result(CheckResult)
     /// Something that is no result, as a sentence for the person who runs the volunteer.
     case remark(String)
+    /// The user cannot be judged, and asking again would not help.
+    case skipped(screenName: String)
+    /// The platform's rate limit allows no further request for this long.
+    case pause(seconds: Double)
 
     /// Reads a line of NDJSON; `nil` for a blank one.
     package init?(_ line: some StringProtocol) {

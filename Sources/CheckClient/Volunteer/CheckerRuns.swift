@@ -20,8 +20,13 @@ struct CheckerRuns {
                     switch line {
                     case .result(let result): feed.yield(.found(lease: lease, result))
                     case .remark(let text): feed.yield(.remark(lease: lease, text))
+                    case .skipped(let name): feed.yield(.skipped(lease: lease, screenName: name))
+                    case .pause(let seconds): feed.yield(.rateLimited(seconds: seconds))
                     }
                 }
+            } catch let failure as PlatformFailure where !Task.isCancelled {
+                feed.yield(.platformFailed(lease: lease, failure))
+                return
             } catch {
                 failure = Task.isCancelled ? nil : String(describing: error)
             }

@@ -38,6 +38,8 @@ struct HeldLease: Sendable {
     var reporting: [Row] = []
     /// Users on whom the checker gave no result.
     var unanswered = 0
+    /// How often a platform's answer has left each user out.
+    var omissions: [UserReference: Int] = [:]
     /// What the checker said beside its results.
     var remarks = 0
     /// What is left goes back with the next report.

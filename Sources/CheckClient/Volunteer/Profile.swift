@@ -22,8 +22,7 @@ package struct Profile: Codable, Hashable, Sendable {
         id = String(UInt64.random(in: 100_000_000_000_000_000...999_999_999_999_999_999, using: &generator))
         self.screenName = screenName
         let bytes = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-        secret = Data(bytes).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_")
-            .replacing("=", with: "")
+        secret = bytes.base64URLText
     }
 
     /// What is wrong with it, if anything.
@@ -53,6 +52,13 @@ package struct Profile: Codable, Hashable, Sendable {
             true
         default: false
         }
+    }
+}
+
+extension [UInt8] {
+    /// The bytes in base64url, without padding.
+    var base64URLText: String {
+        Data(self).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
     }
 }
 

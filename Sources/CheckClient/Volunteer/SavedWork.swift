@@ -14,14 +14,33 @@ package struct SavedWork: Codable, Hashable, Sendable {
         }
     }
 
+    /// A result that cost money.
+    package struct PaidResult: Codable, Hashable, Sendable {
+        /// When it was found, in seconds since 1970.
+        package var at: Double
+        package var result: CheckResult
+    }
+
     /// Ids of leases.
     package var leases: [String]
     /// Those of the last window, oldest first.
     package var lookups: [Lookups]
+    /// Those that count toward the limit per day.
+    package var dailyLookups: [Lookups]?
+    /// Results that the cluster has not confirmed.
+    package var paidResults: [PaidResult]?
 
     package init(leases: [String] = [], lookups: [Lookups] = []) {
         self.leases = leases
         self.lookups = lookups
+    }
+
+    /// Adds what another process left.
+    fileprivate mutating func merge(_ other: SavedWork) {
+        leases += other.leases
+        lookups += other.lookups
+        if let more = other.dailyLookups { dailyLookups = (dailyLookups ?? []) + more }
+        if let more = other.paidResults { paidResults = (paidResults ?? []) + more }
     }
 }
 
@@ -61,9 +80,7 @@ package final class SavedWorkFile: Sendable {
             let file = Self.identity(of: path)
             if descriptors.isEmpty { identity = file }
             descriptors.append(descriptor)
-            let left = Self.work(in: descriptor, identity: file)
-            found.leases += left.leases
-            found.lookups += left.lookups
+            found.merge(Self.work(in: descriptor, identity: file))
         }
         guard let own = descriptors.first else {
             throw .badInput(
@@ -98,8 +115,9 @@ package final class SavedWorkFile: Sendable {
         let count = bytes.withUnsafeMutableBytes { pread(descriptor, $0.baseAddress, $0.count, 0) }
         let line = bytes.prefix(max(0, count)).prefix { $0 != UInt8(ascii: "\n") }
         guard let contents = try? JSONCoding.decode(Contents.self, from: line) else { return SavedWork() }
-        let isCopy = contents.file != identity
-        return SavedWork(leases: isCopy ? [] : contents.work.leases, lookups: contents.work.lookups)
+        var work = contents.work
+        if contents.file != identity { work.leases = [] }
+        return work
     }
 
     private static func identity(of path: String) -> String {

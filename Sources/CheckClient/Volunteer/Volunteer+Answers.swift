@@ -9,10 +9,16 @@ extension Volunteer {
         }
         switch (call, answer) {
         case (.register, .registered): registered(now: now)
+        case (.listServices, .services(let offered)): chooseServices(from: offered, now: now)
         case (.listLeases, .leases(let listed)): recollected(listed, now: now)
         case (.lease, .granted(let grant)): granted(grant, now: now)
         case (.renew(let lease), .renewed(let renewal)): renewed(lease, renewal, now: now)
-        case (.report(let lease, _), .received(let receipt)): reported(lease, receipt, now: now)
+        case (.report(let lease, let report), .received(let receipt)):
+            if isPaying {
+                paid.remove(report.results)
+                isWorkSaved = false
+            }
+            reported(lease, receipt, now: now)
         case (.giveBack(let lease), .givenBack): remove(lease)
         default: assertionFailure("an answer fits its call")
         }
@@ -26,6 +32,7 @@ extension Volunteer {
         let retryAfter = error.retryAfter
         switch call {
         case .register: registrationFailed(error, now: now)
+        case .listServices: serviceListingFailed(error, now: now)
         case .listLeases:
             recollection.failed(retryAfter: retryAfter, now: now, jitter: &jitter)
             say(waitingFor: .listing, "cannot list the leases held: \(error)")
@@ -75,9 +82,10 @@ extension Volunteer {
         var moments: [Double] = []
         switch phase {
         case .registering: moments += [registration.readyAt].compactMap(\.self)
-        case .recollecting: moments += [recollection.readyAt].compactMap(\.self)
+        case .recollecting: moments += [recollection.readyAt, serviceListing.readyAt].compactMap(\.self)
         case .working: moments += workMoments(now: now)
-        case .stopping(let until, _): moments += [until] + leases.compactMap(\.report.readyAt)
+        case .stopping(let until, _):
+            moments += [until, until - Limits.lastReportSeconds] + leases.compactMap(\.report.readyAt)
         case .finished: return
         }
         // What could be done now was done before; only what is still to come needs a wake.
@@ -108,6 +116,7 @@ extension Volunteer {
             moments.append(max(ready, window.nextMoment(now: now), restUntil))
         }
         moments += runs.values
+        if let reopening = budget.reopening(now: now) { moments.append(reopening) }
         if let look = lookAtOthersAt, let ready = recollection.readyAt { moments.append(max(look, ready)) }
         return moments
     }

@@ -2,29 +2,38 @@ extension Volunteer {
     /// Hands users to the checker as far as workers and the platform's limit allow: as many of a lease as may be looked up now.
     /// None of a lease that has passed its deadline, before it is renewed: its users may be another's by now.
     mutating func checkLeases(now: Double) {
+        if let platform = configuration.platform { return startPlatformRun(platform, now: now) }
         for place in leases.indices {
             let lease = leases[place]
             guard case .none(let notBefore) = lease.run, now >= max(notBefore, restUntil), now < lease.deadline,
                 !lease.waiting.isEmpty, !lease.releasing, runs[lease.id] == nil, runs.count < configuration.workers
             else { continue }
-            let wanted = min(lease.waiting.count, largestRun)
+            let wanted = min(lease.waiting.count, largestRun, budget.available(now: now))
+            guard wanted > 0 else { break }
             let count = min(wanted, window.available(now: now))
             // Later leases wait too, or small ones would take from a large one what it waits for.
             guard count == wanted || (count > 0 && !window.opensSoon(now: now)) else { break }
             window.take(count, now: now)
-            totals.checked += count
-            let users = Array(lease.waiting.prefix(count))
-            leases[place].waiting.removeFirst(count)
-            for user in users { leases[place].inHand[user.screenName.lowercased()] = user }
-            leases[place].run = .underWay(silentSince: now, isProductive: false)
-            runs[lease.id] = .infinity
-            toldWaits.remove(.window)
-            isWorkSaved = false
-            effects.append(.check(lease: lease.id, users))
+            startRun(at: place, users: count, now: now)
         }
         if runs.isEmpty, window.available(now: now) == 0, leases.contains(where: { !$0.waiting.isEmpty }) {
             tellOfWindow(now: now)
         }
+    }
+
+    /// Hands the next users of a lease to the checker.
+    mutating func startRun(at place: Int, users count: Int, now: Double) {
+        let lease = leases[place]
+        budget.take(count, now: now)
+        totals.checked += count
+        let users = Array(lease.waiting.prefix(count))
+        leases[place].waiting.removeFirst(count)
+        for user in users { leases[place].inHand[user.screenName.lowercased()] = user }
+        leases[place].run = .underWay(silentSince: now, isProductive: false)
+        runs[lease.id] = .infinity
+        toldWaits.subtract([.window, .dailyLimit])
+        isWorkSaved = false
+        effects.append(.check(lease: lease.id, users))
     }
 
     /// The most users that one run gets. A failed run may have looked up users without answering for them, so all of its users count
@@ -39,13 +48,15 @@ extension Volunteer {
     }
 
     mutating func absorb(_ result: CheckResult, of lease: String, now: Double) {
-        if case .stopping = phase { return }
+        if isPaying { paid.add(result, at: now) }
+        if case .stopping = phase, !isPaying { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }), leases[place].isInRun else { return }
         guard let user = leases[place].inHand.removeValue(forKey: result.screenName.lowercased()) else {
             remark(.notAsked(screenName: result.screenName), on: lease)
             return
         }
         checkerFailures = 0
+        chargedFailures = 0
         answers += 1
         hasCheckerWorked = true
         if leases[place].inHand.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
@@ -66,6 +77,9 @@ extension Volunteer {
     /// A run ended: as it should, or by a failure, after which what it left is tried again, behind the lease's other users: one of
     /// these may be the reason.
     mutating func endRun(of lease: String, failure: String?, now: Double) {
+        guard configuration.platform == nil else {
+            return endPlatformRun(of: lease, failure: failure.map { .temporary($0, mayBeCharged: true) }, now: now)
+        }
         guard runs.removeValue(forKey: lease) != nil else { return }
         if case .stopping = phase { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }),
@@ -107,7 +121,7 @@ extension Volunteer {
     }
 
     /// Ends work on a lease: its next report gives back what has no result.
-    private mutating func giveUp(at place: Int) {
+    mutating func giveUp(at place: Int) {
         leases[place].unanswered += leases[place].unchecked
         leases[place].inHand = [:]
         leases[place].waiting = []
@@ -139,7 +153,8 @@ extension Volunteer {
     mutating func abandonRun(of lease: String) {
         guard runs[lease] != nil else { return }
         runs[lease] = .infinity
-        effects.append(.abandon(lease: lease))
+        // A request that is paid for may finish: it has its own deadline, and its results are kept.
+        if !isPaying { effects.append(.abandon(lease: lease)) }
     }
 }
 

@@ -9,16 +9,18 @@ extension Volunteer {
     }
 
     mutating func askForLeases(now: Double) {
-        guard leasing.isReady(now), wantedLeases > 0, now >= restUntil else { return }
+        guard leasing.isReady(now), wantedLeases > 0, now >= restUntil, canAffordLease(now: now) else { return }
         guard window.available(now: now) > 0 else {
             tellOfWindow(now: now)
             return
         }
         if leaseRequest == nil {
             leaseRequests += 1
+            let service = configuration.platform == nil ? configuration.service : services.names.first
+            // Waiting at one service would keep the volunteer from the others.
+            let wait = services.names.count > 1 ? 0 : Limits.leaseWaitSeconds
             leaseRequest = (
-                LeaseRequest(
-                    service: configuration.service, count: wantedLeases, waitSeconds: Limits.leaseWaitSeconds),
+                LeaseRequest(service: service, count: wantedLeases, waitSeconds: wait),
                 "\(configuration.keyPrefix)-\(leaseRequests)"
             )
         }
@@ -34,10 +36,11 @@ extension Volunteer {
         let heldIDs = Set(leases.map(\.id))
         let new = grant.leases.filter { !heldIDs.contains($0.id) }
         for lease in new { hold(lease, now: now) }
+        let isIdle = services.advance(wasGranted: !new.isEmpty)
         if !new.isEmpty {
             toldWaits = []
             say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
-        } else {
+        } else if isIdle {
             let pause = grant.retryAfterSeconds ?? 1
             leasing.pause(pause, now: now)
             if leases.isEmpty { tellOfNothing(grant, pause) }
@@ -90,8 +93,8 @@ extension Volunteer {
                 say(waitingFor: .leasing, "no lease yet: \(error)")
             } else {
                 leasing.succeeded()
+                if !services.drop(leaseRequest?.request.service) { noMoreLeases = "no more leases: \(error)" }
                 leaseRequest = nil
-                noMoreLeases = "no more leases: \(error)"
             }
         }
     }

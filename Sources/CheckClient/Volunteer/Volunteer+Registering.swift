@@ -28,6 +28,7 @@ extension Volunteer {
     mutating func registerAgain(after call: VolunteerCall, now: Double) {
         switch call {
         case .lease: leasing.pause(0, now: now)
+        case .listServices: serviceListing.pause(0, now: now)
         case .listLeases: recollection.pause(0, now: now)
         case .renew(let lease): change(lease) { lease, _ in lease.renewal.pause(0, now: now) }
         case .report(let lease, _), .giveBack(let lease):
@@ -78,7 +79,7 @@ extension Volunteer {
     /// still works on a lease renews it before, or gives it back. The others are looked at again at their deadlines.
     private mutating func takeUp(_ listed: [Lease], now: Double) {
         let heldIDs = Set(leases.map(\.id))
-        let others = listed.filter { !heldIDs.contains($0.id) }
+        let others = listed.filter { !heldIDs.contains($0.id) && services.names.contains($0.service) }
         let own = others.filter { ownLeases.contains($0.id) }
         let neglected = others.filter { !ownLeases.contains($0.id) && $0.state == "dead" }
         for lease in own { hold(lease, now: now) }
@@ -116,6 +117,7 @@ extension Volunteer {
         var held = HeldLease(lease, deadline: deadline, now: now)
         // Its users were deleted meanwhile: the next call ends it.
         held.releasing = lease.users.isEmpty
+        reusePaidResults(in: &held, now: now)
         leases.append(held)
         ownLeases.insert(lease.id)
         isWorkSaved = false

@@ -4,6 +4,9 @@ extension Volunteer {
         for place in leases.indices {
             let lease = leases[place]
             guard lease.report.isReady(now), lease.isReportDue(now: now, stopping: stopping) else { continue }
+            if case .stopping(let until, _) = phase, isPaying, lease.isInRun, now < until - Limits.lastReportSeconds {
+                continue
+            }
             let isLast = lease.isChecked && lease.rows.count <= Limits.largestReport
             let release =
                 (stopping && lease.rows.count <= Limits.largestReport)
@@ -62,7 +65,8 @@ extension Volunteer {
         }
     }
 
-    /// Stops: what the checker has now is dropped, what it found is reported, the rest is given back.
+    /// Stops: what the checker has now is dropped unless it is paid for, what it found is reported, the rest is
+    /// given back.
     mutating func stop(_ outcome: VolunteerOutcome, now: Double) {
         switch phase {
         case .stopping(let until, let first):

@@ -6,7 +6,7 @@ package struct VolunteerConfiguration: Sendable {
     package var workers: Int
     /// How many times as fast as the platform allows.
     package var speed: Double
-    /// The service to work for; `nil`: the node's default.
+    /// The service to work for; `nil`: those of ``platform``, or else the node's default.
     package var service: String?
     /// Makes this run's idempotency keys differ from every other run's.
     package var keyPrefix: String
@@ -14,10 +14,16 @@ package struct VolunteerConfiguration: Sendable {
     package var seed: UInt64
     /// What an earlier run left.
     package var saved: SavedWork
+    /// The platform that the checker asks, if it is a built-in one. Its rate limit replaces ``speed``.
+    package var platform: PlatformTerms?
+    /// The most users to look up in this run.
+    package var limit: Int?
+    /// The most users to look up in any 24 hours, earlier runs included.
+    package var limitPerDay: Int?
 
     package init(
         workers: Int = 1, speed: Double = 1, service: String? = nil, keyPrefix: String, seed: UInt64,
-        saved: SavedWork = SavedWork()
+        saved: SavedWork = SavedWork(), platform: PlatformTerms? = nil, limit: Int? = nil, limitPerDay: Int? = nil
     ) {
         self.workers = workers
         self.speed = speed
@@ -25,6 +31,9 @@ package struct VolunteerConfiguration: Sendable {
         self.keyPrefix = keyPrefix
         self.seed = seed
         self.saved = saved
+        self.platform = platform
+        self.limit = limit
+        self.limitPerDay = limitPerDay
     }
 }
 
@@ -51,6 +60,9 @@ package struct Volunteer: Sendable {
     /// In the order in which they came.
     var leases: [HeldLease] = []
     var window: LookupWindow
+    var budget: LookupBudget
+    var paid = PaidResults()
+    var services: ServiceRotation
     /// Leases on which the checker has not ended its run, those of ended leases included, and when it is ended by force.
     var runs: [String: Double] = [:]
     /// Ids of the leases that are this process's own: what others with the same profile hold is theirs as long as they report.
@@ -61,6 +73,7 @@ package struct Volunteer: Sendable {
     var isWorkSaved = true
 
     var registration = Retry()
+    var serviceListing = Retry()
     var recollection = Retry()
     var leasing = Retry()
     /// Refused as unknown since it last registered.
@@ -74,6 +87,8 @@ package struct Volunteer: Sendable {
     var noMoreLeases: String?
     /// Failures of the checker since its last result.
     var checkerFailures = 0
+    /// Those among them that may have cost money.
+    var chargedFailures = 0
     /// Its results since it last failed.
     var answers = 0
     /// It gave a result in this run of the program.
@@ -99,6 +114,9 @@ package struct Volunteer: Sendable {
         precondition((1...Limits.workers).contains(configuration.workers), "the command line checks the workers")
         self.configuration = configuration
         window = LookupWindow(speed: configuration.speed)
+        budget = LookupBudget(perRun: configuration.limit, perDay: configuration.limitPerDay)
+        services = ServiceRotation(
+            names: configuration.platform == nil ? [configuration.service ?? PlatformTerms.x.builtInService] : [])
         ownLeases = Set(configuration.saved.leases)
         jitter = SplitMix64(seed: configuration.seed)
     }
@@ -107,7 +125,7 @@ package struct Volunteer: Sendable {
     package mutating func handle(_ input: VolunteerInput, now: Double) -> [VolunteerEffect] {
         if case .finished = phase { return [] }
         switch input {
-        case .start: window.restore(configuration.saved.lookups, now: now)
+        case .start: restore(configuration.saved, now: now)
         // It may come a moment early; then it is planned again.
         case .wake: wakeAt = nil
         case .answer(let id, let answer, let nodeTime):
@@ -116,6 +134,9 @@ package struct Volunteer: Sendable {
         case .found(let lease, let result): absorb(result, of: lease, now: now)
         case .runEnded(let lease, let failure): endRun(of: lease, failure: failure, now: now)
         case .remark(let lease, let text): remark(.checkerRemark(text), on: lease)
+        case .skipped(let lease, let screenName): skip(screenName, of: lease)
+        case .rateLimited(let seconds): pauseForRateLimit(seconds: seconds, now: now)
+        case .platformFailed(let lease, let failure): endPlatformRun(of: lease, failure: failure, now: now)
         case .stop: stop(.stopped, now: now)
         }
         watchLeases(now: now)
@@ -124,7 +145,25 @@ package struct Volunteer: Sendable {
         guard !isWorkSaved else { return effects }
         isWorkSaved = true
         // Before anything is looked up.
-        return [.save(SavedWork(leases: ownLeases.sorted(), lookups: window.recent(now: now)))] + effects
+        return [.save(savedWork(now: now))] + effects
+    }
+
+    private mutating func restore(_ saved: SavedWork, now: Double) {
+        if configuration.platform == nil { window.restore(saved.lookups, now: now) }
+        budget.restore(saved.dailyLookups ?? [], now: now)
+        for entry in saved.paidResults ?? [] where now < entry.at + Limits.paidResultSeconds {
+            paid.add(entry.result, at: entry.at)
+        }
+    }
+
+    private func savedWork(now: Double) -> SavedWork {
+        var work = configuration.saved
+        work.leases = ownLeases.sorted()
+        if configuration.platform == nil { work.lookups = window.recent(now: now) }
+        // Free look-ups without a limit do not count against a later run's.
+        if isPaying || configuration.limitPerDay != nil { work.dailyLookups = budget.recent }
+        if isPaying { work.paidResults = paid.all }
+        return work
     }
 
     /// Does what can be done now.
@@ -137,14 +176,18 @@ package struct Volunteer: Sendable {
             }
             checkLeases(now: now)
         case .recollecting:
-            if recollection.isReady(now) {
+            listServices(now: now)
+            if !services.names.isEmpty, recollection.isReady(now) {
                 recollection.begin()
                 call(.listLeases)
             }
             checkLeases(now: now)
         case .working:
             checkLeases(now: now)
+            enforceLimits(now: now)
+            if case .finished = phase { return }
             reportLeases(now: now, stopping: false)
+            listServices(now: now)
             renewLeases(now: now)
             askForLeases(now: now)
             lookAtOthers(now: now)
@@ -180,7 +223,7 @@ package struct Volunteer: Sendable {
 
 /// What a volunteer did.
 package struct VolunteerTotals: Hashable, Sendable {
-    /// Users handed to the checker.
+    /// Users handed to the checker, less those that the platform certainly did not look up.
     package var checked = 0
     /// Rows that the cluster took.
     package var accepted = 0

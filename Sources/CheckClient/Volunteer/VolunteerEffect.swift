@@ -1,6 +1,7 @@
 /// A call that a volunteer wants made.
 package enum VolunteerCall: Hashable, Sendable {
     case register
+    case listServices
     case listLeases
     case lease(LeaseRequest, key: String)
     case renew(lease: String)
@@ -28,7 +29,7 @@ package enum VolunteerEffect: Hashable, Sendable {
 
 /// How a volunteer ended.
 package enum VolunteerOutcome: Hashable, Sendable {
-    /// It was asked to.
+    /// It was asked to, or it reached the limit of its run.
     case stopped
     /// It cannot go on: what, why, what to do.
     case failed(String)

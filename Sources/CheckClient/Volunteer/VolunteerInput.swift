@@ -17,6 +17,12 @@ package enum VolunteerInput: Sendable {
     case runEnded(lease: String, failure: String?)
     /// The checker said something that is no result.
     case remark(lease: String, String)
+    /// The checker cannot judge a user.
+    case skipped(lease: String, screenName: String)
+    /// The platform allows no further request for this long.
+    case rateLimited(seconds: Double)
+    /// The run of a platform's checker ended early.
+    case platformFailed(lease: String, PlatformFailure)
     /// The time asked for has come.
     case wake
     /// Stop cleanly: deliver what is there, give the rest back. A second time: stop at once.
@@ -26,6 +32,7 @@ package enum VolunteerInput: Sendable {
 /// How a call ended.
 package enum VolunteerAnswer: Sendable {
     case registered
+    case services([OfferedService])
     case leases([Lease])
     case granted(Grant)
     case renewed(Renewal)

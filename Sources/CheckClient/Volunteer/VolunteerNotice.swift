@@ -7,6 +7,8 @@ package enum VolunteerNotice: Hashable, Sendable {
         case work
         /// The platform's limit is used up.
         case window
+        /// The volunteer's own limit per day is reached.
+        case dailyLimit
         /// The cluster says when this client gets users again.
         case cluster
         /// Other processes with the same profile.
@@ -32,12 +34,13 @@ package enum VolunteerNotice: Hashable, Sendable {
     case waiting(Wait, String)
     case registeringAgain
     case notSaved
+    case limitReached(users: Int)
 
     /// Whether something went wrong.
     package var isWarning: Bool {
         switch self {
         case .registered, .resumed, .granted, .reported, .waiting(.work, _), .waiting(.window, _),
-            .waiting(.cluster, _):
+            .waiting(.cluster, _), .waiting(.dailyLimit, _), .limitReached:
             false
         case .rowRefused, .moreRefused, .reportRefused, .leaseLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
             .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved:
@@ -47,7 +50,8 @@ package enum VolunteerNotice: Hashable, Sendable {
 
     /// A wait in words, rounded up.
     package static func duration(_ seconds: Double) -> String {
-        seconds < 100 ? "\(Int(seconds.rounded(.up))) s" : "\(Int((seconds / 60).rounded(.up))) min"
+        if seconds > 3 * 3600 { return "\(Int((seconds / 3600).rounded(.up))) h" }
+        return seconds < 100 ? "\(Int(seconds.rounded(.up))) s" : "\(Int((seconds / 60).rounded(.up))) min"
     }
 }
 
@@ -79,6 +83,7 @@ extension VolunteerNotice: CustomStringConvertible {
                 + Self.duration(seconds)
         case .waiting(_, let reason): reason
         case .registeringAgain: "the cluster does not know this client; registering again"
+        case .limitReached(let users): "the limit of \(count(users, "user")) is reached"
         case .notSaved:
             "cannot save beside the profile which leases are held and how much of the limit is used up; is the disk full?"
         }

@@ -21,7 +21,8 @@ package struct VolunteerRun: Sendable {
         self.profile = profile
         registration = Registration(
             screenName: profile.screenName, secret: profile.secret,
-            capability: .volunteer(speed: configuration.speed), invite: invite ?? profile.invite)
+            capability: configuration.platform?.capability ?? .volunteer(speed: configuration.speed),
+            invite: invite ?? profile.invite)
         self.checker = checker
         self.configuration = configuration
         self.save = save
@@ -43,6 +44,7 @@ package struct VolunteerRun: Sendable {
             group.addTask { for await _ in stops { feed.yield(.stop) } }
             loop: for await input in inputs {
                 if case .runEnded(let lease, _) = input { runs.ended(lease) }
+                if case .platformFailed(let lease, _) = input { runs.ended(lease) }
                 for effect in volunteer.handle(input, now: clock.now) {
                     switch effect {
                     case .call(let id, let call):
@@ -78,6 +80,10 @@ package struct VolunteerRun: Sendable {
                 let reply = try await client.exchange(.register(profile.id, registration))
                 // The node's own stamp, made a moment ago.
                 return .answer(id, .registered, nodeTime: reply.answer.lastRegisteredAt)
+            case .listServices:
+                let page = try await client.send(
+                    .services(offeredTo: profile.id).asking("limit", "\(Limits.pageItems)"))
+                return .answer(id, .services(page.items))
             case .listLeases:
                 var leases: [Lease] = []
                 var page = try await client.exchange(.leases)

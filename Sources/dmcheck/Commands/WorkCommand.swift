@@ -13,6 +13,9 @@ struct WorkCommand: AsyncParsableCommand {
             and started again, it goes on with the leases it held.
 
             Checkers:
+              bluesky       asks Bluesky. Free, and needs no account.
+              x             asks X with your token ("dmcheck login x"). X charges
+                            you 0.01 USD a user: see --limit, --limit-per-day.
               builtin:demo  makes its verdicts up, to try things out.
               exec:COMMAND  one run of COMMAND (by /bin/sh) checks users of one
                             lease, few of them until it has proved to work. They
@@ -28,8 +31,8 @@ struct WorkCommand: AsyncParsableCommand {
                             one result as JSON; one request at a time for each of
                             --processes.
 
-            Verdicts: dm, non_dm, unknown, nonexistent, protected, suspended. Whatever the checker, no more than 180 \
-            users are handed to it in any 15 minutes, times --speed, shared by all --processes.
+            Verdicts: dm, non_dm, unknown, nonexistent, protected, suspended. x and bluesky follow the platform's \
+            rate limit. Other checkers get at most 180 users in any 15 minutes, times --speed, shared by all --processes.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -38,23 +41,40 @@ struct WorkCommand: AsyncParsableCommand {
     var profile: String
 
     @Option(
-        help: ArgumentHelp("Who checks: exec:COMMAND, http:URL or builtin:demo (builtin:demo).", valueName: "checker"),
-        completion: .list(["builtin:demo", "exec:", "http:"]))
+        help: ArgumentHelp(
+            "Who checks: x, bluesky, exec:COMMAND, http:URL or builtin:demo (builtin:demo).", valueName: "checker"),
+        completion: .list(["x", "bluesky", "builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
+
+    @Option(help: ArgumentHelp("The token for --checker x.", valueName: "file"), completion: .file())
+    var checkerTokenFile: String?
+
+    @Option(help: ArgumentHelp("Look up at most so many users, then end.", valueName: "n"))
+    var limit: Int?
+
+    @Option(help: ArgumentHelp("Look up at most so many users in any 24 hours, across restarts.", valueName: "n"))
+    var limitPerDay: Int?
 
     @Option(help: "Leases that are worked on at once, under the one identity.")
     var processes = 1
 
-    @Option(help: "How many times as fast as the platform allows.")
+    @Option(help: "How many times as fast as 180 users in 15 minutes; no effect on x and bluesky.")
     var speed = 1.0
 
-    @Option(help: "The service to work for (dmcheck).")
+    @Option(help: "The service to work for (x and bluesky: all of their platform; else dmcheck).")
     var service: String?
 
     @Option(help: "An invitation, where the cluster asks for one.")
     var invite: String?
 
     func validate() throws {
+        if checker == .x, checkerTokenFile == nil {
+            throw ValidationError("--checker x needs --checker-token-file; 'dmcheck login x' writes one.")
+        }
+        if checker != .x, checkerTokenFile != nil { throw ValidationError("--checker-token-file is for --checker x.") }
+        guard limit ?? 1 > 0, limitPerDay ?? 1 > 0 else {
+            throw ValidationError("--limit and --limit-per-day are at least 1.")
+        }
         guard (1...Limits.workers).contains(processes) else {
             throw ValidationError("--processes is 1 to \(Limits.workers).")
         }
@@ -69,18 +89,28 @@ struct WorkCommand: AsyncParsableCommand {
         if checker == nil {
             Terminal.complain("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
-        let checker = try (checker ?? .demo).checker(
-            proxies: ProxySettings(environment: environment, exceptLoopback: true))
+        let checker = try (checker ?? .demo).checker(environment: environment, tokenFile: checkerTokenFile)
+        do {
+            try await work(as: profile, with: checker)
+        } catch {
+            await checker.close()
+            throw error
+        }
+    }
+
+    private func work(as profile: Profile, with checker: any Checker) async throws {
+        let platform = self.checker?.platform
+        let saved = try savedWork(beside: self.profile)
         // Repeating is the volunteer's decision, so its client has no patience.
         let client = try node.client(as: profile, patienceSeconds: 0, connections: 2 * processes + 2)
         let signals = StopSignals()
-        let journal = WorkJournal(json: node.json, stop: signals.stop)
-        let saved = savedWork(beside: self.profile)
+        let journal = WorkJournal(json: node.json, centsPerUser: platform?.centsPerUser ?? 0, stop: signals.stop)
         var generator = SystemRandomNumberGenerator()
         let configuration = VolunteerConfiguration(
             workers: processes, speed: speed, service: service,
             keyPrefix: String(UInt64.random(in: .min ... .max, using: &generator), radix: 36),
-            seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork())
+            seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
+            platform: platform, limit: limit, limitPerDay: limitPerDay)
         let run = VolunteerRun(
             client: client, profile: profile, invite: invite, checker: checker, configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
@@ -100,11 +130,14 @@ struct WorkCommand: AsyncParsableCommand {
         if case .failed(let reason) = outcome { throw CommandFailure(reason) }
     }
 
-    /// Where the profile's folder cannot be written, a volunteer works without.
-    private func savedWork(beside path: String) -> SavedWorkFile? {
+    /// Where the profile's folder cannot be written, a volunteer works without, unless it has a limit per day to keep.
+    private func savedWork(beside path: String) throws -> SavedWorkFile? {
         do {
             return try SavedWorkFile(beside: path)
         } catch {
+            guard limitPerDay == nil else {
+                throw CommandFailure("cannot write \(path).state, which --limit-per-day needs; give another --profile")
+            }
             Terminal.complain("dmcheck: \(error)")
             return nil
         }

@@ -1,36 +1,51 @@
 import CheckClient
+import Foundation
 import Node
 import Synchronization
 
 /// What a volunteer's person sees: what went wrong and what began, a line each; on a terminal a line of progress too.
 final class WorkJournal: Sendable {
     private let json: Bool
+    private let centsPerUser: Int
+    private let latest = Mutex<VolunteerTotals?>(nil)
     private let stop: @Sendable () -> Void
     /// Why standard output cannot be written any more.
     private let fault = Mutex<Int32?>(nil)
 
     /// - Parameter stop: called when nobody can read what it writes: the volunteer is to stop cleanly then.
-    init(json: Bool, stop: @escaping @Sendable () -> Void) {
+    init(json: Bool, centsPerUser: Int, stop: @escaping @Sendable () -> Void) {
         self.json = json
+        self.centsPerUser = centsPerUser
         self.stop = stop
     }
 
     func note(_ notice: VolunteerNotice, _ totals: VolunteerTotals) {
+        latest.withLock { $0 = totals }
         if json {
             let line = JSONValue.object([
                 "notice": .string("\(notice)"), "warning": .bool(notice.isWarning),
                 "leases": .integer(Int64(totals.leases)), "checked": .integer(Int64(totals.checked)),
                 "accepted": .integer(Int64(totals.accepted)), "refused": .integer(Int64(totals.refused)),
+                "costUSD": .number(cost(of: totals)),
             ])
             if let text = try? line.line { output(text) }
             return
         }
         if case .reported = notice {
-            Terminal.progress("\(totals.leases) leases, \(totals.checked) users checked, \(totals.accepted) reported")
+            Terminal.progress(progress(totals))
         } else {
             Terminal.endProgress()
             Terminal.complain("dmcheck: \(notice)".shown())
+            if totals.checked > 0 { Terminal.progress(progress(totals)) }
         }
+    }
+
+    /// In US dollars. An upper bound: missing accounts and lost answers count too.
+    private func cost(of totals: VolunteerTotals) -> Double { Double(totals.checked * centsPerUser) / 100 }
+
+    private func progress(_ totals: VolunteerTotals) -> String {
+        let line = "\(totals.leases) leases, \(totals.checked) users checked, \(totals.accepted) reported"
+        return centsPerUser == 0 ? line : line + String(format: ", cost up to %.2f USD", cost(of: totals))
     }
 
     private func output(_ line: String) {
@@ -42,9 +57,12 @@ final class WorkJournal: Sendable {
         if failed { stop() }
     }
 
-    /// Ends the program as the fault of its output demands, if there was one.
+    /// Shows what a paid run has cost. Ends the program as the fault of its output demands, if there was one.
     func end() {
         Terminal.endProgress()
+        if !json, centsPerUser > 0, let totals = latest.withLock({ $0 }), totals.accepted > 0 {
+            Terminal.complain("dmcheck: \(progress(totals))")
+        }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }
     }
 }

@@ -138,13 +138,14 @@ struct VolunteerWorld {
 
 /// What a call is about, its details left out.
 enum CallKind {
-    case register, listLeases, lease, renew, report, giveBack
+    case register, listServices, listLeases, lease, renew, report, giveBack
 }
 
 extension VolunteerCall {
     var kind: CallKind {
         switch self {
         case .register: .register
+        case .listServices: .listServices
         case .listLeases: .listLeases
         case .lease: .lease
         case .renew: .renew
@@ -159,6 +160,7 @@ extension VolunteerAnswer {
     fileprivate var kind: CallKind? {
         switch self {
         case .registered: .register
+        case .services: .listServices
         case .leases: .listLeases
         case .granted: .lease
         case .renewed: .renew

@@ -1,0 +1,175 @@
+import AsyncHTTPClient
+import Foundation
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOSSL
+
+/// The published limits and the price of a platform's API (September 2026).
+package struct PlatformTerms: Hashable, Sendable {
+    /// The `platform` of the services that its checker can serve.
+    package let name: String
+    package let builtInService: String
+    package let usersPerRequest: Int
+    package let requestsPerWindow: Int
+    package let windowSeconds: Int
+    /// US cents.
+    package let centsPerUser: Int
+
+    package static let x = PlatformTerms(
+        name: "x", builtInService: "dmcheck", usersPerRequest: 100, requestsPerWindow: 900, windowSeconds: 900,
+        centsPerUser: 1)
+    package static let bluesky = PlatformTerms(
+        name: "bluesky", builtInService: "dmcheck-bluesky", usersPerRequest: 25, requestsPerWindow: 3000,
+        windowSeconds: 300, centsPerUser: 0)
+
+    /// What a volunteer on this platform registers with.
+    package var capability: Capability {
+        Capability(usersPerWindow: usersPerRequest * requestsPerWindow, windowSeconds: windowSeconds)
+    }
+}
+
+/// Why a request to a platform gave no results. Checkers never sleep: the volunteer decides when to try again.
+package enum PlatformFailure: Error, Hashable, CustomStringConvertible {
+    /// Not a fault: the request may be repeated after this time.
+    case wait(seconds: Double)
+    /// A later attempt may succeed. `mayBeCharged`: the platform may have done the look-up.
+    case temporary(String, mayBeCharged: Bool = false)
+    /// No attempt will succeed until the volunteer does what the text says.
+    case permanent(String, mayBeCharged: Bool = false)
+
+    package var description: String {
+        switch self {
+        case .wait(let seconds): "the platform is busy; try again in \(VolunteerNotice.duration(seconds))"
+        case .temporary(let reason, _), .permanent(let reason, _): reason
+        }
+    }
+
+    package var mayBeCharged: Bool {
+        switch self {
+        case .wait: false
+        case .temporary(_, let mayBeCharged), .permanent(_, let mayBeCharged): mayBeCharged
+        }
+    }
+}
+
+/// A `GET`, or a `POST` if it has a form.
+package struct PlatformRequest: Sendable {
+    /// Path and query.
+    package var target: String
+    package var token: String?
+    package var form: String?
+
+    package init(target: String, token: String? = nil, form: String? = nil) {
+        self.target = target
+        self.token = token
+        self.form = form
+    }
+
+    /// Fields as a query or as the body of a form.
+    static func encode(_ fields: [(String, String)]) -> String {
+        fields.map { "\($0.0)=\($0.1.percentEncoded)" }.joined(separator: "&")
+    }
+}
+
+/// A platform's complete answer.
+package struct PlatformResponse: Sendable {
+    package let status: Int
+    /// By name in lower case.
+    package let headers: [String: String]
+    package let body: String
+
+    package init(status: Int, headers: [String: String] = [:], body: String) {
+        self.status = status
+        self.headers = headers
+        self.body = body
+    }
+
+    /// The body; `nil` if it is not JSON of this shape.
+    func decoded<Value: Decodable>(as type: Value.Type) -> Value? { try? JSONCoding.decode(type, from: body.utf8) }
+
+    /// Seconds until the next request is allowed; `nil` if the rate limit is not used up.
+    ///
+    /// - Parameter prefix: What the platform's headers have in front of `-remaining` and `-reset`.
+    func rateLimitPause(prefix: String) -> Double? {
+        func number(_ name: String) -> Double? { headers[name].flatMap { Double($0) } }
+        guard status == 429 || number("\(prefix)-remaining") == 0 else { return nil }
+        // The reset time is by the platform's clock, which may differ from ours, and is rounded to seconds.
+        let now = (headers["date"].flatMap(HTTPDate.moment) ?? Date()).timeIntervalSince1970
+        let untilReset = number("\(prefix)-reset").map { $0 - now + 1 }
+        let stated = [untilReset, number("retry-after")].compactMap(\.self).filter { $0 > 0 }.max()
+        return min(stated ?? Limits.unstatedRateLimitSeconds, Limits.longestRateLimitSeconds)
+    }
+}
+
+/// The way to a platform. Tests put a stand-in here.
+package protocol PlatformAPI: Sendable {
+    func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse
+    func close() async
+}
+
+/// A platform's API over HTTP, verified by the system's certificate authorities.
+package struct PlatformConnection: PlatformAPI {
+    private let base: String
+    private let http: HTTPClient
+    private let seconds: Double
+
+    /// - Parameter seconds: How long one answer may take.
+    /// - Throws: ``ClientError/badInput(_:)`` if `base` is no `http` or `https` URL.
+    package init(
+        base: String, proxies: ProxySettings = .none, seconds: Double = Limits.platformAnswerSeconds
+    ) throws(ClientError) {
+        guard let parts = URLComponents(string: base), ["http", "https"].contains(parts.scheme),
+            parts.host?.isEmpty == false, parts.query == nil
+        else { throw .badInput("the platform's address '\(base)' is not a URL; write https://HOST") }
+        self.base = base
+        self.seconds = seconds
+        var configuration = HTTPClient.Configuration()
+        // A redirect could take the token to another host.
+        configuration.redirectConfiguration = .disallow
+        configuration.timeout = .init(connect: .milliseconds(Int64(seconds * 1000 / 3)))
+        configuration.proxy = try proxies.proxy(to: base)?.configuration
+        configuration.connectionPool.retryConnectionEstablishment = false
+        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+    }
+
+    package func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse {
+        var message = HTTPClientRequest(url: base + request.target)
+        message.headers = ["accept": "application/json", "user-agent": "dmcheck"]
+        if let token = request.token { message.headers.add(name: "authorization", value: "Bearer \(token)") }
+        if let form = request.form {
+            message.method = .POST
+            message.headers.add(name: "content-type", value: "application/x-www-form-urlencoded")
+            message.body = .bytes(ByteBuffer(string: form))
+        }
+        do {
+            return try await withDeadline(seconds: seconds) { [message] in
+                let response = try await http.execute(message, timeout: .milliseconds(Int64(seconds * 1000)))
+                let body = try await response.body.collect(upTo: Limits.answerBytes)
+                let headers = Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first
+                }
+                return PlatformResponse(status: Int(response.status.code), headers: headers, body: String(buffer: body))
+            }
+        } catch {
+            throw .temporary(
+                "\(base) does not answer: \(AttemptError.reason(error))", mayBeCharged: !Self.isConnectFailure(error))
+        }
+    }
+
+    /// Whether the request certainly was not sent.
+    private static func isConnectFailure(_ error: any Error) -> Bool {
+        let failures: [HTTPClientError] = [
+            .connectTimeout, .tlsHandshakeTimeout, .invalidProxyResponse, .proxyAuthenticationRequired,
+            .httpProxyHandshakeTimeout, .socksHandshakeTimeout, .getConnectionFromPoolTimeout,
+        ]
+        if let error = error as? HTTPClientError { return failures.contains(error) }
+        if let error = error as? IOError { return [ECONNREFUSED, ENETUNREACH].contains(error.errnoCode) }
+        if let error = error as? NIOSSLError, case .handshakeFailed = error { return true }
+        return error is NIOConnectionError || error is NIOSSLExtraError
+    }
+
+    package func close() async {
+        // It fails only if it is closed already.
+        try? await http.shutdown()
+    }
+}

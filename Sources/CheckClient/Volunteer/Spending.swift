@@ -1,0 +1,119 @@
+/// The volunteer's own limits on look-ups: `--limit` and `--limit-per-day`.
+///
+/// Look-ups are counted before they begin, so a crash cannot exceed a limit. A day is any 24 hours.
+struct LookupBudget: Sendable {
+    private static let daySeconds = 86400.0
+    /// Look-ups of the same ten minutes are one entry, with the time of the last: a day has at most 145 entries.
+    private static let binSeconds = 600.0
+
+    private var leftInRun: Int
+    private let perDay: Int
+    /// Oldest first.
+    private(set) var recent: [SavedWork.Lookups] = []
+
+    init(perRun: Int?, perDay: Int?) {
+        leftInRun = perRun ?? .max
+        self.perDay = perDay ?? .max
+    }
+
+    var isRunOver: Bool { leftInRun == 0 }
+
+    /// Look-ups that may begin now.
+    func available(now: Double) -> Int {
+        let used = recent.reduce(0) { $1.at + Self.daySeconds > now ? $0 + $1.count : $0 }
+        return max(0, min(leftInRun, perDay - used))
+    }
+
+    /// When the daily limit allows look-ups again; `nil` if it does now.
+    func reopening(now: Double) -> Double? {
+        var used = 0
+        for entry in recent.reversed() where entry.at + Self.daySeconds > now {
+            used += entry.count
+            if used >= perDay { return entry.at + Self.daySeconds }
+        }
+        return nil
+    }
+
+    mutating func take(_ count: Int, now: Double) {
+        leftInRun -= count
+        recent.removeAll { $0.at + Self.daySeconds <= now }
+        var entry = SavedWork.Lookups(at: now, count: count)
+        if let last = recent.last, Int(last.at / Self.binSeconds) == Int(now / Self.binSeconds) {
+            entry.count += recent.removeLast().count
+        }
+        recent.append(entry)
+    }
+
+    /// Undoes a part of the last ``take(_:now:)``: the platform did not do these look-ups.
+    mutating func refund(_ count: Int) {
+        leftInRun += count
+        if let last = recent.indices.last { recent[last].count -= count }
+    }
+
+    /// Counts the look-ups of earlier runs. If the clock was set back since, they count from now.
+    mutating func restore(_ lookups: [SavedWork.Lookups], now: Double) {
+        recent = lookups.filter { $0.at + Self.daySeconds > now }.sorted { $0.at < $1.at }
+            .map { SavedWork.Lookups(at: min($0.at, now), count: Int(UInt32(clamping: $0.count))) }
+    }
+}
+
+/// Results that were paid for and that the cluster has not confirmed.
+///
+/// They outlive their lease and the process. If one of these users is leased again, no second look-up is needed.
+struct PaidResults: Sendable {
+    private var byName: [String: SavedWork.PaidResult] = [:]
+
+    var all: [SavedWork.PaidResult] { byName.sorted { $0.key < $1.key }.map(\.value) }
+
+    mutating func add(_ result: CheckResult, at moment: Double) {
+        byName[result.screenName.lowercased()] = SavedWork.PaidResult(at: moment, result: result)
+        if byName.count > Limits.paidResults, let oldest = byName.min(by: { $0.value.at < $1.value.at }) {
+            byName[oldest.key] = nil
+        }
+    }
+
+    mutating func remove(_ results: [CheckResult]) {
+        for result in results { byName[result.screenName.lowercased()] = nil }
+    }
+
+    func result(for user: UserReference, now: Double) -> CheckResult? {
+        guard let paid = byName[user.screenName.lowercased()], now < paid.at + Limits.paidResultSeconds else {
+            return nil
+        }
+        return paid.result
+    }
+}
+
+extension Volunteer {
+    /// Whether look-ups cost money.
+    var isPaying: Bool { (configuration.platform?.centsPerUser ?? 0) > 0 }
+
+    /// Whether the limits allow more look-ups than the leases held need.
+    func canAffordLease(now: Double) -> Bool {
+        budget.available(now: now) > leases.reduce(0) { $0 + $1.waiting.count }
+    }
+
+    /// Once a limit is reached and the checker is idle, gives back what is left. The limit of the run also ends the
+    /// volunteer, after its last report has arrived.
+    mutating func enforceLimits(now: Double) {
+        guard runs.isEmpty, budget.available(now: now) == 0 else { return }
+        for place in leases.indices where !leases[place].isChecked { giveUp(at: place) }
+        if budget.isRunOver {
+            guard leases.isEmpty, !leasing.inFlight else { return }
+            say(.limitReached(users: totals.checked))
+            finish(.stopped)
+        } else if let reopening = budget.reopening(now: now) {
+            say(
+                waitingFor: .dailyLimit,
+                "the limit per day is reached; going on in \(VolunteerNotice.duration(reopening - now))")
+        }
+    }
+
+    /// Fills a new lease with the results that were paid for before.
+    func reusePaidResults(in lease: inout HeldLease, now: Double) {
+        guard isPaying else { return }
+        lease.rows = lease.waiting.compactMap { paid.result(for: $0, now: now) }
+            .map { HeldLease.Row(result: $0, since: now) }
+        lease.waiting.removeAll { paid.result(for: $0, now: now) != nil }
+    }
+}

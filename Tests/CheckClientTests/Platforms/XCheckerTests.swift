@@ -1,0 +1,168 @@
+import CheckClient
+import Foundation
+import Testing
+
+@Suite("The checker for X")
+final class XCheckerTests: Sendable {
+    private static let login =
+        #"{"access_token":"access-0","refresh_token":"refresh-0","client_id":"my:app","expires_at":100}"#
+    private let folder = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString)"
+    private var file: XTokenFile { XTokenFile(path: folder + "/x.token") }
+
+    init() throws { try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true) }
+
+    deinit { try? FileManager.default.removeItem(atPath: folder) }
+
+    private func checker(_ api: any PlatformAPI, token: String = "access-0\n", now: Double = 0) throws -> XChecker {
+        try token.write(toFile: file.path, atomically: false, encoding: .utf8)
+        return XChecker(api: api, tokens: file, now: { Date(timeIntervalSince1970: now) })
+    }
+
+    @Test("one request gives every kind of verdict, under the leased spelling")
+    func verdicts() async throws {
+        let x = XStandIn()
+        let run = try await PlatformRun(
+            checker(x), "open_Idol", "open_idol2", "open_locked_fan", "locked", "shut_fan", "gone_suspended", "banned")
+        #expect(run.verdicts == [.dm, .dm, .dm, .protected, .nonDM, .nonexistent, .suspended])
+        #expect(run.results.filter { $0.followsChecker == true }.map(\.screenName) == ["open_locked_fan"])
+        #expect(run.results.first == CheckResult(screenName: "open_Idol", accountID: "9007199254740993", verdict: .dm))
+        #expect(await x.lookups == 1)
+    }
+
+    @Test("an error or a missing field inside a good answer is no verdict")
+    func partialErrors() async throws {
+        let checker = try checker(XStandIn())
+        let run = try await PlatformRun(checker, "failing", "blank_locked", "open")
+        #expect(run.verdicts == [.dm] && run.lines.count == 2 && run.failure == nil)
+        let alone = try await PlatformRun(checker, "blank", "gone")
+        #expect(alone.lines.first == .skipped(screenName: "blank") && alone.verdicts == [.nonexistent])
+    }
+
+    @Test(
+        "a broken answer is a temporary failure",
+        arguments: [(503, "<html>"), (404, "{}"), (200, #"{"data":[{"id":"#), (200, #"{"data":7}"#), (200, "")])
+    func broken(status: Int, body: String) async throws {
+        let run = try await PlatformRun(
+            checker(XStandIn(faults: [PlatformResponse(status: status, body: body)])), "open")
+        #expect(run.lines.isEmpty && run.isTemporaryFailure)
+        #expect(run.failure?.mayBeCharged == (status == 200))
+    }
+
+    @Test("the rate limit is read from the headers, by X's clock")
+    func rateLimit() async throws {
+        let checker = try checker(XStandIn(remaining: 1))
+        let last = try await PlatformRun(checker, "open")
+        #expect(last.lines.first == .pause(seconds: 601) && last.verdicts == [.dm])
+        let refused = try await PlatformRun(checker, "open")
+        #expect(refused.failure == .wait(seconds: 601) && refused.lines.isEmpty)
+    }
+
+    @Test("a used-up credit ends the work", arguments: [(402, "CreditsDepleted"), (429, "UsageCapExceeded")])
+    func credit(status: Int, title: String) async throws {
+        let x = XStandIn(faults: [PlatformResponse(status: status, body: #"{"title":"\#(title)"}"#)])
+        let run = try await PlatformRun(checker(x), "open")
+        #expect(run.finalReason.contains("credit"))
+    }
+
+    @Test(
+        "a token that cannot be used ends the work, with the remedy",
+        arguments: [
+            ("app", "receives_your_dm"), ("old", "expired"), ("", "neither"), ("a\nb", "neither"), ("{}", "neither"),
+            (#"{"access_token":"old","refresh_token":"used","client_id":"my:app"}"#, "refuses to issue"),
+        ])
+    func badToken(token: String, reason: String) async throws {
+        let run = try await PlatformRun(checker(XStandIn(), token: token), "open", "locked", "gone")
+        #expect(run.finalReason.contains(reason) && run.finalReason.contains("dmcheck login x"))
+        #expect(run.lines.isEmpty)
+    }
+
+    @Test("processes that share the file refresh in turn, each with the latest refresh token")
+    func rotation() async throws {
+        let x = XStandIn()
+        let checkers = [try checker(x, token: Self.login), try checker(x, token: Self.login)]
+        for order in [checkers, Array(checkers.reversed())] {
+            await x.expireToken()
+            for checker in order {
+                let run = try await PlatformRun(checker, "open")
+                #expect(run.verdicts == [.dm])
+            }
+        }
+        let token = try file.read()
+        let mode = try FileManager.default.attributesOfItem(atPath: file.path)[.posixPermissions] as? Int
+        #expect(token.refreshToken == "refresh-2" && mode == 0o600)
+    }
+
+    @Test("an expired token is refreshed first, and an outage of the token endpoint does not lose it")
+    func refreshOutage() async throws {
+        let x = XStandIn(faults: [PlatformResponse(status: 503, body: "")])
+        let checker = try checker(x, token: Self.login, now: 100)
+        let (first, second) = (try await PlatformRun(checker, "open"), try await PlatformRun(checker, "open"))
+        let token = try file.read()
+        #expect(first.isTemporaryFailure && second.verdicts == [.dm] && token.expiresAt == 7300)
+    }
+
+    @Test("over HTTP the token is sent, and a lost answer counts as charged")
+    func connection() async throws {
+        try await StubNode.with([.lost]) { stub in
+            let checker = try checker(PlatformConnection(base: stub.address.description, seconds: 3600))
+            let run = try await PlatformRun(checker, "open")
+            await checker.close()
+            #expect(run.isTemporaryFailure && run.failure?.mayBeCharged == true)
+            #expect(stub.requests.map { $0.headers["authorization"] } == ["Bearer access-0"])
+        }
+    }
+
+    @Test("a refused connection costs nothing")
+    func refusedConnection() async throws {
+        let checker = try checker(PlatformConnection(base: StubNode.nobody().description, seconds: 3600))
+        let run = try await PlatformRun(checker, "open")
+        await checker.close()
+        #expect(run.isTemporaryFailure && run.failure?.mayBeCharged == false)
+    }
+
+    @Test("an answer that never ends is a temporary failure")
+    func endlessAnswer() async throws {
+        try await StubNode.with([.headOnly]) { stub in
+            let checker = try checker(PlatformConnection(base: stub.address.description, seconds: 0.3))
+            let run = try await PlatformRun(checker, "open")
+            await checker.close()
+            #expect(run.isTemporaryFailure && run.lines.isEmpty)
+        }
+    }
+}
+
+@Suite("Logging in at X")
+struct XLoginTests {
+    /// Logs in with a browser that first sends a forged redirect, and then X's with `outcome`.
+    private func logIn(outcome: String) async throws -> XToken {
+        let x = XStandIn()
+        return try await XLogin(clientID: "my:app", site: "https://x.example").run(port: 0, api: x) { address in
+            let query = await x.authorize(address)
+            #expect(
+                query["scope"] == "users.read tweet.read offline.access" && query["code_challenge_method"] == "S256")
+            let browser = try PlatformConnection(base: query["redirect_uri"] ?? "", seconds: 3600)
+            let forged = try? await browser.send(PlatformRequest(target: "?state=guess&code=other"))
+            let real = try? await browser.send(PlatformRequest(target: "?state=\(query["state"] ?? "")&\(outcome)"))
+            await browser.close()
+            try #require(forged?.status == 400 && real?.status == 200)
+        }
+    }
+
+    @Test("the code is exchanged for a token that can be refreshed")
+    func granted() async throws {
+        let token = try await logIn(outcome: "code=the%20code")
+        #expect(token.accessToken == "access-1" && token.refreshToken == "refresh-1" && token.clientID == "my:app")
+    }
+
+    @Test("a refusal is reported")
+    func denied() async {
+        let failure = await #expect(throws: PlatformFailure.self) { try await logIn(outcome: "error=access_denied") }
+        #expect(failure?.description.contains("access_denied") == true)
+    }
+
+    @Test("the challenge is that of RFC 7636, appendix B")
+    func challenge() {
+        let challenge = XLogin.challenge(for: "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")
+        #expect(challenge == "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM")
+    }
+}
