@@ -32,6 +32,8 @@ extension ShardStatistics: PackedRecord {
         clients.pack(into: &writer)
         writer.count(leasesLive)
         for total in [leasesGranted, resultsAccepted] { writer.varint(total) }
+        // Empty at state version 1, whose programs cannot read it.
+        if !history.isEmpty { history.pack(into: &writer) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -43,6 +45,7 @@ extension ShardStatistics: PackedRecord {
         leasesLive = try reader.tally()
         leasesGranted = UInt64(try reader.tally())
         resultsAccepted = UInt64(try reader.tally())
+        if !reader.atEnd { history = try ResultHistory(from: &reader) }
     }
 }
 

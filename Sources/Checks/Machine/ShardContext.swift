@@ -88,6 +88,10 @@ final class ShardContext {
     /// The service of that name, whatever its state.
     func service(_ name: ServiceName) -> Service? { services[name] }
 
+    /// Programs of state version 1 keep no history. A service for Bluesky arrives with version 2, at the same log entry on
+    /// every replica, so the replicas stay equal during an upgrade.
+    var keepsResultHistory: Bool { configuration.services.contains { $0.platform == .bluesky } }
+
     /// Writes one named row of the shard's small state.
     func store(_ key: String, _ value: [UInt8]) throws {
         save.bind(1, key)

@@ -179,6 +179,7 @@ extension UserRole {
             let rows = report.rows.sorted { $0.position < $1.position }
             try observations.add(bucket: lease.first, lease: lease.number, at: now, rows: rows)
             totals.resultsAccepted += rows.count
+            if context.keepsResultHistory { totals.history.record(rows.count, at: now) }
             let finished = report.verdicts.reduce(0, +)
             queues.count(report.service) {
                 $0.leased -= finished

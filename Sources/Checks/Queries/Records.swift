@@ -213,6 +213,8 @@ public struct ShardStatistics: Hashable, Sendable {
     public var leasesGranted: UInt64 = 0
     /// Rows of reports that were taken.
     public var resultsAccepted: UInt64 = 0
+    /// When those rows were accepted.
+    package var history = ResultHistory()
 
     /// The counts of one service.
     public struct ServiceCounts: Hashable, Sendable {

@@ -26,6 +26,7 @@ extension UserRole {
         statistics.leasesLive = leases.live.count
         statistics.leasesGranted = UInt64(totals.leasesGranted)
         statistics.resultsAccepted = UInt64(totals.resultsAccepted)
+        statistics.history = totals.history
         var tasks = ShardCounts()
         var byVerdict = [Int](repeating: 0, count: 8)
         for service in queues.counts.keys.sorted() {

@@ -41,7 +41,7 @@ final class UserRole {
         observations = try ObservationsTable(connection)
         exclusions = try Exclusions(connection)
         jobs = try JobsTable(connection)
-        totals = UserTotals(packed: try context.load("totals") ?? UserTotals().packed())
+        totals = try UserTotals(packed: context.load("totals") ?? UserTotals().packed())
         savedTotals = totals
         for (queue, entry) in try buckets.ready() {
             if entry.apart == nil {

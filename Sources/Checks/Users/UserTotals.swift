@@ -12,10 +12,11 @@ struct UserTotals: Equatable {
     var possiblyRenamed = 0
     var leasesGranted = 0
     var resultsAccepted = 0
+    var history = ResultHistory()
 
     init() {}
 
-    init(packed bytes: [UInt8]) {
+    init(packed bytes: [UInt8]) throws(CommandDecodingError) {
         var reader = PackedReader(bytes)
         users = reader.count()
         deleted = reader.count()
@@ -24,6 +25,7 @@ struct UserTotals: Equatable {
         leasesGranted = reader.count()
         resultsAccepted = reader.count()
         if !reader.atEnd { handles = reader.count() }
+        if !reader.atEnd { history = try ResultHistory(from: &reader) }
     }
 
     func userCount(of platform: Platform) -> Int {
@@ -43,8 +45,9 @@ struct UserTotals: Equatable {
         for value in [users, deleted, unmarked, possiblyRenamed, leasesGranted, resultsAccepted] {
             writer.count(value)
         }
-        // Left out while 0: replicas must have equal bytes during an upgrade from state version 1.
-        if handles > 0 { writer.count(handles) }
+        // Left out while empty: replicas must have equal bytes during an upgrade from state version 1.
+        if handles > 0 || !history.isEmpty { writer.count(handles) }
+        if !history.isEmpty { history.pack(into: &writer) }
         return writer.bytes
     }
 }

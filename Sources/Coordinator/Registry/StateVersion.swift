@@ -10,7 +10,7 @@ public enum StateVersion {
     /// where ``Registry/stateVersion`` says that it may be.
     public static let newest: UInt32 = 2
 
-    /// Brought handles, DIDs, the platform of a service and the setting `publicPage`.
+    /// Brought handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     static let bluesky: UInt32 = 2
 }
 

@@ -67,6 +67,8 @@ extension Sample {
         statistics.leasesLive = 2
         statistics.leasesGranted = 3
         statistics.resultsAccepted = 4
+        statistics.history.record(1, at: moment.adding(seconds: -600))
+        statistics.history.record(3, at: moment)
         return statistics
     }()
 

@@ -43,5 +43,6 @@ extension ShardStatistics {
         leasesLive += other.leasesLive
         leasesGranted += other.leasesGranted
         resultsAccepted += other.resultsAccepted
+        history.add(other.history)
     }
 }

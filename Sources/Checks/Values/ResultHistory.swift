@@ -1,0 +1,116 @@
+/// The number of accepted results over time, in a few hundred bytes.
+///
+/// Results are counted in bins whose width is a power of two seconds. The newest bins are one second wide. Older bins are
+/// merged, up to about an eighth of their age. A year of steady work needs fewer than 200 bins.
+///
+/// The bins depend only on the results, not on the order in which they were added. So every node computes the same sum over
+/// the shards.
+package struct ResultHistory: Hashable, Sendable {
+    private struct Bin: Hashable {
+        /// Seconds since 1970.
+        var start: Int
+        var results: Int
+    }
+
+    /// A bin doubles its width when it is this many widths old.
+    private static let widthsUntilMerge = 16
+    /// Far in the future, and small enough for arithmetic in milliseconds.
+    private static let lastSecond = 1 << 40
+    /// More than the time until ``lastSecond`` can fill.
+    private static let maximumBins = 512
+
+    /// Oldest first.
+    private var bins: [Bin] = []
+
+    package init() {}
+
+    var isEmpty: Bool { bins.isEmpty }
+
+    /// The time that the bins cover; `nil` without results.
+    package var period: Range<Timestamp>? {
+        guard let first = bins.first, let last = bins.last else { return nil }
+        return Self.time(first.start)..<Self.time(last.start + 1)
+    }
+
+    package mutating func record(_ results: Int, at time: Timestamp) {
+        let second = min(max(0, Int(time.milliseconds / 1000)), Self.lastSecond)
+        if bins.last?.start == second {
+            bins[bins.count - 1].results += results
+        } else {
+            merge([Bin(start: second, results: results)])
+        }
+    }
+
+    /// Adds the history of another shard.
+    package mutating func add(_ other: ResultHistory) { merge(other.bins) }
+
+    /// The results accepted before `time`. The results of a bin count as evenly spread over it.
+    package func total(before time: Timestamp) -> Int {
+        guard let newest = bins.last?.start else { return 0 }
+        let second = Double(time.milliseconds) / 1000
+        return bins.reduce(0) { total, bin in
+            let share = (second - Double(bin.start)) / Double(Self.width(at: bin.start, newest: newest))
+            return total + Int(Double(bin.results) * min(max(0, share), 1))
+        }
+    }
+
+    /// The mean rate in the `window` seconds before `now`. Idle time at the start of the window does not count.
+    package func resultsPerSecond(window: Int, now: Timestamp) -> Double {
+        let recent = bins.drop { Self.time($0.start) < now.adding(seconds: -window) }
+        guard let first = recent.first else { return 0 }
+        let seconds = Double(now.milliseconds) / 1000 - Double(first.start)
+        return Double(recent.reduce(0) { $0 + $1.results }) / max(1, seconds)
+    }
+
+    private mutating func merge(_ others: [Bin]) {
+        let all = (bins + others).sorted { $0.start < $1.start }
+        guard let newest = all.last?.start else { return }
+        bins.removeAll(keepingCapacity: true)
+        for bin in all {
+            let start = bin.start - bin.start % Self.width(at: bin.start, newest: newest)
+            if bins.last?.start == start {
+                bins[bins.count - 1].results += bin.results
+            } else {
+                bins.append(Bin(start: start, results: bin.results))
+            }
+        }
+    }
+
+    /// The width of the bin that contains `second`.
+    private static func width(at second: Int, newest: Int) -> Int {
+        var shift = 0
+        // Bins merge in pairs, so the age of a bin is that of its pair.
+        while (newest >> shift) - ((second >> shift) & ~1) > widthsUntilMerge { shift += 1 }
+        return 1 << shift
+    }
+
+    private static func time(_ second: Int) -> Timestamp { Timestamp(milliseconds: Int64(second) * 1000) }
+}
+
+/// The number of bins; then for each bin the seconds since the previous one, and its results.
+extension ResultHistory: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        writer.count(bins.count)
+        var previous = 0
+        for bin in bins {
+            writer.count(bin.start - previous)
+            writer.count(bin.results)
+            previous = bin.start
+        }
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init()
+        let count = reader.count()
+        guard count <= Self.maximumBins else { throw .malformed("history") }
+        var (start, total) = (0, 0)
+        for _ in 0..<count {
+            let distance = try reader.tally()
+            let results = try reader.tally()
+            start += distance
+            total += results
+            guard start <= Self.lastSecond, total <= Limits.tally else { throw .malformed("history") }
+            bins.append(Bin(start: start, results: results))
+        }
+    }
+}
