@@ -108,6 +108,10 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
             ],
+            resources: [
+                "bluesky.js", "client.js", "common.js", "icon.svg", "style.css", "thanks.html", "thanks.js",
+                "volunteer.html", "volunteer.js",
+            ].map { Resource.embedInCode("Routes/PublicPages/Assets/\($0)") },
             swiftSettings: strict
         ),
         .target(

@@ -1,5 +1,6 @@
 import CheckClient
 import Foundation
+import Node
 import Testing
 import dmcheck
 
@@ -113,6 +114,19 @@ struct OptionsTests {
         #expect(environment.joinTokenFile == "/e")
         let flags = try await settings(["join": .texts(["e:5"])], ["DMCHECK_JOIN": "c:3"])
         #expect(flags.join == ["e:5"])
+    }
+
+    @Test("the address of Bluesky comes from the option or the environment; a wrong one is refused")
+    func blueskyAddress() async throws {
+        func base(_ flags: [String: StartFlag], _ environment: [String: String]) async throws -> String {
+            try await StartSettings(flags: flags, environment: environment, file: nil, hostName: "host")
+                .configuration().bluesky.base
+        }
+        let environment = ["DMCHECK_BLUESKY_URL": "http://127.0.0.1:9/"]
+        #expect(try await base([:], [:]) == "https://public.api.bsky.app")
+        #expect(try await base([:], environment) == "http://127.0.0.1:9")
+        #expect(try await base(["blueskyURL": .text("https://a.example")], environment) == "https://a.example")
+        await #expect(throws: CommandFailure.self) { try await base([:], ["DMCHECK_BLUESKY_URL": "a.example"]) }
     }
 
     @Test("trusted proxies come from flags, the environment (with commas) or the file (a list); a wrong one is told")

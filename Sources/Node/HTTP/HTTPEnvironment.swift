@@ -17,6 +17,8 @@ package struct HTTPEnvironment: Sendable {
     package var anonymous = Caller.nobody
     /// On whose behalf dashboard and metrics ask for a peer on the loopback interface, if the node may.
     package var ownCaller: Caller?
+    /// Where the page for volunteers looks accounts up.
+    package var bluesky = PlatformAddress.bluesky
     /// SHA-256 of the authority's certificate (DER): what a join token carries, so that a newcomer knows whom to believe.
     package var authorityFingerprint: @Sendable () -> [UInt8]
     package var metrics: PrometheusRegistry

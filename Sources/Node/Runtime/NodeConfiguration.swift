@@ -34,6 +34,8 @@ public struct NodeConfiguration: Sendable {
     public var protectPages = false
     /// What it does wrong on purpose: nothing, but in tests.
     package var plantedFaults: PlantedFaults = []
+    /// Where the page for volunteers looks accounts up (`--bluesky-url`).
+    package var bluesky = PlatformAddress.bluesky
 
     /// A configuration.
     public init(

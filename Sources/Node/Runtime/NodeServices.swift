@@ -71,6 +71,7 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node)
         environment.forward = { await network.forward($0, to: $1) }
         environment.passedOn = (network.calls, PassedOnPerformer(host: host))
+        environment.bluesky = configuration.bluesky
         BackupDesk.discardLeftovers(in: folder)
         environment.backups = BackupDesk(host: host, appliers: appliers, folder: folder, network: network, clock: clock)
         return NodeServices(

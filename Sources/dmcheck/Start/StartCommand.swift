@@ -64,6 +64,12 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: "Replicas of a shard in a new cluster, 1 to 7 (3).")
     var replicas: Int?
 
+    @Option(
+        name: .customLong("bluesky-url"),
+        help: ArgumentHelp(
+            "Where the page for volunteers looks accounts up (\(PlatformAddress.bluesky.base)).", valueName: "url"))
+    var blueskyURL: String?
+
     @Option(help: ArgumentHelp("A JSON file with these settings.", valueName: "file"), completion: .file())
     var config: String?
 
@@ -83,6 +89,7 @@ struct StartCommand: AsyncParsableCommand {
         }
         if !join.isEmpty { flags["join"] = .texts(join) }
         if !trustedProxies.isEmpty { flags["trustedProxy"] = .texts(trustedProxies) }
+        flags["blueskyURL"] = blueskyURL.map(StartFlag.text)
         return flags
     }
 
@@ -92,6 +99,9 @@ struct StartCommand: AsyncParsableCommand {
         }
         if let wrong = trustedProxies.first(where: { TrustedProxies([$0]) == nil }) {
             throw ValidationError("--trusted-proxy takes an address or a range such as 10.0.0.0/8, not '\(wrong)'.")
+        }
+        if let blueskyURL, PlatformAddress(blueskyURL) == nil {
+            throw ValidationError("--bluesky-url takes \(PlatformAddress.rule).")
         }
         if let name, !StartSettings.isLabel(name) { throw ValidationError("--name is \(StartSettings.labelRule).") }
         if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(StartSettings.labelRule).") }

@@ -20,6 +20,12 @@ extension StartSettings {
             dataFolder: data, name: name, http: try Self.address(http, "http"), peer: try Self.address(peer, "peer"),
             advertise: advertise, zone: zone, weight: weight, shards: shards, replicas: replicas,
             insecureHTTP: insecureHTTP, join: try join.map { try Self.address($0, "join") }, joinToken: try joinToken())
+        if let blueskyURL, !blueskyURL.isEmpty {
+            guard let address = PlatformAddress(blueskyURL) else {
+                throw CommandFailure("blueskyURL is '\(blueskyURL)'; write it as \(PlatformAddress.rule)")
+            }
+            configuration.bluesky = address
+        }
         guard let proxies = TrustedProxies(trustedProxies) else {
             throw CommandFailure(
                 "trustedProxy is \(trustedProxies); write addresses or ranges such as 10.0.0.0/8")

@@ -14,6 +14,7 @@ package struct StartSettings: Hashable, Sendable {
     package var weight: Int
     package var shards: Int
     package var replicas: Int
+    package var blueskyURL: String?
     package var insecureHTTP: Bool
     /// Peer addresses of members, `HOST:PORT`; none: an empty folder founds a cluster.
     package var join: [String]
@@ -28,7 +29,7 @@ package struct StartSettings: Hashable, Sendable {
     package static let replicaCounts = 1...7
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
-        "joinTokenFile", "trustedProxy", "protectPages",
+        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL",
     ]
 
     /// Puts it together.
@@ -59,6 +60,7 @@ package struct StartSettings: Hashable, Sendable {
         weight = try await reader.number("weight", in: Self.weights) ?? 1
         shards = try await reader.number("shards", in: Self.shardCounts) ?? 16
         replicas = try await reader.number("replicas", in: Self.replicaCounts) ?? 3
+        blueskyURL = try await reader.text("blueskyURL")
         insecureHTTP = try await reader.flag("insecureHTTP") ?? false
         join = try await reader.texts("join") ?? []
         joinTokenFile = try await reader.text("joinTokenFile")

@@ -1,0 +1,127 @@
+// A dmcheck client: registers, takes one lease at a time, checks its users and reports.
+
+import { Bluesky, usersPerRequest } from "./bluesky.js";
+import { fetchJSON, sleep } from "./common.js";
+
+const service = "dmcheck-bluesky";
+// What five full requests a second can check.
+const capability = { usersPerWindow: 37500, windowSeconds: 300, maxBuckets: 1, services: [service] };
+
+/** Returns a random client id (at most 19 digits) and secret. */
+export function newCredential() {
+  const [id, ...secret] = crypto.getRandomValues(new BigUint64Array(5));
+  return { id: String((id >> 2n) + 1n), secret: secret.map(part => part.toString(16).padStart(16, "0")).join("") };
+}
+
+/** An answer of the node that repeating the call would not change. */
+class Refusal extends Error {
+  constructor(status, problem) {
+    super(`The server refused: ${problem?.detail ?? `status ${status}`}`);
+    this.slug = problem?.type?.split(":").pop();
+  }
+}
+
+/** One run, from Start until Stop. */
+export class Client {
+  #abort = new AbortController();
+  #lease = null;
+  #isLeasing = false;
+
+  /** `identity` is `{id, secret, name, invite}`. `page` has `onRegistered`, `onStatus` and `onResults`. */
+  constructor(identity, blueskyBase, page) {
+    this.identity = identity;
+    this.page = page;
+    this.headers = { Authorization: `Bearer ${identity.id}.${identity.secret}` };
+    this.bluesky = new Bluesky(blueskyBase, this.#abort.signal, page.onStatus);
+  }
+
+  /** Works until `stop` is called. Rejects if it cannot go on. */
+  async run() {
+    try {
+      await this.#registerAndWork().catch(error => {
+        // The `stop` of the previous run may have reached the node after this registration.
+        if (error.slug !== "unauthenticated") throw error;
+        return this.#registerAndWork();
+      });
+    } catch (error) {
+      if (!this.#abort.signal.aborted) throw error;
+    }
+  }
+
+  /** Ends the run and gives the lease back. The request outlives the tab. If it is lost, the lease expires. */
+  stop() {
+    this.#abort.abort();
+    if (!this.#lease && !this.#isLeasing) return;
+    // The id of a lease that is being granted is not known yet. Unregistering ends that lease too.
+    const path = this.#lease ? `leases/${this.#lease.id}` : `clients/${this.identity.id}`;
+    fetchJSON(`/v1/${path}`, { method: "DELETE", headers: this.headers, keepalive: true });
+  }
+
+  async #registerAndWork() {
+    const { id, secret, name, invite } = this.identity;
+    await this.#call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite });
+    this.page.onRegistered();
+    for (;;) {
+      this.#lease = await this.#nextLease();
+      await this.#finish(this.#lease);
+      this.#lease = null;
+    }
+  }
+
+  async #nextLease() {
+    for (;;) {
+      this.#isLeasing = true;
+      const answer = await this.#call("POST", "leases", { service });
+      // After a reload or a lost answer the client already holds its one lease. So no idempotency key is needed.
+      const [lease] = answer.granted === 0 && answer.outstanding > 0 ? (await this.#call("GET", "leases")).items : answer.leases;
+      this.#isLeasing = false;
+      if (lease) return lease;
+      this.page.onStatus("idle");
+      await sleep(Math.max(answer.retryAfterSeconds ?? 0, 2), this.#abort.signal);
+    }
+  }
+
+  async #finish(lease) {
+    const finished = new AbortController();
+    // Renewing ends with the lease, or when the node refuses it. The next report shows whether the lease is gone.
+    this.#keepRenewing(lease, finished.signal).catch(() => {});
+    this.page.onStatus("working");
+    try {
+      const users = [...lease.users];
+      while (users.length > 0) {
+        const results = await this.bluesky.check(users.splice(0, usersPerRequest));
+        const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
+        this.page.onResults(results, receipt.accepted + receipt.replayed);
+        if (receipt.state !== "open") return;
+      }
+      // The node rejected some rows. Another volunteer gets those users.
+      await this.#call("DELETE", `leases/${lease.id}`);
+    } catch (error) {
+      if (error.slug !== "lease-gone") throw error;
+    } finally {
+      finished.abort();
+    }
+  }
+
+  async #keepRenewing({ id, grantedAt, deadline }, signal) {
+    // Only the node's times are compared: the clock of this machine may be wrong.
+    const seconds = (Date.parse(deadline) - Date.parse(grantedAt)) / 1000;
+    for (;;) {
+      await sleep(Math.min(Math.max(seconds / 4, 1), 60), signal);
+      await this.#call("POST", `leases/${id}/renew`);
+    }
+  }
+
+  /** Returns the body of the answer. Repeats the call while the node is unreachable or busy. */
+  async #call(method, path, json) {
+    const { signal } = this.#abort;
+    const headers = json ? { ...this.headers, "Content-Type": "application/json" } : this.headers;
+    for (let failures = 0; ; failures++) {
+      const { status, body } = await fetchJSON(`/v1/${path}`, { method, headers, signal, body: JSON.stringify(json) });
+      if (status === 204 || status < 300 && body) return body;
+      if (status >= 400 && status < 500 && status !== 408 && status !== 429) throw new Refusal(status, body);
+      this.page.onStatus("waiting", "The server is busy or cannot be reached. This tab keeps trying.");
+      await sleep(Math.max(body?.retryAfterSeconds ?? 0, Math.min(2 ** failures, 30)) + Math.random(), signal);
+    }
+  }
+}

@@ -1,0 +1,123 @@
+import Checks
+
+/// What anyone may know about the work: totals, their history, and the names that volunteers chose.
+///
+/// It contains no user and no client id.
+struct PublicFigures: Sendable {
+    /// All clients with one name. A person has one client for each tab and machine.
+    private struct Volunteer {
+        var name: String
+        var results = 0
+        var isActive = false
+    }
+
+    static let clientsPerPage = 1000
+    /// Anyone can register clients, so the number that is read needs a limit.
+    static let maximumClientPages = 100
+    private static let volunteersShown = 100
+    private static let curveSegments: Int64 = 60
+    /// Several windows of the platforms' rate limits, because volunteers work in bursts.
+    private static let rateWindowSeconds = 3600
+    /// One window of X's rate limit: a working volunteer may be silent this long.
+    private static let activeSeconds = 900
+
+    private let now: Timestamp
+    private let history: ResultHistory
+    private var finished = 0
+    private var remaining = 0
+    private var remainingForBrowsers = 0
+    /// Larger than `remaining` where several clients check each user.
+    private var resultsNeeded = 0.0
+    /// By name in lower case.
+    private var volunteers: [String: Volunteer] = [:]
+    private var hasAllClients = false
+    private(set) var clientPages = 0
+
+    init(_ statistics: ShardStatistics, services: [Service], now: Timestamp) {
+        self.now = now
+        history = statistics.history
+        for part in statistics.services {
+            finished += part.counts.done + part.counts.failed
+            guard let service = services.first(where: { $0.name == part.service }), service.state != .revoked else {
+                continue
+            }
+            let open = part.counts.pending + part.counts.bucketed + part.counts.leased
+            remaining += open
+            resultsNeeded += Double(open) * Double(service.settings.redundancy)
+            if service.name == .dmcheckBluesky { remainingForBrowsers = open }
+        }
+    }
+
+    /// Adds the clients that have results and are not quarantined.
+    mutating func add(_ page: Listing<ClientRecord>) {
+        clientPages += 1
+        hasAllClients = page.next == nil
+        let activeSince = now.adding(seconds: -Self.activeSeconds)
+        for client in page.items where client.state != .quarantined {
+            let results = client.statistics.usersByVerdict.reduce(0) { $0 + $1.count }
+            guard results > 0 else { continue }
+            let key = client.screenName.lowercased()
+            var volunteer = volunteers[key] ?? Volunteer(name: client.screenName)
+            volunteer.results += results
+            if client.state != .unregistered, client.lastAccessAt > activeSince { volunteer.isActive = true }
+            volunteers[key] = volunteer
+        }
+    }
+
+    /// Evenly spaced times from the first result until now, or until the last result if no work remains.
+    private var curveTimes: [Timestamp] {
+        guard let period = history.period else { return [] }
+        let start = period.lowerBound.milliseconds
+        let end = remaining == 0 ? period.upperBound : max(period.upperBound, now)
+        let length = end.milliseconds - start
+        return (0...Self.curveSegments).map { Timestamp(milliseconds: start + length * $0 / Self.curveSegments) }
+    }
+
+    func write(to json: inout JSONWriter) {
+        let rate = history.resultsPerSecond(window: Self.rateWindowSeconds, now: now)
+        json.field("at", time: now)
+        json.field("finished", finished)
+        json.field("remaining", remaining)
+        json.field("remainingForBrowsers", remainingForBrowsers)
+        json.field("resultsPerSecond", rate)
+        if remaining > 0, rate > 0 { json.field("timeLeftSeconds", (resultsNeeded / rate).rounded(.up)) }
+        json.array("curve") { json in
+            for time in curveTimes {
+                json.object {
+                    $0.field("at", time: time)
+                    $0.field("results", history.total(before: time))
+                }
+            }
+        }
+        json.field("volunteerCount", volunteers.count)
+        json.field("allVolunteersCounted", hasAllClients)
+        let ranking = volunteers.values.sorted { ($1.results, $0.name) < ($0.results, $1.name) }
+        json.array("volunteers") { json in
+            for volunteer in ranking.prefix(Self.volunteersShown) {
+                json.object {
+                    $0.field("name", volunteer.name.shown())
+                    $0.field("results", volunteer.results)
+                    $0.field("active", volunteer.isActive)
+                }
+            }
+        }
+    }
+
+    static let shape = AnswerShape(
+        "PublicFigures", note: "finished, remaining: tasks of all services; volunteers: the first \(volunteersShown)",
+        [
+            .always("at", .time), .always("finished", .count), .always("remaining", .count),
+            .always("remainingForBrowsers", .count), .always("resultsPerSecond", .number),
+            .sometimes("timeLeftSeconds", .number), .always("curve", .list(.shape(pointShape))),
+            .always("volunteerCount", .count), .always("allVolunteersCounted", .flag),
+            .always("volunteers", .list(.shape(volunteerShape))),
+        ])
+
+    private static let pointShape = AnswerShape(
+        "CurvePoint", note: "results: all that were accepted until then",
+        [.always("at", .time), .always("results", .count)])
+
+    private static let volunteerShape = AnswerShape(
+        "Volunteer", note: "all clients with this screen name",
+        [.always("name", .text), .always("results", .count), .always("active", .flag)])
+}

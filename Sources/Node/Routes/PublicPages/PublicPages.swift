@@ -1,0 +1,130 @@
+import Checks
+import Coordinator
+import HTTPTypes
+
+/// The page for volunteers, the thanks page and their figures. They answer `404` unless the setting `publicPage` is on.
+///
+/// The files in `Assets` are compiled into the program.
+extension Endpoints {
+    var publicPages: [Route] {
+        let volunteerPage = Array(
+            String(decoding: PackageResources.volunteer_html, as: UTF8.self)
+                .replacing("{{bluesky}}", with: HTML.escaped(environment.bluesky.base)).utf8)
+        let cache = PublicFiguresCache(now: environment.monotonicMilliseconds) { try await publicFigures() }
+        return [
+            publicRoute("/volunteer", "The page for volunteers", [.text("text/html", "A page")]) { _ in
+                .text(200, "text/html; charset=utf-8", volunteerPage)
+            },
+            publicRoute("/thanks", "Progress and volunteers", [.text("text/html", "A page")]) { _ in
+                .text(200, "text/html; charset=utf-8", PackageResources.thanks_html)
+            },
+            publicRoute(
+                "/volunteer/figures", "The figures of the public pages",
+                [.json(200, "The figures", PublicFigures.shape)], problems: [.unavailable]
+            ) { _ in await cache.answer() },
+            publicRoute(
+                "/volunteer/assets/{name}", "A file of the public pages",
+                [.text("*/*", "A script, a style sheet or an image")]
+            ) { call in
+                guard let asset = Self.assets[call.parameters[0]] else { throw Problem.notFound() }
+                return asset
+            },
+        ]
+    }
+
+    private static let assets: [String: Answer] = {
+        let script = "text/javascript; charset=utf-8"
+        return [
+            "bluesky.js": .text(200, script, PackageResources.bluesky_js),
+            "client.js": .text(200, script, PackageResources.client_js),
+            "common.js": .text(200, script, PackageResources.common_js),
+            "thanks.js": .text(200, script, PackageResources.thanks_js),
+            "volunteer.js": .text(200, script, PackageResources.volunteer_js),
+            "icon.svg": .text(200, "image/svg+xml", PackageResources.icon_svg),
+            "style.css": .text(200, "text/css; charset=utf-8", PackageResources.style_css),
+        ]
+    }()
+
+    private func publicRoute(
+        _ path: RoutePath, _ summary: String, _ replies: [Route.Reply], problems: [Problem.Slug] = [],
+        answer: @escaping @Sendable (Call) async throws -> Answer
+    ) -> Route {
+        let policy = """
+            default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+            connect-src 'self' \(environment.bluesky.origin); base-uri 'none'; form-action 'none'; frame-ancestors 'none'
+            """
+        return Route(
+            .get, path, "\(summary); only while publicPage is on", access: .anyone, replies: replies,
+            problems: [.notFound] + problems
+        ) { call in
+            guard environment.settings().publicPage else { throw Problem.notFound() }
+            return try await answer(call)
+                .with("Content-Security-Policy", policy)
+                .with("X-Content-Type-Options", "nosniff")
+                .with("Referrer-Policy", "no-referrer")
+        }
+    }
+
+    /// Reads the figures with the node's own authority. Any replica may answer, so the leaders have no extra work.
+    private func publicFigures() async throws -> PublicFigures {
+        let caller = environment.ownCaller ?? .nobody
+        var response = try await readStale(.services(caller))
+        guard case .services(let services) = response else { throw UnexpectedResponse(response: response) }
+        response = try await readStale(.statistics(caller))
+        guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
+        var figures = PublicFigures(statistics.totals, services: services, now: environment.now())
+        var cursor: [UInt8]?
+        repeat {
+            response = try await readStale(
+                .clients(caller, PageRequest(cursor: cursor, limit: PublicFigures.clientsPerPage)))
+            guard case .clients(let page) = response else { throw UnexpectedResponse(response: response) }
+            figures.add(page)
+            cursor = page.next
+        } while cursor != nil && figures.clientPages < PublicFigures.maximumClientPages
+        return figures
+    }
+
+    private func readStale(_ request: Request) async throws -> Response {
+        let response = try await perform(.stale(request))
+        guard case .stale(let read, _) = response else { throw UnexpectedResponse(response: response) }
+        return read
+    }
+}
+
+/// Keeps the encoded figures, so that the load on the cluster does not depend on the number of visitors.
+private actor PublicFiguresCache {
+    /// How long an answer is kept, for each page of clients that was read for it.
+    private static let lifetimeMilliseconds: Int64 = 5000
+
+    private let now: @Sendable () -> Int64
+    private let read: @Sendable () async throws -> PublicFigures
+    private var latest: Task<Answer, Never>?
+    private var expiry = Int64.max
+
+    init(now: @escaping @Sendable () -> Int64, read: @escaping @Sendable () async throws -> PublicFigures) {
+        self.now = now
+        self.read = read
+    }
+
+    func answer() async -> Answer {
+        if let latest, now() < expiry { return await latest.value }
+        // All visitors share this task, so a visitor who disconnects must not cancel it.
+        let task = Task { await refresh() }
+        latest = task
+        expiry = .max
+        return await task.value
+    }
+
+    /// A failure is cached too. Its details are for operators, who get them from `/readyz`.
+    private func refresh() async -> Answer {
+        let figures = try? await read()
+        expiry = now() + Self.lifetimeMilliseconds * Int64(figures?.clientPages ?? 1)
+        guard let figures else {
+            return Answer(
+                Problem.unavailable(
+                    "The figures are not available now.", retryAfterSeconds: Int(Self.lifetimeMilliseconds / 1000),
+                    outcome: .notApplied))
+        }
+        return .json { figures.write(to: &$0) }
+    }
+}

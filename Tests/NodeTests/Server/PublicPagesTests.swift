@@ -1,0 +1,198 @@
+import Checks
+import Coordinator
+import HTTPTypes
+import Logging
+import Node
+import Testing
+
+@Suite("The public pages and their figures")
+struct PublicPagesTests {
+    /// 600 of 1,000 tasks were done a minute ago.
+    private struct Cluster: RequestPerforming {
+        var clients: [ClientRecord] = []
+        var hasEndlessClients = false
+        let isDown = Mutable(false)
+        let reads = Mutable(0)
+
+        func perform(_ request: Request) async -> Performed {
+            reads.set { $0 += 1 }
+            await Task.yield()
+            guard !isDown.value, case .stale(let read) = request else {
+                return .answered(.failure(.internalError("a private detail")))
+            }
+            return .answered(.success(.stale(response(to: read), seconds: 0)))
+        }
+
+        private func response(to request: Request) -> Response {
+            if case .services = request { return .services(StandInCoordinator.services) }
+            if case .clients = request { return .clients(Listing(items: clients, next: hasEndlessClients ? [1] : nil)) }
+            var counts = ShardCounts()
+            (counts.done, counts.pending, counts.leased) = (600, 300, 100)
+            var totals = ShardStatistics()
+            totals.services = [.init(service: .dmcheck, counts: counts)]
+            totals.history.record(600, at: StandInRecords.now.adding(seconds: -60))
+            return .statistics(ClusterStatistics(totals: totals, at: StandInRecords.now))
+        }
+    }
+
+    private struct Reply {
+        var status: Int
+        var headers: [String: String]
+        var text: String
+
+        func json() throws -> JSONValue { try JSONDocument(parsing: Array(text.utf8)).root }
+    }
+
+    /// The routes without a server, so that no time limit applies.
+    private struct Site {
+        let settings = Mutable(ClusterSettings())
+        let milliseconds = Mutable<Int64>(0)
+        private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        private let table: RouteTable
+
+        init(_ cluster: Cluster = Cluster(), bluesky: PlatformAddress = .bluesky) {
+            var environment = HTTPEnvironment(
+                performer: cluster, settings: { [settings] in settings.value }, now: { StandInRecords.now },
+                monotonicMilliseconds: { [milliseconds] in milliseconds.value }, ownCaller: .node,
+                metrics: PrometheusRegistry(), logger: logger)
+            environment.bluesky = bluesky
+            table = Endpoints(environment).table()
+            settings.set { $0.publicPage = true }
+        }
+
+        func get(_ path: String) async throws -> Reply {
+            guard case .route(let position, let parameters) = table.match(.get, try RequestTarget(path).segments),
+                case .anyone = table.routes[position].access
+            else { throw Problem.notFound() }
+            let call = Call(
+                caller: .nobody, parameters: parameters, query: try QueryValues([], for: []), headers: [:],
+                peer: HTTPPeer(address: "192.0.2.1"), trace: .new(), logger: logger)
+            let answer: Answer
+            do {
+                answer = try await table.routes[position].perform(call)
+            } catch let problem as Problem {
+                answer = Answer(problem)
+            }
+            var reply = Reply(status: answer.status, headers: [:], text: "")
+            for header in answer.headers { reply.headers[header.name] = header.value }
+            if case .bytes(_, let bytes) = answer.body { reply.text = String(decoding: bytes, as: UTF8.self) }
+            return reply
+        }
+    }
+
+    private static let figures = "/volunteer/figures"
+
+    private func client(_ name: String, _ results: Int, _ state: ClientState = .active) -> ClientRecord {
+        var client = StandInRecords.client(ClientID(rawValue: 987_654_321), name)
+        client.state = state
+        client.statistics.usersByVerdict = [VerdictCount(verdict: .dm, count: results)]
+        return client
+    }
+
+    @Test("they answer 404 with the default settings, even if figures are cached")
+    func setting() async throws {
+        let site = Site()
+        let paths = ["/volunteer", "/thanks", Self.figures, "/volunteer/assets/client.js"]
+        for path in paths { #expect(try await site.get(path).status == 200) }
+        site.settings.set { $0 = ClusterSettings() }
+        for path in paths { #expect(try await site.get(path).status == 404) }
+    }
+
+    @Test("every file that the pages refer to is served, and an unknown one is not")
+    func assets() async throws {
+        let site = Site()
+        var open = ["/volunteer", "/thanks"]
+        var seen: Set<String> = []
+        while let path = open.popLast() {
+            let reply = try await site.get(path)
+            #expect(reply.status == 200, "\(path)")
+            #expect(!reply.text.contains("innerHTML"), "text from others must not be parsed as HTML")
+            for quoted in reply.text.split(separator: "\"") {
+                let target = quoted.hasPrefix("./") ? "/volunteer/assets\(quoted.dropFirst())" : String(quoted)
+                if target.hasPrefix("/volunteer/assets/"), seen.insert(target).inserted { open.append(target) }
+            }
+        }
+        #expect(seen.count == 7)
+        #expect(try await site.get("/volunteer/assets/volunteer.html").status == 404)
+    }
+
+    @Test("the policy allows the node and the one platform address")
+    func policy() async throws {
+        let site = Site(bluesky: try #require(PlatformAddress("http://127.0.0.1:9/api/")))
+        let page = try await site.get("/volunteer")
+        let policy = """
+            default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+            connect-src 'self' http://127.0.0.1:9; base-uri 'none'; form-action 'none'; frame-ancestors 'none'
+            """
+        #expect(page.headers["Content-Security-Policy"] == policy)
+        #expect(page.headers["X-Content-Type-Options"] == "nosniff")
+        #expect(page.text.contains(#"data-bluesky="http://127.0.0.1:9/api""#))
+    }
+
+    @Test(
+        "an address that could change the policy or the page is refused",
+        arguments: [
+            "", "https://", "javascript:a", "https://*", "https://a b", "https://a;script-src", "https://a/\"><b>",
+            "https://a\r\nb", "https://u@a", "https://a:", "https://:1", "https://a:65536", "https://a/?b",
+            "http://[::1]",
+        ])
+    func wrongAddress(text: String) { #expect(PlatformAddress(text) == nil) }
+
+    @Test("the figures have progress, curve and ranking as documented, and no client id")
+    func content() async throws {
+        let clients = [
+            client("bob", 250), client("Ann", 200), client("ann", 100, .unregistered), client("idle", 0),
+            client("rude", 49, .quarantined), client("\"<b>\u{202e}", 1, .unregistered),
+        ]
+        let site = Site(Cluster(clients: clients))
+        let reply = try await site.get(Self.figures)
+        let json = try reply.json()
+        #expect(json["finished"]?.number?.integer == 600)
+        #expect(json["remaining"]?.number?.integer == 400)
+        #expect(json["timeLeftSeconds"]?.number?.double == 40)
+        let curve = try #require(json["curve"]).elements.compactMap { $0["results"]?.number?.integer }
+        #expect(curve.first == 0 && curve.last == 600)
+        let volunteers = try #require(json["volunteers"]).elements
+        #expect(volunteers.compactMap { $0["name"]?.string } == ["Ann", "bob", "\"<b>\\u202e"])
+        #expect(volunteers.compactMap { $0["results"]?.number?.integer } == [300, 250, 1])
+        #expect(volunteers.compactMap { $0["active"]?.boolean } == [true, true, false])
+        #expect(!reply.text.contains("987654321"))
+        let answers = DocumentedAnswers(document: try await site.get("/openapi.json").json())
+        let schema = try #require(answers.schema("GET", Self.figures, 200))
+        #expect(answers.differences(json, schema) == [])
+    }
+
+    @Test("visitors share one reading for five seconds, also a failed one")
+    func cache() async throws {
+        let cluster = Cluster()
+        let site = Site(cluster)
+        try await withThrowingTaskGroup(of: Int.self) { visitors in
+            for _ in 0..<20 { visitors.addTask { try await site.get(Self.figures).status } }
+            for try await status in visitors { #expect(status == 200) }
+        }
+        #expect(cluster.reads.value == 3)
+        cluster.isDown.set { $0 = true }
+        site.milliseconds.set { $0 = 5000 }
+        for _ in 0..<3 {
+            let reply = try await site.get(Self.figures)
+            #expect(reply.status == 503 && !reply.text.contains("private"))
+        }
+        #expect(cluster.reads.value == 4)
+        cluster.isDown.set { $0 = false }
+        site.milliseconds.set { $0 = 10_000 }
+        #expect(try await site.get(Self.figures).status == 200)
+    }
+
+    @Test("very many clients cause a bounded reading, which is kept longer")
+    func bounds() async throws {
+        let cluster = Cluster(clients: (1...120).map { client("name\($0)", $0) }, hasEndlessClients: true)
+        let site = Site(cluster)
+        let json = try await site.get(Self.figures).json()
+        #expect(json["volunteers"]?.count == 100)
+        #expect(json["volunteerCount"]?.number?.integer == 120)
+        #expect(json["allVolunteersCounted"]?.boolean == false)
+        site.milliseconds.set { $0 = 499_999 }
+        _ = try await site.get(Self.figures)
+        #expect(cluster.reads.value == 102)
+    }
+}
