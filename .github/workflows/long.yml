@@ -64,6 +64,21 @@ jobs:
           path: .build/traces/
           include-hidden-files: true
           if-no-files-found: ignore
+  browser:
+    runs-on: ubuntu-latest
+    # Debian has Chromium as a package; Ubuntu has only a snap.
+    container: swift:6.3-bookworm
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: Scripts/test-browser --screenshots .build/screenshots
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: screenshots
+          path: .build/screenshots/
+          include-hidden-files: true
+          if-no-files-found: ignore
   checks:
     strategy:
       fail-fast: false

@@ -1,0 +1,123 @@
+// Drives headless Chromium through the DevTools protocol on a pipe.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** Polls until `probe` returns something true, and returns it. */
+export async function until(what, probe) {
+  let cause;
+  for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(200)) {
+    try {
+      const value = await probe();
+      if (value) return value;
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new Error(`timed out waiting until ${what}`, { cause });
+}
+
+export class Chromium {
+  /** Uncaught exceptions and violations of the content security policy, in any tab. */
+  errors = [];
+  #calls = new Map();
+  #lastID = 0;
+
+  constructor(program, profile) {
+    this.process = spawn(program, [
+      "--headless", "--remote-debugging-pipe", `--user-data-dir=${profile}`, "--no-sandbox", "--disable-gpu",
+      "--disable-dev-shm-usage", "--hide-scrollbars", "--ignore-certificate-errors", "--no-proxy-server",
+      "--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "about:blank",
+    ], { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"] });
+    let rest = "";
+    this.process.stdio[4].setEncoding("utf8").on("data", text => {
+      const messages = (rest + text).split("\0");
+      rest = messages.pop();
+      for (const message of messages) this.#receive(JSON.parse(message));
+    });
+  }
+
+  #receive({ id, method, params, result, error }) {
+    if (method === "Runtime.exceptionThrown") this.errors.push(params.exceptionDetails);
+    if (method === "Log.entryAdded" && /Content.Security.Policy/.test(params.entry.text)) this.errors.push(params.entry.text);
+    if (error) this.#calls.get(id)?.reject(new Error(error.message));
+    else this.#calls.get(id)?.resolve(result);
+    this.#calls.delete(id);
+  }
+
+  send(method, params = {}, sessionId = undefined) {
+    const id = ++this.#lastID;
+    this.process.stdio[3].write(`${JSON.stringify({ id, method, params, sessionId })}\0`);
+    return new Promise((resolve, reject) => {
+      this.#calls.set(id, { resolve, reject });
+      setTimeout(reject, 120_000, new Error(`Chromium did not answer ${method}`)).unref();
+    });
+  }
+
+  /** Opens `url` in a new tab. `preparation` is a script that runs before the page's own. */
+  async open(url, preparation = "") {
+    const { targetId } = await this.send("Target.createTarget", { url: "about:blank", newWindow: true });
+    const { sessionId } = await this.send("Target.attachToTarget", { targetId, flatten: true });
+    const tab = new Tab((method, params) => this.send(method, params, sessionId));
+    for (const domain of ["Runtime", "Log", "Page"]) await tab.send(`${domain}.enable`);
+    await tab.send("Page.addScriptToEvaluateOnNewDocument", { source: preparation });
+    await tab.send("Page.navigate", { url });
+    await until(`${url} is loaded`, () => tab.evaluate("location.host && document.readyState === 'complete'"));
+    return tab;
+  }
+
+  async close() {
+    this.send("Browser.close").catch(() => this.process.kill("SIGKILL"));
+    await once(this.process, "exit");
+  }
+}
+
+class Tab {
+  constructor(send) {
+    this.send = send;
+  }
+
+  async evaluate(expression) {
+    const { result, exceptionDetails } = await this.send("Runtime.evaluate", { expression, returnByValue: true, awaitPromise: true });
+    if (exceptionDetails) throw new Error(result.description);
+    return result.value;
+  }
+
+  shows(selector, pattern) {
+    return until(`${selector} shows ${pattern}`, async () => {
+      assert.match(await this.evaluate(`document.querySelector("${selector}").innerText`), pattern);
+      return true;
+    });
+  }
+
+  async reload() {
+    await this.evaluate("window.isOld = true");
+    await this.send("Page.reload");
+    await until("the tab is reloaded", () => this.evaluate("!window.isOld && document.readyState === 'complete'"));
+  }
+
+  close() {
+    return this.send("Page.close");
+  }
+
+  /** Crashes the tab's process, so that no handler of the page runs. The call is never answered. */
+  kill() {
+    this.send("Page.crash").catch(() => {});
+  }
+
+  /** Checks that the page fits a wide and a narrow window. Saves pictures if `prefix` is a path. */
+  async checkLayout(prefix) {
+    for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
+      await this.send("Emulation.setDeviceMetricsOverride", { width, height: 800, deviceScaleFactor: 1, mobile: false });
+      assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width);
+      for (const value of prefix ? ["light", "dark"] : []) {
+        await this.send("Emulation.setEmulatedMedia", { features: [{ name: "prefers-color-scheme", value }] });
+        const { data } = await this.send("Page.captureScreenshot", { captureBeyondViewport: true });
+        writeFileSync(`${prefix}-${size}-${value}.png`, data, "base64");
+      }
+    }
+  }
+}

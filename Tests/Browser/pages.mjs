@@ -1,0 +1,201 @@
+// The public pages in a real browser. Scripts/test-browser runs this. Each step builds on the ones before it.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { request } from "node:https";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { text } from "node:stream/consumers";
+import { BlueskyStandIn } from "./bluesky.mjs";
+import { Chromium, until } from "./chromium.mjs";
+
+const [binary, chromium, screenshots] = process.argv.slice(2);
+const service = "dmcheck-bluesky";
+const folder = mkdtempSync(`${tmpdir()}/dmcheck-browser-`);
+const authority = `${folder}/data/certs/ca.pem`;
+if (screenshots) mkdirSync(screenshots, { recursive: true });
+
+const browser = new Chromium(chromium, `${folder}/chromium`);
+const children = [browser.process];
+process.on("exit", status => {
+  for (const child of children) child.kill("SIGKILL");
+  if (status === 0) rmSync(folder, { recursive: true, maxRetries: 5 });
+  else console.error(`FAILED; the logs are in ${folder}`, browser.errors);
+});
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
+async function listen(server) {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `127.0.0.1:${server.address().port}`;
+}
+
+const bluesky = new BlueskyStandIn();
+const placeholders = [createServer(), createServer()];
+const [platform, http, peer] = await Promise.all([bluesky.server, ...placeholders].map(listen));
+for (const server of placeholders) server.close();
+const base = `https://${http}`;
+
+function dmcheck(command, ...options) {
+  const log = openSync(`${folder}/${command}.log`, "a");
+  const env = { ...process.env, DMCHECK_BLUESKY_URL: `http://${platform}` };
+  children.push(spawn(binary, [command, ...options], { env, stdio: ["ignore", log, log] }));
+  return children.at(-1);
+}
+
+/** A call of the operator. Throws unless it succeeds. */
+async function call(method, path, json) {
+  const token = readFileSync(`${folder}/data/operator.token`, "utf8").trim();
+  const headers = { authorization: `Bearer ${token}`, ...(json && { "content-type": "application/json" }) };
+  const sent = request(base + path, { method, headers, ca: readFileSync(authority) }).end(JSON.stringify(json));
+  const [response] = await once(sent, "response");
+  const body = await text(response);
+  assert.ok(response.statusCode < 300, `${method} ${path}: ${body}`);
+  return response.headers["content-type"] === "application/json" ? JSON.parse(body) : body;
+}
+
+async function startNode() {
+  const started = dmcheck("start", "--data", `${folder}/data`, "--http", http, "--peer", peer, "--shards", "2");
+  await until("the node is ready", () => call("GET", "/readyz"));
+  return started;
+}
+
+const clients = async () => (await call("GET", "/v1/clients")).items;
+const statistics = async name => (await clients()).find(client => client.screenName === name).statistics;
+const results = async name => Object.values((await statistics(name)).usersByVerdict).reduce((sum, count) => sum + count, 0);
+const holds = (name, count) => until(`${name} holds ${count} leases`, async () => (await statistics(name)).bucketsHeld === count);
+const addUsers = (count, oddEvery) => call("POST", "/v1/users", { users: bluesky.add(count, oddEvery), mark: { service } });
+const press = tab => tab.evaluate("document.querySelector('button').click()");
+const checkLayout = (tab, name) => tab.checkLayout(screenshots && `${screenshots}/${name}`);
+const step = title => console.log(`${process.uptime().toFixed().padStart(4)} s  ${title}`);
+
+async function takePart(tab, name) {
+  await tab.evaluate(`document.querySelector("input").value = "${name}"`);
+  await press(tab);
+  return tab;
+}
+
+async function expectAllChecked() {
+  await until("all are checked", async () => (await call("GET", `/v1/counts?service=${service}`)).done === bluesky.accounts.length);
+  const rows = (await call("GET", `/v1/export?service=${service}`)).trim().split("\n").map(line => JSON.parse(line));
+  assert.deepEqual(
+    new Map(rows.map(row => [row.screenName, row.verdict])), new Map(bluesky.accounts.map(({ name, verdict }) => [name, verdict])));
+}
+
+step("the pages are off until the operator turns them on");
+const node = await startNode();
+for (const path of ["/volunteer", "/thanks", "/volunteer/figures"]) await assert.rejects(call("GET", path), /not-found/);
+await call("PATCH", "/v1/settings", { publicPage: true, enrollment: "invite" });
+await until("the page is served", () => call("GET", "/volunteer"));
+await call("PUT", `/v1/services/${service}`, { bucketSize: 60 });
+const { invite } = await call("POST", "/v1/invites", { uses: 4, expiresInSeconds: 3600 });
+const link = `${base}/volunteer#invite=${encodeURIComponent(invite)}&ca=00&nodes=${http}`;
+await addUsers(120, 19);
+
+step("without an invite the page asks for one");
+const ada = await browser.open(`${base}/volunteer`);
+await ada.shows("#totals", /0 of 120/);
+await checkLayout(ada, "volunteer");
+await takePart(ada, "Ada");
+await ada.shows("#status", /need a valid invite/);
+assert.equal(bluesky.times.length, 0);
+
+step("a reloaded tab keeps its identity and its lease");
+let release = bluesky.hold();
+await ada.send("Page.navigate", { url: link });
+await until("the page has the invite", () => ada.evaluate("JSON.parse(sessionStorage['dmcheck.tab']).invite"));
+await press(ada);
+await holds("Ada", 1);
+await ada.reload();
+await ada.shows("#status", /Checking/);
+assert.deepEqual((await clients()).map(({ statistics }) => [statistics.bucketsAssigned, statistics.bucketsHeld]), [[1, 1]]);
+
+step("a duplicated tab is a client of its own, and gives its lease back when it is closed");
+const copied = JSON.stringify(await ada.evaluate("sessionStorage['dmcheck.tab']"));
+const copy = await takePart(await browser.open(link, `sessionStorage["dmcheck.tab"] = ${copied}`), "copy");
+await holds("copy", 1);
+await copy.close();
+await holds("copy", 0);
+
+step("one tab finds the verdict of every kind of account");
+release();
+await expectAllChecked();
+await ada.shows("#checked", /^120$/);
+
+step("it waits for the reset after a 429, renews its lease meanwhile, and repeats failed requests");
+await call("PUT", `/v1/services/${service}`, { leaseSeconds: 12, graceSeconds: 0 });
+release = bluesky.hold();
+const before = bluesky.times.length;
+await addUsers(10, 1000);
+await until("the tab asks Bluesky", () => bluesky.times.length > before);
+const reset = Math.ceil(Date.now() / 1000) + 14;
+bluesky.faults.push(
+  [429, { error: "RateLimitExceeded" }, { "ratelimit-reset": reset }], [200, '{"profiles": ['], [502, "Bad Gateway"],
+  [400, { error: "InvalidRequest" }]);
+release();
+await ada.shows("#status", /asked for a pause/);
+await expectAllChecked();
+assert.ok(bluesky.times[before + 1] >= reset * 1000);
+assert.equal((await statistics("Ada")).bucketsDead, 0);
+
+step("two tabs and a command-line volunteer check one list; one tab is killed and one is reloaded");
+const grace = await takePart(await browser.open(link), "grace.example.com");
+const [began, requestsBefore] = [Date.now(), bluesky.times.length];
+await addUsers(2870, 97);
+await until("both tabs have results", async () => await results("grace.example.com") >= 200 && await results("Ada") >= 330);
+assert.ok(bluesky.times.length - requestsBefore <= 2 + 5 * (Date.now() - began) / 1000, "the tabs share five requests a second");
+release = bluesky.hold();
+const heldFrom = bluesky.times.length;
+await until("both tabs wait for Bluesky", () => bluesky.times.length >= heldFrom + 2);
+grace.kill();
+await ada.shows("#totals", /of 3,000/);
+await checkLayout(ada, "working");
+const thanks = await browser.open(`${base}/thanks`);
+await thanks.shows("#time-left", /min/);
+await ada.reload();
+const worker = dmcheck(
+  "work", "--url", base, "--ca", authority, "--profile", `${folder}/terminal.json`, "--checker", "bluesky", `--invite=${invite}`);
+await until("the command line has a lease", async () => (await statistics("terminal")).bucketsHeld > 0);
+release();
+await expectAllChecked();
+await until("the killed tab's lease has expired", async () => (await statistics("grace.example.com")).bucketsDead > 0);
+await ada.shows("#status", /No Bluesky accounts are left/);
+worker.kill();
+
+step("the thanks page ranks the volunteers, and shows no user and no client id");
+await thanks.shows("#percent", /100%/);
+for (const name of ["Ada", "grace.example.com", "terminal"]) {
+  const count = (await results(name)).toLocaleString("en");
+  await thanks.shows("#volunteers", new RegExp(`${name}\\D+${count}\\b`));
+  console.log(`        ${name}: ${count}`);
+}
+await checkLayout(thanks, "thanks");
+const figures = await call("GET", "/volunteer/figures");
+assert.equal(figures.curve.at(-1).results, bluesky.accounts.length);
+assert.doesNotMatch(JSON.stringify(figures), new RegExp(["user\\d", "did:", ...(await clients()).map(({ id }) => id)].join("|")));
+
+step("the curve and the tab survive a crash of the node; Stop gives the lease back");
+node.kill("SIGKILL");
+await ada.shows("#status", /cannot be reached/);
+await startNode();
+assert.deepEqual((await until("there are figures", () => call("GET", "/volunteer/figures"))).curve, figures.curve);
+await call("PUT", `/v1/services/${service}`, { leaseSeconds: 1200 });
+bluesky.hold();
+await addUsers(10, 1000);
+await holds("Ada", 1);
+await press(ada);
+await holds("Ada", 0);
+
+step("a name is never parsed as HTML, and the policy blocks other addresses");
+const hostile = JSON.stringify({ ...figures, volunteers: [{ name: `<b>${"x".repeat(250)}`, results: 1 }] });
+await thanks.evaluate(`void (window.fetch = async () => Response.json(${hostile}))`);
+await thanks.shows("#volunteers", /<b>x/);
+await thanks.checkLayout();
+assert.deepEqual(browser.errors, []);
+await assert.rejects(ada.evaluate(`fetch("http://${peer}/")`));
+await until("the browser reports the violation", () => browser.errors.length > 0);
+
+await browser.close();
+step("passed");
+process.exit(0);
