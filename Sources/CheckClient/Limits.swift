@@ -22,6 +22,8 @@ package enum Limits {
     package static let pageItems = 1000
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
+    /// An invite link: five addresses with the longest host names need less than half of it.
+    package static let inviteLinkBytes = 4096
     /// Bytes of one piece of a streamed body.
     package static let pieceBytes = 64 << 10
 

@@ -19,6 +19,8 @@ struct EndingTests {
             ["work", "--profile", "p", "--checker", "magic"], ["invite", "create", "--expires", "soon"],
             ["service", "set", "dmcheck", "leaseSeconds=long"], ["start", "--shards", "0"],
             ["start", "--http", "here"], ["start", "--join", "there"], ["join-token", "create", "--uses", "0"],
+            ["work", "https://host:1/volunteer#invite=a"], ["work", "--profile", "p", "--name", "two words"],
+            ["work", "http://localhost:1/volunteer#invite=a", "--url", "https://host:1"],
             ["node", "drain"], ["node", "remove"], ["shard", "move", "3"],
         ])
     func wrongUsage(arguments: [String]) async throws {

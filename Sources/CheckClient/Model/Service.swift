@@ -37,6 +37,8 @@ public struct Service: Decodable, Hashable, Sendable {
 public struct Invite: Decodable, Hashable, Sendable {
     /// What a registration carries in `invite`.
     public let invite: String
+    /// The addresses, the authority's fingerprint and the invite, for `dmcheck work` or a browser. Older nodes send none.
+    public let link: String?
     /// When it ends, RFC 3339.
     public let expiresAt: String
 }

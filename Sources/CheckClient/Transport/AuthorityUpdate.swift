@@ -42,6 +42,9 @@ package struct AuthorityUpdate: Sendable {
 
     private var membersFile: String { file + ".members" }
 
+    /// The addresses of the remembered members.
+    package var knownNodes: [NodeAddress] { remembered().compactMap { try? NodeAddress("https://\($0.http)") } }
+
     /// Asks the cluster who certifies its nodes now, and has the client believe what the file says then: also when an operator
     /// has put another one there.
     ///
@@ -49,7 +52,7 @@ package struct AuthorityUpdate: Sendable {
     /// - Throws: ``ClientError/badInput(_:)`` when the nodes are not believed any more, and too few known members confirm the new
     ///   authority.
     package func check(_ client: ClusterClient) async throws(ClientError) -> Bool {
-        try client.believe(.authority(file: file))
+        try client.reloadTrust()
         let known = remembered()
         var believed: Answer?
         var isUntrusted = false
@@ -71,7 +74,7 @@ package struct AuthorityUpdate: Sendable {
             let isNew = certificate != present
             if isNew {
                 try write(confirmed.certificate, to: file)
-                try client.believe(.authority(file: file))
+                try client.reloadTrust()
             }
             remember(confirmed.members)
             return isNew
@@ -80,7 +83,7 @@ package struct AuthorityUpdate: Sendable {
         guard isUntrusted else { return false }
         throw .badInput(
             "the cluster has another authority, and too few of the members known here confirm it; "
-                + "get the new ca.pem from its operator and give it with --ca")
+                + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 
     /// Does that every hour until the task is cancelled: the old authority is believed for a day.
@@ -109,28 +112,49 @@ package struct AuthorityUpdate: Sendable {
 
     /// The member's answer; `nil` when the other side shows another key.
     private func ask(_ member: Member, proxies: ProxySettings) async -> Answer? {
+        guard let node = try? NodeAddress("https://\(member.http)") else { return nil }
+        if let answer = try? await Self.fetch(from: node, key: member.key, proxies: proxies) { return answer }
+        // Under its own name the member may show a public certificate, which has another key.
+        guard let alias = NodeAlias(node) else { return nil }
+        return try? await Self.fetch(from: node, alias: alias, key: member.key, proxies: proxies)
+    }
+
+    /// Calls `GET /authority` without a credential and without verifying the certificate.
+    ///
+    /// - Parameter key: the key that the node must show. Without one, the answer may come from anybody.
+    static func fetch(
+        from node: NodeAddress, alias: NodeAlias? = nil, key: String? = nil, proxies: ProxySettings
+    ) async throws -> Answer {
         var tls = TLSConfiguration.makeClientConfiguration()
-        // The key is all that counts.
         tls.certificateVerification = .none
         var configuration = HTTPClient.Configuration(tlsConfiguration: tls, redirectConfiguration: .disallow)
         configuration.httpVersion = .http1Only
-        configuration.proxy = (try? proxies.proxy(to: "https://\(member.http)"))?.configuration
+        configuration.proxy = try proxies.proxy(to: node.description)?.configuration
+        configuration.connectionPool.retryConnectionEstablishment = false
+        if let alias { configuration.dnsOverride = [alias.name: alias.host] }
         configuration.timeout = .init(connect: .milliseconds(Int64(Limits.connectSeconds * 1000)))
         configuration.http1_1ConnectionDebugInitializer = { channel in
             channel.eventLoop.submit {
+                guard let key else { return }
                 let tls = try channel.pipeline.syncOperations.handler(type: NIOSSLHandler.self)
-                guard let shown = tls.peerCertificate, try Self.key(of: shown) == member.key else {
-                    throw ClientError.untrusted(member.http)
+                guard let shown = tls.peerCertificate, try Self.key(of: shown) == key else {
+                    throw ClientError.untrusted(node.description)
                 }
             }
         }
         let http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-        let answer = try? await read(HTTPClientRequest(url: "https://\(member.http)/authority"), http)
-        try? await http.shutdown()
-        return answer
+        let request = HTTPClientRequest(url: "\(alias?.url ?? node.description)/authority")
+        do {
+            let answer = try await withDeadline(seconds: Limits.attemptSeconds) { try await read(request, http) }
+            try? await http.shutdown()
+            return answer
+        } catch {
+            try? await http.shutdown()
+            throw error
+        }
     }
 
-    private func read(_ request: HTTPClientRequest, _ http: HTTPClient) async throws -> Answer {
+    private static func read(_ request: HTTPClientRequest, _ http: HTTPClient) async throws -> Answer {
         let response = try await http.execute(request, timeout: .milliseconds(Int64(Limits.attemptSeconds * 1000)))
         let bytes = try await response.body.collect(upTo: Limits.answerBytes)
         return try JSONCoding.decode(Answer.self, from: Array(buffer: bytes))
@@ -167,7 +191,10 @@ package struct AuthorityUpdate: Sendable {
 
     /// The fingerprint of the certificate's key, by which members are known.
     package static func key(of certificate: NIOSSLCertificate) throws -> String {
-        SHA256.hash(try certificate.extractPublicKey().toSPKIBytes())
-            .map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        SHA256.hash(try certificate.extractPublicKey().toSPKIBytes()).hexDigits
     }
+}
+
+extension [UInt8] {
+    var hexDigits: String { map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
 }

@@ -54,11 +54,12 @@ extension ClusterClient {
     }
 
     package func request<Answer>(_ call: Call<Answer>, at node: NodeAddress, body: [UInt8]?) -> HTTPClientRequest {
-        var request = HTTPClientRequest(url: node.description + call.target)
+        let alias = aliases[node]
+        var request = HTTPClientRequest(url: (alias?.url ?? node.description) + call.target)
         request.method = HTTPMethod(rawValue: call.method.rawValue)
         request.headers.add(name: "accept", value: "application/json, application/problem+json")
         request.tlsConfiguration = tlsConfiguration
-        if let host = node.host { request.headers.add(name: "host", value: host) }
+        if let host = alias?.host ?? node.host { request.headers.add(name: "host", value: host) }
         if let credential { request.headers.add(name: "authorization", value: credential.authorization) }
         if let key = call.idempotencyKey { request.headers.add(name: "idempotency-key", value: key) }
         if let body {

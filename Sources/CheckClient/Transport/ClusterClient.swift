@@ -20,6 +20,9 @@ public final class ClusterClient: Sendable {
     private let routes: [NodeRoute]
     /// The way to nodes beyond ``nodes``.
     let proxies: ProxySettings
+    private let trust: Trust
+    /// The server names that ``Trust/pinned(file:)`` uses.
+    let aliases: [NodeAddress: NodeAlias]
     package let credential: Credential?
     package let patience: Double
     /// The node that answered last. A lone atomic: calls at once may read and write it, and any value of it is right.
@@ -52,7 +55,12 @@ public final class ClusterClient: Sendable {
     ) throws(ClientError) {
         guard !nodes.isEmpty else { throw .badInput("no URL of a node is given; write --url https://HOST:PORT") }
         var configuration = HTTPClient.Configuration()
-        configuration.tlsConfiguration = try trust.configuration()
+        configuration.tlsConfiguration = try trust.configuration(for: nodes)
+        var aliases: [NodeAddress: NodeAlias] = [:]
+        if case .pinned = trust {
+            for (number, node) in nodes.enumerated() { aliases[node] = NodeAlias(node, number: number) }
+        }
+        for alias in aliases.values { configuration.dnsOverride[alias.name] = alias.host }
         configuration.redirectConfiguration = .disallow
         configuration.httpVersion = .http1Only
         configuration.timeout = .init(
@@ -71,14 +79,16 @@ public final class ClusterClient: Sendable {
         }
         routes = servers.compactMap { server in clients[server].map { NodeRoute(http: $0, proxy: server) } }
         self.nodes = nodes
+        self.trust = trust
+        self.aliases = aliases
         self.proxies = proxies
         self.credential = credential
         patience = patienceSeconds ?? Limits.patienceSeconds
     }
 
-    /// From now on this is whose word counts; connections that are open stay for the calls under way.
-    package func believe(_ trust: Trust) throws(ClientError) {
-        let configuration = try trust.configuration()
+    /// Reads the authority's file again. Calls under way keep their connections.
+    func reloadTrust() throws(ClientError) {
+        let configuration = try trust.configuration(for: nodes)
         changedTrust.withLock { $0 = configuration }
     }
 

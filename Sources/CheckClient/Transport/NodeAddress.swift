@@ -1,4 +1,5 @@
 import Foundation
+import NIOCore
 
 /// The base URL of a node, `https://HOST:PORT`.
 public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
@@ -24,6 +25,19 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
     private static let socketScheme = "http+unix://"
     /// What a request names as its host where the URL has none.
     var host: String? { description.hasPrefix(Self.socketScheme) ? "localhost" : nil }
+
+    /// The host in lower case, without the brackets of an IPv6 address.
+    private var bareHost: String {
+        (URLComponents(string: description)?.host ?? "").lowercased().filter { $0 != "[" && $0 != "]" }
+    }
+
+    /// The host, unless it is an IP address.
+    var hostName: String? { (try? SocketAddress(ipAddress: bareHost, port: 0)) == nil ? bareHost : nil }
+
+    /// Whether the node is on this machine.
+    package var isLoopback: Bool {
+        hostName.map { $0 == "localhost" } ?? (bareHost == "::1" || bareHost.hasPrefix("127."))
+    }
 
     /// Reads several, each of which may itself be a list separated by commas.
     ///

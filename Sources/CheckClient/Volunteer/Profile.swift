@@ -1,3 +1,4 @@
+import Cryptography
 import Foundation
 
 /// A volunteer's identity, as its profile file keeps it. Whoever has the file is the volunteer.
@@ -45,6 +46,15 @@ package struct Profile: Codable, Hashable, Sendable {
         return allowed.isEmpty ? "volunteer" : String(decoding: allowed, as: UTF8.self)
     }
 
+    package static func isScreenName(_ text: String) -> Bool {
+        (1...15).contains(text.utf8.count) && text.utf8.allSatisfy(isWord)
+    }
+
+    /// A folder name for a cluster that is known only by its addresses. It never equals a fingerprint.
+    package static func key(of nodes: [NodeAddress]) -> String {
+        "url-" + SHA256.hash(Array(nodes.map(\.description).sorted().joined(separator: ",").utf8)).hexDigits
+    }
+
     private static func isWord(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -65,12 +75,13 @@ extension [UInt8] {
 extension Profile {
     /// Reads the profile, or makes one (mode 0600) where there is none. Two processes that make it at once agree on one.
     ///
+    /// - Parameter name: the screen name of a new profile; by default it follows from the file name.
     /// - Throws: ``ClientError/badInput(_:)`` when the file cannot be read, written or understood.
-    package static func open(_ path: String) throws(ClientError) -> Profile {
+    package static func open(_ path: String, name: String? = nil) throws(ClientError) -> Profile {
         let files = FileManager.default
         if !files.fileExists(atPath: path) {
             var generator = SystemRandomNumberGenerator()
-            try Profile(screenName: screenName(forFile: path), using: &generator).create(at: path)
+            try Profile(screenName: name ?? screenName(forFile: path), using: &generator).create(at: path)
         }
         guard let contents = files.contents(atPath: path), contents.count <= Limits.profileBytes else {
             throw .badInput("cannot read the profile \(path); check its permissions")

@@ -37,6 +37,7 @@ package struct HTTPEnvironment: Sendable {
     package var standstill = Standstill()
     /// Lease requests that wait for work here, those that other nodes pass on included.
     let longPolls = LongPolls()
+    let inviteLinks = InviteLinks()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
     var backups: BackupDesk?
 

@@ -42,8 +42,12 @@ extension Endpoints {
                 guard case .invite(let invite, let expiresAt) = response else {
                     throw UnexpectedResponse(response: response)
                 }
+                let members = environment.registry()?.members.filter { $0.state == .active } ?? []
+                let link = environment.inviteLinks.link(
+                    invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
                 return .json(201) {
                     $0.field("invite", invite)
+                    $0.field("link", link)
                     $0.field("expiresAt", time: expiresAt)
                 }
             },

@@ -24,6 +24,7 @@ struct CertificateKeeper: Service {
                 group.addTask {
                     repeat { network.lookAtCertificate() } while (try? await Task.sleep(for: Self.interval)) != nil
                 }
+                group.addTask { await served?.publicCertificate?.watch() }
                 for await _ in network.authorityChanges {
                     do { try look() } catch {
                         logger.error("the certificate cannot be renewed", metadata: ["error": "\(error)"])

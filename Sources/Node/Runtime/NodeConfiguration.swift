@@ -28,6 +28,8 @@ public struct NodeConfiguration: Sendable {
     public var join: [HostPort]
     /// The join token's text: needed the first time, and by a member that knows none of the present ones any more.
     public var joinToken: String?
+    /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
+    package var publicCertificate: PublicCertificate.Files?
     /// Whose word counts when they say for whom they ask (`--trusted-proxy`).
     package var trustedProxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.

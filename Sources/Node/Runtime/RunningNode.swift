@@ -41,6 +41,7 @@ package final class RunningNode: Sendable {
     ) async throws -> RunningNode {
         var configuration = wanted
         let crashPoints = try CrashPoints(crashAt)
+        let publicCertificate = try configuration.publicCertificate.map { try PublicCertificate($0, logger: logger) }
         let folder = DataFolder(path: configuration.dataFolder)
         try folder.make()
         if let exposure = folder.exposure { logger.warning("\(exposure)", metadata: ["folder": "\(folder.path)"]) }
@@ -51,7 +52,9 @@ package final class RunningNode: Sendable {
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: found.identity.cluster, node: found.identity.node, hosts: [configuration.advertise],
             mayFound: found.registry == nil, now: Date())
-        let certificate = try configuration.insecureHTTP ? nil : ServedCertificate(certificates.node.forClients())
+        let certificate =
+            try configuration.insecureHTTP
+            ? nil : ServedCertificate(certificates.node.forClients(), publicCertificate: publicCertificate)
         let metrics = PrometheusRegistry()
         var (httpLimits, peerLimits) = (HTTPLimits(), PeerLimits())
         if let process {
@@ -84,7 +87,11 @@ package final class RunningNode: Sendable {
             configuration: listen,
             environment: services.environment, routes: services.routes,
             eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
-            running: { listening.yield($0) })
+            running: { port in
+                let address = HostPort(host: wanted.advertise, port: port)
+                services.environment.inviteLinks.setAddress(address, certificate: certificate)
+                listening.yield(port)
+            })
         var settings = ServiceGroupConfiguration(
             services: [
                 .init(service: NamedService(link.network.peers)), .init(service: NamedService(services)),

@@ -32,7 +32,8 @@ struct ClientRegisterCommand: AsyncParsableCommand {
             services: service.isEmpty ? nil : service)
         let registration = Registration(
             screenName: profile.screenName, secret: profile.secret,
-            capability: capability == Capability() ? nil : capability, invite: invite ?? profile.invite)
+            capability: capability == Capability() ? nil : capability,
+            invite: invite.map(InviteLink.invite(in:)) ?? profile.invite)
         try await node.show(.register(profile.id, registration), as: profile) { client in
             "\(client.screenName) (\(client.id)) is registered, \(client.state)"
         }

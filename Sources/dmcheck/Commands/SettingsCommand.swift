@@ -47,7 +47,7 @@ struct InviteCommand: AsyncParsableCommand {
         commandName: "invite", abstract: "Invitations to register.", subcommands: [Create.self])
 
     struct Create: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make an invitation.")
+        static let configuration = CommandConfiguration(abstract: "Make an invite link, for dmcheck work or a browser.")
 
         @Option(help: "Registrations that it is good for.")
         var uses = 1
@@ -59,7 +59,7 @@ struct InviteCommand: AsyncParsableCommand {
 
         func run() async throws {
             let request = InviteRequest(uses: uses, expiresInSeconds: expires.seconds)
-            try await cluster.show(.createInvite(request)) { $0.invite }
+            try await cluster.show(.createInvite(request)) { $0.link ?? $0.invite }
         }
     }
 }

@@ -6,6 +6,7 @@ struct WorkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "work", abstract: "Volunteer: take leases, check their users, report.",
         discussion: """
+            dmcheck work LINK
             dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json --checker 'exec:python3 check.py'
 
             The profile is the volunteer's identity; it is made when the file does not exist. Stopped with SIGTERM or \
@@ -36,9 +37,7 @@ struct WorkCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var node: NodeOptions
-
-    @Option(help: ArgumentHelp("The volunteer's profile; made if it is new.", valueName: "file"), completion: .file())
-    var profile: String
+    @OptionGroup var volunteer: VolunteerOptions
 
     @Option(
         help: ArgumentHelp(
@@ -64,10 +63,8 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "The service to work for (x and bluesky: all of their platform; else dmcheck).")
     var service: String?
 
-    @Option(help: "An invitation, where the cluster asks for one.")
-    var invite: String?
-
     func validate() throws {
+        try volunteer.validate(with: node)
         if checker == .x, checkerTokenFile == nil {
             throw ValidationError("--checker x needs --checker-token-file; 'dmcheck login x' writes one.")
         }
@@ -85,24 +82,23 @@ struct WorkCommand: AsyncParsableCommand {
 
     func run() async throws {
         let environment = ProcessInfo.processInfo.environment
-        let profile = try Profile.open(self.profile)
+        let access = try await volunteer.open(node)
         if checker == nil {
             Terminal.complain("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
         let checker = try (checker ?? .demo).checker(environment: environment, tokenFile: checkerTokenFile)
         do {
-            try await work(as: profile, with: checker)
+            try await work(access, with: checker)
         } catch {
             await checker.close()
             throw error
         }
     }
 
-    private func work(as profile: Profile, with checker: any Checker) async throws {
+    private func work(_ access: VolunteerOptions.Access, with checker: any Checker) async throws {
         let platform = self.checker?.platform
-        let saved = try savedWork(beside: self.profile)
-        // Repeating is the volunteer's decision, so its client has no patience.
-        let client = try node.client(as: profile, patienceSeconds: 0, connections: 2 * processes + 2)
+        let saved = try savedWork(beside: access.profilePath)
+        let client = try access.client(connections: 2 * processes + 2)
         let signals = StopSignals()
         let journal = WorkJournal(json: node.json, centsPerUser: platform?.centsPerUser ?? 0, stop: signals.stop)
         var generator = SystemRandomNumberGenerator()
@@ -112,9 +108,10 @@ struct WorkCommand: AsyncParsableCommand {
             seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
             platform: platform, limit: limit, limitPerDay: limitPerDay)
         let run = VolunteerRun(
-            client: client, profile: profile, invite: invite, checker: checker, configuration: configuration,
+            client: client, profile: access.profile, invite: access.invite, checker: checker,
+            configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
-        let authority = node.authority(for: profile).map(AuthorityUpdate.init)
+        let authority = access.authority
         let outcome = try await ClusterClient.with(client) { client in
             _ = try await authority?.check(client)
             let follower = Task { [stop = signals.stop] in

@@ -15,20 +15,25 @@ struct NodeOptions: ParsableArguments {
     @Flag(help: "Answer in JSON.")
     var json = false
 
-    /// The file of the authority that a volunteer believes; `nil`: those of the system.
-    func authority(for profile: Profile) -> String? {
-        ca ?? ProcessInfo.processInfo.environment["DMCHECK_CA"] ?? profile.ca
+    static var proxies: ProxySettings {
+        ProxySettings(environment: ProcessInfo.processInfo.environment, exceptLoopback: false)
+    }
+
+    /// The URLs that the options or the environment give.
+    var urls: [String]? { url.isEmpty ? ProcessInfo.processInfo.environment["DMCHECK_URL"].map { [$0] } : url }
+
+    func nodes(for profile: Profile) throws -> [NodeAddress] { try NodeAddress.given(urls ?? profile.url ?? []) }
+
+    func trust(for profile: Profile) -> Trust {
+        let file = ca ?? ProcessInfo.processInfo.environment["DMCHECK_CA"] ?? profile.ca
+        return file.map { .authority(file: $0) } ?? .system
     }
 
     /// A client that acts as the profile's volunteer: from options, the environment, or the profile itself.
-    func client(as profile: Profile, patienceSeconds: Double? = nil, connections: Int = 8) throws -> ClusterClient {
-        let environment = ProcessInfo.processInfo.environment
-        let urls = url.isEmpty ? environment["DMCHECK_URL"].map { [$0] } ?? profile.url ?? [] : url
-        let authority = authority(for: profile)
-        return try ClusterClient(
-            nodes: try NodeAddress.given(urls), credential: profile.credential,
-            trust: authority.map { .authority(file: $0) } ?? .system, patienceSeconds: patienceSeconds,
-            connections: connections, proxies: ProxySettings(environment: environment, exceptLoopback: false))
+    func client(as profile: Profile) throws -> ClusterClient {
+        try ClusterClient(
+            nodes: try nodes(for: profile), credential: profile.credential, trust: trust(for: profile),
+            proxies: Self.proxies)
     }
 
     /// Makes a call and shows its answer.

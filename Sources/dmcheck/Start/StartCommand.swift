@@ -25,6 +25,15 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Where clients reach it (127.0.0.1:7480).", valueName: "host:port"))
     var http: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Your own certificate for clients (PEM, with its chain); read again when it changes.", valueName: "file"),
+        completion: .file())
+    var httpCertificate: String?
+
+    @Option(help: ArgumentHelp("The key of --http-certificate (PEM).", valueName: "file"), completion: .file())
+    var httpKey: String?
+
     @Option(help: ArgumentHelp("Where other nodes reach it (127.0.0.1:7481).", valueName: "host:port"))
     var peer: String?
 
@@ -81,7 +90,7 @@ struct StartCommand: AsyncParsableCommand {
         if protectPages { flags["protectPages"] = .flag(true) }
         let texts = [
             "data": data, "name": name, "http": http, "peer": peer, "advertise": advertise, "zone": zone,
-            "joinTokenFile": joinTokenFile,
+            "joinTokenFile": joinTokenFile, "httpCertificate": httpCertificate, "httpKey": httpKey,
         ]
         for (name, text) in texts { flags[name] = text.map(StartFlag.text) }
         for (name, number) in ["weight": weight, "shards": shards, "replicas": replicas] {

@@ -1,3 +1,4 @@
+import ArgumentParser
 import Foundation
 import Node
 
@@ -30,9 +31,21 @@ extension StartSettings {
             throw CommandFailure(
                 "trustedProxy is \(trustedProxies); write addresses or ranges such as 10.0.0.0/8")
         }
+        configuration.publicCertificate = try publicCertificate()
         configuration.trustedProxies = proxies
         configuration.protectPages = protectPages
         return configuration
+    }
+
+    private func publicCertificate() throws -> PublicCertificate.Files? {
+        if httpCertificate == nil, httpKey == nil { return nil }
+        guard let httpCertificate, let httpKey else {
+            throw ValidationError("--http-certificate and --http-key belong together; give both")
+        }
+        guard !insecureHTTP else {
+            throw ValidationError("--insecure-http uses no certificate; leave out either it or --http-certificate")
+        }
+        return PublicCertificate.Files(certificate: httpCertificate, key: httpKey)
     }
 
     private static func address(_ text: String, _ key: String) throws -> HostPort {

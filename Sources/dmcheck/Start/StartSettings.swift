@@ -8,6 +8,8 @@ package struct StartSettings: Hashable, Sendable {
     package var data: String
     package var name: String
     package var http: String
+    package var httpCertificate: String?
+    package var httpKey: String?
     package var peer: String
     package var advertise: String
     package var zone: String
@@ -29,7 +31,7 @@ package struct StartSettings: Hashable, Sendable {
     package static let replicaCounts = 1...7
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
-        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL",
+        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey",
     ]
 
     /// Puts it together.
@@ -54,6 +56,8 @@ package struct StartSettings: Hashable, Sendable {
         data = try await reader.text("data") ?? "./dmcheck-data"
         name = try await reader.text("name") ?? Self.name(ofHost: hostName)
         http = try await reader.text("http") ?? "127.0.0.1:7480"
+        httpCertificate = try await reader.text("httpCertificate")
+        httpKey = try await reader.text("httpKey")
         peer = try await reader.text("peer") ?? "127.0.0.1:7481"
         advertise = try await reader.text("advertise") ?? "127.0.0.1"
         zone = try await reader.text("zone") ?? ""

@@ -8,21 +8,36 @@ import Synchronization
 /// that they have seen.
 package final class ServedCertificate: Sendable {
     private let context: Mutex<NIOSSLContext>
+    /// Replaces the cluster's certificate for the server names that it covers.
+    let publicCertificate: PublicCertificate?
 
     /// - Throws: what NIOSSL says of certificate or key.
-    package init(_ configuration: TLSConfiguration) throws {
-        context = Mutex(try NIOSSLContext(configuration: configuration))
+    package init(_ configuration: TLSConfiguration, publicCertificate: PublicCertificate? = nil) throws {
+        self.publicCertificate = publicCertificate
+        context = Mutex(try Self.makeContext(configuration, publicCertificate))
     }
 
     /// From now on new connections see this one.
     ///
     /// - Throws: what NIOSSL says of certificate or key; then the one before is still shown.
     package func renew(_ configuration: TLSConfiguration) throws {
-        let renewed = try NIOSSLContext(configuration: configuration)
+        let renewed = try Self.makeContext(configuration, publicCertificate)
         context.withLock { $0 = renewed }
     }
 
     var current: NIOSSLContext { context.withLock { $0 } }
+
+    private static func makeContext(
+        _ configuration: TLSConfiguration, _ publicCertificate: PublicCertificate?
+    ) throws -> NIOSSLContext {
+        var configuration = configuration
+        if let publicCertificate {
+            configuration.sslContextCallback = { hello, promise in
+                promise.succeed(hello.serverHostname.flatMap { publicCertificate.tls(for: $0) } ?? .noChanges)
+            }
+        }
+        return try NIOSSLContext(configuration: configuration)
+    }
 }
 
 /// TLS around another kind of connection, with the certificate of the moment at which it is accepted.

@@ -27,7 +27,8 @@ extension AnswerShape {
             .always("windowFactor", .count),
         ])
 
-    static let invite = AnswerShape("Invite", [.always("invite", .text), .always("expiresAt", .time)])
+    static let invite = AnswerShape(
+        "Invite", [.always("invite", .text), .always("link", .text), .always("expiresAt", .time)])
 
     static let health = AnswerShape("Health", [.always("status", .words(["ok"]))])
 

@@ -12,8 +12,10 @@ struct CommandRun: Sendable {
     /// cluster.
     ///
     /// - Parameter scratch: a folder for what it says.
-    static func of(_ arguments: [String], scratch: String) async throws -> CommandRun {
-        let started = try Started(arguments, scratch: scratch)
+    static func of(_ arguments: [String], scratch: String, environment: [String: String] = [:]) async throws
+        -> CommandRun
+    {
+        let started = try Started(arguments, scratch: scratch, environment: environment)
         return await started.ended()
     }
 
@@ -22,7 +24,7 @@ struct CommandRun: Sendable {
         private let process: Process
         private let said: String
 
-        init(_ arguments: [String], scratch: String) throws {
+        init(_ arguments: [String], scratch: String, environment: [String: String] = [:]) throws {
             let said = "\(scratch)/\(UUID().uuidString)"
             self.said = said
             let streams = try [".out", ".err"].map { end in
@@ -33,6 +35,7 @@ struct CommandRun: Sendable {
             process.executableURL = MemberProcess.program
             process.arguments = arguments
             process.environment = ProcessInfo.processInfo.environment.filter { !$0.key.hasPrefix("DMCHECK_") }
+                .merging(environment) { $1 }
             process.standardInput = FileHandle.nullDevice
             process.standardOutput = streams[0]
             process.standardError = streams[1]

@@ -1,0 +1,84 @@
+import Cryptography
+import Foundation
+
+/// What `dmcheck invite create` prints: `https://HOST:PORT/volunteer#invite=CODE,ca=FINGERPRINT,node=HOST:PORT,...`.
+///
+/// Unknown fields are ignored. Errors never repeat the link, because the invite is a secret.
+package struct InviteLink: Hashable, Sendable {
+    package let nodes: [NodeAddress]
+    package let invite: String
+    /// SHA-256 of the authority's certificate (DER) in lower-case hex. `nil` for plain HTTP, which is for loopback only.
+    package let fingerprint: String?
+
+    /// - Throws: ``ClientError/badInput(_:)`` if the text is not a whole link.
+    package init(_ text: String) throws(ClientError) {
+        func invalid(_ reason: String) -> ClientError {
+            .badInput("the invite link \(reason); copy the whole line that dmcheck invite create prints")
+        }
+        guard text.utf8.count <= Limits.inviteLinkBytes else { throw invalid("is too long") }
+        let halves = text.trimmingCharacters(in: .whitespacesAndNewlines).components(separatedBy: "/volunteer#")
+        guard halves.count == 2, let scheme = ["https://", "http://"].first(where: { halves[0].hasPrefix($0) }) else {
+            throw invalid("does not have the form https://HOST:PORT/volunteer#invite=...")
+        }
+        let fields = (halves[1].removingPercentEncoding ?? "").split(separator: ",")
+        func values(_ name: String) -> [String] {
+            fields.filter { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
+        }
+        guard let invite = values("invite").first, !invite.isEmpty else { throw invalid("has no invite") }
+        guard !halves[0].contains(","),
+            let nodes = try? NodeAddress.list([halves[0]] + values("node").map { scheme + $0 })
+        else { throw invalid("has an invalid address") }
+        self.invite = invite
+        self.nodes = nodes
+        if scheme == "http://" {
+            guard nodes.allSatisfy(\.isLoopback), values("ca").isEmpty else { throw invalid("must start with https") }
+            fingerprint = nil
+        } else {
+            guard let digits = values("ca").first?.lowercased(), digits.utf8.count == 64,
+                digits.allSatisfy({ $0.isASCII && $0.isHexDigit })
+            else { throw invalid("has no complete fingerprint") }
+            fingerprint = digits
+        }
+    }
+
+    /// The invite in `text`, which is a link or the invite itself.
+    package static func invite(in text: String) -> String { (try? InviteLink(text))?.invite ?? text }
+
+    /// Downloads the certificate that has the link's fingerprint to `file`. The requests carry no secret.
+    ///
+    /// An existing file is kept: ``AuthorityUpdate`` may have replaced its authority with a newer one.
+    ///
+    /// - Throws: ``ClientError/badInput(_:)`` if no node has that certificate, or the file cannot be written.
+    package func saveAuthority(to file: String, proxies: ProxySettings) async throws(ClientError) {
+        guard !FileManager.default.fileExists(atPath: file) else { return }
+        var failure = ""
+        var hasMismatch = false
+        for node in nodes {
+            let pem: String
+            do {
+                pem = try await AuthorityUpdate.fetch(from: node, proxies: proxies).certificate
+            } catch {
+                failure = "\(node): \(error is DecodingError ? "unexpected answer" : AttemptError.reason(error))"
+                continue
+            }
+            guard let certificate = try? Certificate.all(inPEM: pem).first,
+                certificate.fingerprint.hexDigits == fingerprint
+            else {
+                hasMismatch = true
+                continue
+            }
+            do {
+                // Only the verified certificate is written. The answer may hold others.
+                return try Data(certificate.pem.utf8).write(to: URL(fileURLWithPath: file), options: .atomic)
+            } catch {
+                throw .badInput("cannot write \(file); check that its folder exists and has space")
+            }
+        }
+        guard hasMismatch else {
+            throw .badInput("no node of the invite link answers (\(failure)); try again later, or ask the operator")
+        }
+        throw .badInput(
+            "the cluster's authority does not have the link's fingerprint: the link is out of date, or somebody else "
+                + "answers at its address; the invite was not sent; ask the operator for a new link")
+    }
+}

@@ -1,0 +1,108 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+
+/// Who a volunteer is, and how it gets into the cluster.
+struct VolunteerOptions: ParsableArguments {
+    @Argument(help: "An invite link (dmcheck invite create), instead of --url, --ca and --invite.")
+    var link: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The volunteer's profile; made if it is new (one per cluster in ~/.local/state/dmcheck).",
+            valueName: "file"),
+        completion: .file())
+    var profile: String?
+
+    @Option(help: "The public name of a new profile: 1-15 letters, digits and _.")
+    var name: String?
+
+    @Option(help: "An invitation, where the cluster asks for one.")
+    var invite: String?
+
+    /// The options with the files that they name.
+    struct Access {
+        let profile: Profile
+        let profilePath: String
+        let invite: String?
+        let nodes: [NodeAddress]
+        let trust: Trust
+
+        var authority: AuthorityUpdate? {
+            switch trust {
+            case .system: nil
+            case .authority(let file), .pinned(let file): AuthorityUpdate(file: file)
+            }
+        }
+
+        /// A client without patience: the volunteer decides when to repeat a call.
+        func client(connections: Int) throws -> ClusterClient {
+            try ClusterClient(
+                nodes: nodes, credential: profile.credential, trust: trust, patienceSeconds: 0,
+                connections: connections, proxies: NodeOptions.proxies)
+        }
+    }
+
+    func validate(with node: NodeOptions) throws {
+        if let name, !Profile.isScreenName(name) { throw ValidationError("--name is 1-15 letters, digits and _.") }
+        guard let link else {
+            if profile == nil, node.urls == nil { throw ValidationError("Give an invite link or --url.") }
+            return
+        }
+        guard node.url.isEmpty, node.ca == nil, invite == nil else {
+            throw ValidationError("An invite link cannot be combined with --url, --ca or --invite.")
+        }
+        do { _ = try InviteLink(link) } catch { throw ValidationError("\(error)") }
+    }
+
+    /// Opens or makes the profile. The first start with a link also downloads the authority's certificate.
+    func open(_ node: NodeOptions) async throws -> Access {
+        if let link { return try await open(InviteLink(link)) }
+        let path = try profile ?? Self.defaultProfile(Profile.key(of: NodeAddress.given(node.urls ?? [])))
+        let profile = try openProfile(path)
+        return Access(
+            profile: profile, profilePath: path, invite: invite.map(InviteLink.invite(in:)),
+            nodes: try node.nodes(for: profile), trust: node.trust(for: profile))
+    }
+
+    private func open(_ link: InviteLink) async throws -> Access {
+        let path = try profile ?? Self.defaultProfile(link.fingerprint ?? Profile.key(of: link.nodes))
+        var nodes = link.nodes
+        var trust = Trust.system
+        if let fingerprint = link.fingerprint {
+            let file = profile == nil ? "\(path).pem" : "\(path).\(fingerprint).pem"
+            try await link.saveAuthority(to: file, proxies: NodeOptions.proxies)
+            nodes += AuthorityUpdate(file: file).knownNodes.filter { !link.nodes.contains($0) }
+            // Anybody can write a link with this fingerprint and a host of their own that has a public certificate.
+            trust = .pinned(file: file)
+        }
+        return Access(
+            profile: try openProfile(path), profilePath: path, invite: link.invite,
+            nodes: Array(nodes.prefix(Limits.nodes)), trust: trust)
+    }
+
+    private func openProfile(_ path: String) throws -> Profile {
+        let isNew = !FileManager.default.fileExists(atPath: path)
+        let opened = try Profile.open(path, name: name)
+        if let name, name != opened.screenName {
+            throw CommandFailure(
+                "the profile \(path) has the name \(opened.screenName); leave --name out, or give another --profile")
+        }
+        if isNew, profile == nil { Terminal.complain("dmcheck: your new profile is \(path)") }
+        return opened
+    }
+
+    /// Each cluster gets its own profile, so that no cluster sees a secret that is valid in another.
+    private static func defaultProfile(_ cluster: String) throws -> String {
+        let paths = ProcessInfo.processInfo.environment.filter { $0.value.hasPrefix("/") }
+        let state = paths["XDG_STATE_HOME"] ?? "\(paths["HOME"] ?? NSHomeDirectory())/.local/state"
+        let folder = "\(state)/dmcheck/\(cluster)"
+        do {
+            try FileManager.default.createDirectory(
+                atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        } catch {
+            throw CommandFailure("cannot make a folder for the profile in \(state); name a file with --profile")
+        }
+        return "\(folder)/volunteer.json"
+    }
+}
