@@ -1,0 +1,76 @@
+name: release
+
+# A tag such as v1.2.0 publishes a release. A run by hand only builds and tests the packages.
+on:
+  push:
+    tags: ['v[0-9]*']
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  package:
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
+    container:
+      # The oldest system that the packages support.
+      image: swift:6.3-bookworm
+      # debootstrap and the test need mounts and namespaces.
+      options: --privileged
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - name: build
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          Scripts/package --dir packages
+      - name: download the previous release, if there is one
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          apt-get update -q
+          apt-get install -y -q gh
+          if tag=$(git describe --tags --abbrev=0 --match 'v[0-9]*' HEAD^) && gh release view "$tag"; then
+            gh release download "$tag" --pattern '*_${{ matrix.architecture }}.deb' --dir previous
+          else
+            echo "::warning::No previous release: the upgrade is tested from this version to itself."
+            cp -r packages previous
+          fi
+      - name: install, upgrade and remove
+        run: Scripts/test-package packages/*.deb packages/*.tar.gz --previous previous/*.deb
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ matrix.architecture }}
+          path: packages/
+          if-no-files-found: error
+
+  publish:
+    if: github.event_name == 'push'
+    needs: package
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+      - name: publish
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          # GitHub does not allow ~ in file names.
+          shopt -s nullglob
+          for file in *~*; do mv "$file" "${file//\~/.}"; done
+          sha256sum dmcheck* >SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes \
+            --prerelease=${{ contains(github.ref_name, '-') }} dmcheck* SHA256SUMS
