@@ -122,6 +122,23 @@ final class ScenarioRun {
         try auditResults()
         try auditHistories()
         try cluster.auditReplicas(auditor)
+        try auditOperations()
+    }
+
+    /// Nothing is stuck: in a healthy cluster every operation that is under way ends.
+    private func auditOperations() throws {
+        for node in cluster.endpoints {
+            var open = node.process?.coordinator.unfinished ?? [:]
+            let end = cluster.time + .seconds(60)
+            while !open.isEmpty, cluster.time < end {
+                try cluster.run(for: .milliseconds(200))
+                let current = node.process?.coordinator.unfinished ?? [:]
+                open = open.filter { current[$0.key] != nil }
+            }
+            if let first = open.min(by: { $0.key < $1.key }) {
+                findings.report("\(node.identity.name): operation \(first.key), a \(first.value), never ends")
+            }
+        }
     }
 
     /// Every node must become ready within the scenario's recovery time.
