@@ -55,11 +55,11 @@ package struct AuthorityUpdate: Sendable {
         try client.reloadTrust()
         let known = remembered()
         var believed: Answer?
-        var isUntrusted = false
+        var distrust: String?
         do {
             believed = try await client.send(Call<Answer>(.GET, "authority"))
-        } catch .untrusted {
-            isUntrusted = true
+        } catch .untrusted(let reason) {
+            distrust = reason
         } catch {
             // Nothing usable was answered there. The next call to the cluster reports the reason.
         }
@@ -80,9 +80,10 @@ package struct AuthorityUpdate: Sendable {
             return isNew
         }
         // Otherwise nobody answers, or the nodes still show that the old authority has certified the new one.
-        guard isUntrusted else { return false }
+        guard let distrust else { return false }
         throw .badInput(
-            "the cluster has another authority, and too few of the members known here confirm it; "
+            "the node's certificate is not trusted: \(distrust); if the cluster has another authority, "
+                + "too few of the members known here confirm it: "
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 

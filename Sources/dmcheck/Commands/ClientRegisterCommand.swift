@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import Foundation
 
 struct ClientRegisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -62,6 +63,9 @@ struct ClientUnregisterCommand: AsyncParsableCommand {
         if let id {
             try await cluster.perform(.unregister(id), "\(id) is unregistered")
         } else if let profile {
+            guard FileManager.default.fileExists(atPath: profile) else {
+                throw CommandFailure("there is no profile at \(profile); check --profile")
+            }
             let profile = try Profile.open(profile)
             try await cluster.asVolunteer().show(.unregister(profile.id), as: profile) { _ in
                 "\(profile.id) is unregistered"
