@@ -1,9 +1,10 @@
-/// A deliberate fault of coordinator or state machine: what has to be found before what finds nothing may be believed.
+/// A deliberate fault in the coordinator or the state machine. The tests must detect each one, which shows that they
+/// can find real faults.
 ///
-/// Always off in programs, but for those that are built with the package's trait of that name. Each leaves out, or does at the
-/// wrong moment, one thing that the architecture asks for, in one place.
+/// Faults are off in programs unless they are built with the package trait of the same name. Each fault omits or
+/// mistimes one required step in one place.
 package enum PlantedFault: UInt64, CaseIterable, Sendable {
-    // The coordinator's
+    // Coordinator
 
     /// A report is acknowledged when it is proposed.
     case answerBeforeCommit
@@ -11,15 +12,15 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
     case commitAlone
     /// A write counts before it is on a disk.
     case acknowledgeBeforeDurable
-    /// A leader answers from what it has, whether it leads still or not.
+    /// A leader answers reads without confirming its leadership.
     case readWithoutAsking
-    /// A learner is given a vote however little it has of the log.
+    /// A learner is promoted before it has caught up.
     case promoteEarly
-    /// Who comes in the place of a member that is being removed gets its replicas, votes and all, with empty disks.
+    /// A replacement node inherits the replicas and votes of a leaving member, with an empty disk.
     case inheritVotes
     /// A node is removed although it still votes in group 0.
     case drainForgetsRegistry
-    /// Events count as taken when they are sent.
+    /// Events count as delivered as soon as they are sent.
     case loseEvents
     /// The next shard is asked for a bucket although the last may still grant one.
     case skipFence
@@ -27,26 +28,26 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
     case answerBeforeCancels
     /// The ring has the members that this node believes alive, not those of the registry.
     case placeByGossip
-    /// A node goes by its own clock, whatever its peers' say.
+    /// A node trusts its own clock even if its peers disagree.
     case trustOwnClock
     /// A lease is taken from its holder at the deadline, without the grace period.
     case expireEarly
-    /// Nobody looks at a lease again once it was renewed.
+    /// A renewed lease never expires.
     case forgetRenewals
 
-    // The state machine's
+    // State machine
 
     /// A leased bucket can be granted once more.
     case grantTwice
-    /// Results are taken under a lease that has ended.
+    /// Results are accepted under a lease that has ended.
     case acceptEnded
-    /// Results are taken from anyone who knows a lease.
+    /// Results are accepted from anyone who knows the lease id.
     case acceptStrangers
     /// Nothing is remembered of a lease that was cancelled before it was granted.
     case forgetCancel
-    /// What is left of an unregistration takes the leases of a later registration, too.
+    /// A delayed unregistration also cancels the leases of a later registration.
     case endLaterRegistrations
-    /// Events that were taken are taken again.
+    /// Redelivered events are applied again.
     case repeatEvents
     /// A report that is repeated counts again in its client's statistics.
     case countReplays
@@ -54,7 +55,7 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
     case forgetKeys
     /// The last slot's number is neither in the file nor in snapshots of it.
     case omitLastSlot
-    /// Which bucket is granted depends on what the replica happens to have done.
+    /// The choice of a bucket depends on replica-local state.
     case localDraw
     /// A deleted user's row keeps its name.
     case keepName
@@ -64,13 +65,13 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
     case closeEarly
     /// A new verdict does not end the one before.
     case keepVerdicts
-    /// A recheck forgets the tasks before it, and what was said in them.
+    /// A recheck loses the user's earlier tasks and their observations.
     case forgetHistory
 }
 
-/// The deliberate faults that are switched on: none.
+/// The set of enabled faults; empty in production.
 ///
-/// Asking is a bit test; nothing asks for each row of a report or a bucket.
+/// A check is one bit test. No check runs per row of a report or bucket.
 package struct PlantedFaults: Hashable, Sendable, ExpressibleByArrayLiteral {
     private let bits: UInt64
 

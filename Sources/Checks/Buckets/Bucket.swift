@@ -1,18 +1,19 @@
 /// A range of one queue's tasks that is handed out as a whole: one row, whatever its size.
 struct Bucket {
-    /// Stored: append only.
+    /// The raw values are stored: add cases, never renumber them.
     enum State: Int64 { case ready = 1, leased = 2, closed = 3 }
 
-    /// The key of its first task, and its own.
+    /// The key of the first task. It also identifies the bucket.
     var first: TaskKey
     var state: State
-    /// Attempts: leases that expired under clients that had finished a bucket before.
+    /// Leases that expired under proven clients, which had finished a bucket before.
     var attempts = 0
-    /// Leases that expired under clients that had not. Counted from 0 again once it is set apart, and then with every return.
+    /// Leases that expired under unproven clients. When the bucket is set apart, the count restarts at 0 and then also
+    /// includes leases that such clients give back.
     var unproven = 0
-    /// Times that a client which had finished a bucket gave it back.
+    /// How often a proven client gave the bucket back.
     var returned = 0
-    /// Since when its users are leased one by one, and not together; `nil`: together.
+    /// When the bucket was set apart: since then its users are leased one by one. `nil` if they are leased together.
     var apart: Timestamp?
     /// Leases whose reports were complete, but left positions that wait for another client.
     var rounds = 0
@@ -20,14 +21,14 @@ struct Bucket {
     var redundancy: Int
     /// Some of its tasks have an earlier task of the same user.
     var hasEarlier: Bool
-    /// Some position was observed but waits on, here or before it was moved here.
+    /// Whether a waiting position already has an observation, in this bucket or in the one it was moved from.
     var observed = false
-    /// Its users are neighbours from this uid on, in order; 0: they are not.
+    /// The first uid if the users have consecutive uids, otherwise 0.
     var uid: Int64
     /// When its epoch began.
     var epoch: Timestamp
     var formed: Timestamp
-    /// One byte a position.
+    /// One ``PositionOutcome`` byte per position.
     var outcomes: [UInt8]
 
     var count: Int { outcomes.count }
@@ -39,13 +40,13 @@ struct Bucket {
         set { outcomes[position] = newValue.byte }
     }
 
-    /// Positions that are neither finished nor taken out.
+    /// The number of positions that are not finished, moved or deleted.
     var waiting: Int { outcomes.reduce(0) { $0 + (PositionOutcome(byte: $1).isWaiting ? 1 : 0) } }
 
-    /// Positions about which the live lease has said nothing yet.
+    /// The number of waiting positions that the live lease has not reported yet.
     var open: Int { outcomes.reduce(0) { $0 + (PositionOutcome(byte: $1).isOpen ? 1 : 0) } }
 
-    /// The position of a task, if it is in here.
+    /// The position of a task, or `nil` if it is not in this bucket.
     func position(of key: TaskKey) -> Int? {
         key >= first && key < end ? Int(key.rawValue - first.rawValue) : nil
     }

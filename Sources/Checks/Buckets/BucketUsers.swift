@@ -12,7 +12,7 @@ final class BucketUsers {
 
     init(_ entries: [Entry]) { self.entries = entries }
 
-    /// The position of a name. Reports mostly come in the bucket's order: `hint` is looked at first, and an index is made
+    /// The position of a name. Reports usually follow the bucket's order, so `hint` is tried first. An index is built
     /// only when that fails.
     func position(of name: ScreenName, hint: Int) -> Int? {
         if hint < entries.count, entries[hint].user?.screenName == name { return hint }
@@ -27,7 +27,7 @@ final class BucketUsers {
     }
 }
 
-/// The buckets whose users are in memory; the one that was not used for longest gives way.
+/// An LRU cache of the users of buckets.
 struct RememberedBuckets {
     private var users: [TaskKey: (users: BucketUsers, used: Int)] = [:]
     private var clock = 0

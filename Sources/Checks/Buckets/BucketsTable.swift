@@ -80,7 +80,7 @@ final class BucketsTable {
         return Self.row(at)
     }
 
-    /// The bucket that holds a task; `nil` while it waits for one.
+    /// The bucket that contains a task; `nil` if the task is not in a bucket yet.
     func bucket(containing key: TaskKey) throws -> Bucket? {
         containing.bind(1, key.rawValue)
         guard try containing.next() else { return nil }

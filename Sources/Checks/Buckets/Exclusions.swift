@@ -1,14 +1,14 @@
 import ShardStore
 
-/// Which clients are not given which users: those of a bucket that the client gave back (for the cool-down), and those that
-/// it has already observed (as long as the bucket is open). By range of a queue, so that a split bucket stays excluded.
+/// Tasks that a client must not be given: those of a bucket that it gave back (during the cool-down), and those that it
+/// has already observed (while the bucket is open). Exclusions are ranges of a queue, so they survive a bucket split.
 ///
-/// All in memory; the table is what they are read back from.
+/// All exclusions are in memory. They are loaded from the table when the shard is opened.
 final class Exclusions {
     struct Exclusion: Equatable {
         var first: TaskKey
         var count: Int
-        /// `for ever`: until the bucket closes.
+        /// The end in milliseconds since 1970, or ``Exclusions/forEver``.
         var until: Int64
 
         func covers(_ other: TaskKey, _ otherCount: Int) -> Bool {
@@ -63,13 +63,13 @@ final class Exclusions {
         byClient[client] = list
     }
 
-    /// Whether the client is kept from any task of the range at that time.
+    /// Whether the client is excluded from any task of the range at `now`.
     func excludes(_ client: ClientID, _ first: TaskKey, _ count: Int, at now: Timestamp) -> Bool {
         guard let list = byClient[client] else { return false }
         return list.contains { $0.until > now.milliseconds && $0.covers(first, count) }
     }
 
-    /// Everyone who is kept from any task of the range, by client.
+    /// The clients that are excluded from any task of the range, sorted by id.
     func excluded(from first: TaskKey, _ count: Int, at now: Timestamp) -> [(client: ClientID, until: Int64)] {
         var found: [(ClientID, Int64)] = []
         for client in byClient.keys.sorted() {
@@ -80,7 +80,7 @@ final class Exclusions {
         return found
     }
 
-    /// Lets a client have a task again, and what it was kept from together with it.
+    /// Removes every exclusion of the client that covers the task, with its whole range.
     func lift(_ client: ClientID, from key: TaskKey) throws {
         let list = byClient[client] ?? []
         for exclusion in list where exclusion.covers(key, 1) {
@@ -92,7 +92,7 @@ final class Exclusions {
         set(client, list.filter { !$0.covers(key, 1) })
     }
 
-    /// Ends what held until the bucket closed.
+    /// Removes the exclusions that last until this bucket closes.
     func bucketClosed(_ bucket: Bucket) throws {
         for client in byClient.keys.sorted() {
             guard let list = byClient[client],
@@ -107,7 +107,7 @@ final class Exclusions {
         }
     }
 
-    /// Forgets what is past, at most `limit`.
+    /// Deletes at most `limit` expired exclusions.
     func purge(at now: Timestamp, limit: Int) throws {
         var gone: [(ClientID, TaskKey, Int)] = []
         expired.bind(1, now.milliseconds)
@@ -128,7 +128,7 @@ final class Exclusions {
         }
     }
 
-    /// When the next one is past.
+    /// When the next exclusion expires.
     var nextEnd: Int64? {
         byClient.values.lazy.flatMap { $0 }.map(\.until).filter { $0 != Self.forEver }.min()
     }

@@ -1,9 +1,15 @@
-/// What became of one position of a bucket, in one byte. Stored: the values never change their meaning.
+/// The state of one position of a bucket, in one byte. The values are stored and never change their meaning.
 ///
-/// The low six bits: 0 waiting; a verdict's raw value; a conditional verdict's raw value with 0x10, which waits for another
-/// client; 0x17 another account under the name, which waits likewise; 0x18 a word about the account that came too late; 0x20
-/// moved, 0x21 deleted, from 0x22 on failed, and why. Two bits of a waiting position count only while the bucket is leased or
-/// until it is leased the next time.
+/// The low six bits:
+/// - 0: waiting.
+/// - A verdict's raw value: done.
+/// - A verdict's raw value plus 0x10: a conditional verdict; waits for another client.
+/// - 0x17: an account mismatch; waits for another client.
+/// - 0x18: a mismatch that is outdated because the account id was corrected.
+/// - 0x20: moved. 0x21: deleted.
+/// - 0x22 plus the raw value of a ``TaskFailure``: failed.
+///
+/// The two high bits, ``reported`` and ``raised``, describe a waiting position under the current lease.
 struct PositionOutcome: Equatable {
     private(set) var byte: UInt8
 
@@ -21,34 +27,33 @@ struct PositionOutcome: Equatable {
 
     private static let failedCode: UInt8 = 0x22
     private static let conditionalBit: UInt8 = 0x10
-    /// In the place of a conditional verdict.
+    /// This code and the next lie in the range of conditional verdicts, so they count as waiting.
     private static let mismatchCode: UInt8 = 0x17
-    /// Likewise.
     private static let overtakenCode: UInt8 = 0x18
     private static let reportedBit: UInt8 = 0x40
     private static let raisedBit: UInt8 = 0x80
     private var core: UInt8 { byte & 0x3F }
 
-    /// Neither finished nor taken out.
+    /// Whether the position is not finished, moved or deleted.
     var isWaiting: Bool { core == 0 || core & 0x30 == Self.conditionalBit }
 
-    /// Waiting, and the live lease has said nothing about it yet.
+    /// Whether the position is waiting and the live lease has not reported it yet.
     var isOpen: Bool { isWaiting && byte & Self.reportedBit == 0 }
 
-    /// Why it was given up; `nil`: it was not.
+    /// Why the task failed; `nil` if it did not.
     var failure: TaskFailure? { core < Self.failedCode ? nil : TaskFailure(rawValue: core - Self.failedCode) }
 
-    /// Waiting, and whoever reported it last found another account under the name.
+    /// Whether the position is waiting and the last report named a different account id.
     var isMismatched: Bool { core == Self.mismatchCode }
 
-    /// Waiting, and an operator has corrected the account id since the live lease was granted: what its holder said about the
-    /// account means nothing.
+    /// Whether the position is waiting and its mismatch is outdated: an operator corrected the account id after the
+    /// live lease was granted.
     var isOvertaken: Bool { core == Self.overtakenCode }
 
-    /// A verdict counts for it.
+    /// The final verdict, if there is one.
     var verdict: Verdict? { Verdict(rawValue: core) }
 
-    /// The live lease reported it, but it waits for another client's word.
+    /// Whether the live lease reported the position, which still needs another client's result.
     var reported: Bool {
         get { byte & Self.reportedBit != 0 }
         set { byte = newValue ? byte | Self.reportedBit : byte & ~Self.reportedBit }
@@ -60,24 +65,24 @@ struct PositionOutcome: Equatable {
         set { byte = newValue ? byte | Self.raisedBit : byte & ~Self.raisedBit }
     }
 
-    /// Keeps waiting: the live lease has found another account.
+    /// Records that the live lease found a different account. The position keeps waiting.
     mutating func makeMismatched() { byte = byte & Self.raisedBit | Self.reportedBit | Self.mismatchCode }
 
-    /// Keeps waiting: the live lease's holder has done its part, and is no wiser than before.
+    /// Records an outdated mismatch. The position counts as reported by the live lease and keeps waiting.
     mutating func makeOvertaken() { byte = byte & Self.raisedBit | Self.reportedBit | Self.overtakenCode }
 
-    /// Keeps waiting, as if nobody had looked at the account.
+    /// Clears a mismatch. The position keeps waiting.
     mutating func dismissMismatch() {
         if isMismatched || isOvertaken { byte &= Self.raisedBit }
     }
 
-    /// The lease is over: what it left waiting may be leased again.
+    /// Clears the state of the ended lease, so that the position can be leased again.
     mutating func endLease() {
         if isOvertaken { dismissMismatch() }
         reported = false
     }
 
-    /// Keeps waiting, with a verdict that holds only under a condition.
+    /// Records a conditional verdict. The position keeps waiting.
     mutating func makeConditional(_ verdict: Verdict) {
         byte = byte & (Self.reportedBit | Self.raisedBit) | Self.conditionalBit | verdict.rawValue
     }

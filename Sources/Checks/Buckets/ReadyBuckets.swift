@@ -1,7 +1,6 @@
-/// The buckets of one queue that can be granted, oldest epoch first: what choosing needs, in memory. Read back from the
-/// table's index when a shard is opened.
+/// An in-memory index of the grantable buckets of one queue, oldest epoch first. It is loaded from the table when the
+/// shard is opened.
 struct ReadyBuckets {
-    /// One bucket.
     struct Entry: Equatable {
         var epoch: Int64
         var first: TaskKey
@@ -18,10 +17,10 @@ struct ReadyBuckets {
     /// The bucket whose tasks arrived first. O(buckets).
     var oldest: TaskKey? { entries.map(\.first).min() }
 
-    /// When the first of those that are set apart was. O(buckets).
+    /// The earliest time at which one of the buckets was set apart. O(buckets).
     var firstApart: Timestamp? { entries.compactMap(\.apart).min() }
 
-    /// Where `entry` is or belongs.
+    /// The index of the entry with this key, or its insertion point.
     private func place(_ epoch: Int64, _ first: TaskKey) -> Int {
         var low = 0
         var high = entries.count
@@ -57,10 +56,10 @@ struct ReadyBuckets {
         if place < entries.count, entries[place].first == bucket.first { entries.remove(at: place) }
     }
 
-    /// A bucket to grant, at random (from `draw`) among those of the oldest epoch that has any for this client.
+    /// Picks a random bucket from the oldest epoch that has one for this client.
     ///
-    /// One that is too large is to be split; one that fits is preferred within its epoch.
-    /// O(buckets of the epochs looked at).
+    /// Within an epoch, buckets that fit `allowance` are preferred. The caller splits a larger one. O(buckets in the
+    /// epochs searched).
     func choose(allowance: Int, draw: UInt64, excluded: (Entry) -> Bool) -> Entry? {
         var start = 0
         while start < entries.count {

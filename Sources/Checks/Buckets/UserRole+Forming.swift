@@ -1,5 +1,6 @@
 extension UserRole {
-    /// Forms what is due: full buckets, and everything that is urgent. Bounded; what is left is due after the next entry.
+    /// Forms full buckets, and buckets of any size for urgent tasks. The work is bounded and continues after the next
+    /// log entry.
     func formDue() throws {
         var budget = Limits.bucketsPerEntry
         for queue in queues.all where queue.waiting > 0 {
@@ -14,10 +15,10 @@ extension UserRole {
         }
     }
 
-    /// Forms one bucket of up to `size` waiting tasks of a queue, oldest first.
+    /// Forms one bucket of up to `size` waiting tasks of a queue, oldest first. With `client`, the bucket does not mix
+    /// tasks that the client is excluded from with other tasks.
     ///
-    /// - Parameter client: ends the bucket where the tasks that this client may see end or begin.
-    /// - Returns: the bucket, ready; `nil` when nothing waits.
+    /// - Returns: the ready bucket, or `nil` if no task is waiting.
     func form(_ id: Int, size: Int, for client: ClientID? = nil) throws -> Bucket? {
         let range = try waitingTasks(id, size: size, for: client)
         guard let first = range.first, let last = range.last else { return nil }
@@ -48,7 +49,7 @@ extension UserRole {
         return bucket
     }
 
-    /// The tasks of the next bucket: from the first that waits to the `size`-th.
+    /// The tasks of the next bucket, from the first waiting task to the `size`-th.
     private func waitingTasks(_ id: Int, size: Int, for client: ClientID?) throws -> [Task] {
         let largest = platform(of: queues[id].service) == .bluesky ? Limits.handlesPerBucket : Limits.bucketPositions
         let limit = min(max(1, size), largest, queues[id].waiting)
@@ -63,7 +64,7 @@ extension UserRole {
             for task in try tasks.tasks(from: TaskKey(queue: id, number: number), count: chunk) {
                 number = task.key.number + 1
                 if task.mark != .waiting {
-                    // Struck tasks before the first that waits are in no bucket at all.
+                    // Moved or deleted tasks before the first waiting task belong to no bucket.
                     if !range.isEmpty { range.append(task) }
                 } else {
                     if looks, let client {
@@ -81,7 +82,7 @@ extension UserRole {
         return Array(range.prefix(end))
     }
 
-    /// Exclusions follow users: whoever was kept from a user's earlier task is kept from the new one.
+    /// The exclusions that a task inherits from the user's earlier tasks.
     private func inherited(by task: Task) throws -> [(client: ClientID, until: Int64)] {
         guard !exclusions.isEmpty else { return [] }
         var found: [(client: ClientID, until: Int64)] = []

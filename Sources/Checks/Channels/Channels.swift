@@ -1,17 +1,17 @@
 import HashRing
 import ShardStore
 
-/// Events to and from other shards (and to this one itself): first in, first out by target, taken exactly once in effect.
+/// FIFO channels for events between shards, including from a shard to itself. Each event takes effect exactly once.
 ///
-/// An event is written in the same apply as its cause and numbered from 1 without gaps; the target keeps the highest number
-/// that it took.
+/// An event is written in the same apply as its cause. Events are numbered per target, from 1 without gaps. The target
+/// stores the highest number that it has applied: its watermark.
 final class Channels {
     private struct Channel {
-        /// The target has taken everything up to here.
+        /// The last outgoing event that the target has acknowledged.
         var delivered: UInt64 = 0
         /// The last number given to an event.
         var sent: UInt64 = 0
-        /// The last number taken from that shard.
+        /// The watermark: the last incoming event that was applied.
         var taken: UInt64 = 0
     }
 
@@ -54,13 +54,13 @@ final class Channels {
         emitted.append(AppliedBatch.EmittedEvent(target: target, number: number, event: event))
     }
 
-    /// What was emitted since the last call.
+    /// Returns the events emitted since the last call.
     func takeEmitted() -> [AppliedBatch.EmittedEvent] {
         defer { emitted = [] }
         return emitted
     }
 
-    /// Forgets what `target` has taken.
+    /// Deletes the events that `target` has acknowledged.
     func delivered(_ target: ShardID, through number: UInt64) throws {
         guard let channel = channels[target], number > channel.delivered, number <= channel.sent else { return }
         channels[target]?.delivered = number
@@ -70,7 +70,7 @@ final class Channels {
         try delete.run()
     }
 
-    /// How many of `count` events from `first` on were taken before; `nil`: events before them are missing.
+    /// How many of the `count` events starting at `first` were already applied; `nil` if earlier events are missing.
     func covered(_ source: ShardID, first: UInt64, count: Int) -> Int? {
         let taken = channels[source]?.taken ?? 0
         guard first >= 1, first <= taken + 1 else { return nil }
@@ -84,7 +84,7 @@ final class Channels {
         changed.insert(source)
     }
 
-    /// The last event taken from `source`.
+    /// The number of the last event applied from `source`.
     func taken(_ source: ShardID) -> UInt64 { channels[source]?.taken ?? 0 }
 
     /// Undelivered events by target.
@@ -113,12 +113,12 @@ final class Channels {
         return (first, events)
     }
 
-    /// How far the channel toward `target` is.
+    /// The numbers of the last acknowledged and the last emitted event for `target`.
     func sent(to target: ShardID) -> (delivered: UInt64, last: UInt64) {
         (channels[target]?.delivered ?? 0, channels[target]?.sent ?? 0)
     }
 
-    /// Goes on toward `target` from a later number, which it has taken: numbers up to there are never used again.
+    /// Advances the channel to `number`, which `target` has already applied. Numbers up to it are never reused.
     func skip(to number: UInt64, toward target: ShardID) throws {
         guard number > sent(to: target).delivered else { return }
         channels[target, default: Channel()].sent = max(sent(to: target).last, number)
@@ -126,7 +126,7 @@ final class Channels {
         try delivered(target, through: number)
     }
 
-    /// Writes what is only in memory, in a fixed order.
+    /// Writes pending changes in a deterministic order.
     func flush() throws {
         for peer in changed.sorted() {
             let channel = channels[peer, default: Channel()]

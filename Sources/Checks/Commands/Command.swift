@@ -1,18 +1,16 @@
 import HashRing
 
-/// One entry of a shard's log: the proposer's time, its draw, and what is to be done.
+/// One entry of a shard's log: a command with the proposer's time and random seed.
 ///
-/// Apply chooses and re-checks; a command that no longer fits is a typed no-op. The stamp is the proposer's clock; a shard's
-/// time is max(previous, stamp).
+/// Apply makes all choices and repeats all checks. A command that no longer fits the state is a no-op with a typed
+/// outcome. The shard's time is the maximum of all stamps.
 public struct CommandEnvelope: Hashable, Sendable {
     /// The proposer's clock.
     public var stamp: Timestamp
-    /// 128 random bits of the proposer's, from which apply derives lease ids and choices.
+    /// 128 random bits from which apply derives lease ids and choices.
     public var draw: Draw
-    /// What is to be done.
     public var command: Command
 
-    /// An entry.
     public init(stamp: Timestamp, draw: Draw, command: Command) {
         self.stamp = stamp
         self.draw = draw
@@ -20,52 +18,54 @@ public struct CommandEnvelope: Hashable, Sendable {
     }
 }
 
-/// Everything that changes a shard. A shard plays two roles: *home* of clients (their registration, slots and statistics), and
-/// keeper of *users* (their tasks, buckets and leases).
+/// A change to a shard. Each shard has two parts: ``ClientStore`` for the clients whose *home* it is (registration,
+/// slots, statistics), and ``TaskStore`` for its users (tasks, buckets, leases).
 public enum Command: Hashable, Sendable {
-    // Either role
-    /// Takes over the registry's services and settings; an older version changes nothing.
+    // The whole shard
+    /// Adopts the registry's services and settings. An older version is ignored.
     case configure(DomainConfiguration)
     /// Writes a digest of all tables into the outcome (I8).
     case digest
     /// One bounded step (at most ``Limits/rowsPerEntry`` rows) of the oldest durable job of this shard.
     case jobStep
-    /// Forgets what nothing needs any more: keys, exclusions, markers and delivered events past their 24 hours; bounded.
+    /// Deletes a bounded number of expired rows (keys, slots, refusals, exclusions, network usage), and fails users
+    /// that were set apart for too long.
     case purge
-    /// Events of `source`'s outbox, numbered from `first` without gaps; what the watermark covers is skipped.
+    /// Events from the outbox of `source`, numbered from `first` without gaps. Events up to the watermark are skipped.
     case inbox(source: ShardID, first: UInt64, events: [OutboxEvent])
     /// `target` has committed everything up to and including `through`.
     case outboxDelivered(target: ShardID, through: UInt64)
 
-    // Home role
+    // Client store
     case register(ClientID, Registration)
-    /// Opens slots for a lease request, each naming the shard to ask first, and answers a replay by its key.
+    /// Opens slots for a lease request. Each slot names the first shard to ask. A known idempotency key is answered
+    /// with a replay.
     case reserve(Reservation)
-    /// The slot's last ask found nothing (committed `none` or `fence`): asks `shard` next, under a new lease id.
+    /// Points the slot to `shard` under a new lease id, after the previous shard committed a refusal.
     case ask(slot: SlotID, after: LeaseID, shard: ShardID)
-    /// The slot's ask was granted; `users` is what the bucket cost. Closes nothing: the lease now lives.
+    /// Records that the slot's lease was granted with `users` users. The slot stays open while the lease is live.
     case granted(slot: SlotID, lease: LeaseID, users: Int, deadline: Timestamp)
-    /// The slot's last ask found nothing and no shard is left to ask.
+    /// Closes a slot for which no shard had a bucket.
     case exhausted(slot: SlotID, lease: LeaseID)
-    /// Faults seen at other shards or at the entry.
+    /// Counts client faults that another shard or the receiving node detected.
     case fault(ClientID, ClientFault, count: Int, lease: LeaseID?)
-    /// Clients that made calls which left no other trace.
+    /// Updates the last access time of clients whose calls wrote nothing else.
     case touch([ClientID])
-    /// From here on no reserve, no ask, no lease answer; the outcome lists the open slots to be cancelled. Ends no other
-    /// registration than the one that was found when the call was looked at: see ``Query/mayUnregister(_:by:)``.
+    /// Starts an unregistration: the client gets no more slots or leases. The outcome lists the open slots to cancel.
+    /// Affects only the registration `generation`, which comes from ``Query/mayUnregister(_:by:)``.
     case beginUnregister(ClientID, by: EndingCause, generation: UInt64)
-    /// The slot's lease was ended, or its ask refused for good, by a committed `cancel`.
+    /// Closes a slot after its lease's shard committed `cancel`.
     case slotCancelled(slot: SlotID, lease: LeaseID)
-    /// Every slot is closed: the client is unregistered (or reset). The outcome lists those that are open still.
+    /// Unregisters or resets the client if all its slots are closed. Otherwise the outcome lists the open slots.
     case finishUnregister(ClientID, generation: UInt64)
     case quarantine(ClientID, reason: String)
     case reinstate(ClientID)
-    /// What the leader has counted of networks that belong to this shard: what its successor goes on from.
+    /// Stores the usage of the networks that belong to this shard, for the next leader.
     case keepSources([SourceRecord])
 
-    // User role
-    /// Adds users, and marks them if asked; existing users are joined, not doubled.
-    /// An account id that differs from the stored one is told by row, or replaces it.
+    // Task store
+    /// Adds users and optionally marks them. Existing users are not duplicated. An account id that differs from the
+    /// stored one is reported by row, or replaces it if `replacingAccounts` is set.
     case addUsers([UserReference], mark: Marking?, replacingAccounts: Bool = false)
     case mark([ScreenName], Marking)
     /// A durable job: marks every user that the service has not marked yet.
@@ -76,34 +76,32 @@ public enum Command: Hashable, Sendable {
     case deleteUser(ScreenName)
     /// Grants a bucket under `lease`, idempotent by the id; refuses ids that were fenced, cancelled or answered `none`.
     case grant(GrantOrder)
-    /// Refuses `lease` for good unless it was granted; never ends a granted lease.
+    /// Refuses `lease` permanently unless it was granted. Never ends a granted lease.
     case fence(LeaseID, client: ClientID)
-    /// Ends a live lease as if given back, or refuses the id for good.
+    /// Ends a live lease as if it was given back. An id that was never granted is refused permanently.
     case cancel(LeaseID, client: ClientID)
     case report(LeaseID, ClientID, SecretHash, rows: [ReportedResult], release: Bool)
     case renew(LeaseID, ClientID, SecretHash)
     case giveBack(LeaseID, ClientID, SecretHash)
-    /// These leases, with the deadlines the leader saw, passed them: dead, but still able to deliver.
+    /// Marks leases as dead because their deadlines passed. They still accept results.
     case lapse([LeaseDeadline])
-    /// These leases, with the deadlines the leader saw, are past their grace period: their buckets are ready again.
+    /// Ends leases whose grace periods passed. Their buckets become ready again.
     case release([LeaseDeadline])
 }
 
 /// A lease and the deadline that the leader saw: a renewal in between makes the command a no-op for it.
 public struct LeaseDeadline: Hashable, Sendable {
-    /// Which lease.
     public var lease: LeaseID
     /// The deadline that the leader saw.
     public var deadline: Timestamp
 
-    /// Puts one together.
     public init(lease: LeaseID, deadline: Timestamp) {
         self.lease = lease
         self.deadline = deadline
     }
 }
 
-/// What a client says when it registers; checked for form before it is proposed.
+/// A client's registration data. It is validated before it is proposed.
 public struct Registration: Hashable, Sendable {
     /// The screen name as it was given.
     public var screenName: String
@@ -114,7 +112,6 @@ public struct Registration: Hashable, Sendable {
     /// The registry has admitted an invite for this client (or enrollment is open).
     public var invited: Bool
 
-    /// Puts one together.
     public init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
         self.screenName = screenName
         self.secret = secret
@@ -132,13 +129,11 @@ public enum EndingCause: Hashable, Sendable {
     case operatorResets
 }
 
-/// One slot: the right of a client to one bucket, counted against its cap from the reserve on. Unique within its home shard.
+/// Identifies a slot within its home shard. A slot is a client's right to one bucket. It counts against the client's
+/// cap from the time it is reserved.
 public struct SlotID: Hashable, Comparable, Sendable {
-    /// The number.
     public let rawValue: UInt64
-    /// Puts one together.
     public init(rawValue: UInt64) { self.rawValue = rawValue }
-    /// By number.
     public static func < (lhs: SlotID, rhs: SlotID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
@@ -150,35 +145,31 @@ public struct Reservation: Hashable, Sendable {
         public var key: String
         /// SHA-256 of the parsed body in canonical form.
         public var body: [UInt8]
-        /// Puts one together.
         public init(key: String, body: [UInt8]) {
             self.key = key
             self.body = body
         }
     }
 
-    /// Who asks.
     public var client: ClientID
-    /// With which secret.
     public var secret: SecretHash
-    /// For which service.
     public var service: ServiceName
     /// Buckets asked for, 1 or more; clamped by apply.
     public var count: Int
-    /// By which a repeated request is known.
+    /// Identifies a repeated request.
     public var key: Key?
     /// Shards whose hints show urgent work, in the proposer's random order; not filtered by anything the client sent.
     public var urgentShards: [ShardID]
-    /// Shards whose hints show normal work, likewise.
+    /// The same for normal work.
     public var normalShards: [ShardID]
-    /// H has asked the shards of the slots that it counts: a refusal for the cap is final now.
+    /// Whether pending events for the home shard were delivered, so its slot count is current. Only then is a refusal
+    /// because of the cap final.
     public var slotsConfirmed: Bool
-    /// A later round of the same request, after the window limited the one before: new slots are added to the key's.
+    /// Whether this is a later round of a request that the usage window limited. New slots are added to the same key.
     public var continues = false
     /// Users that the client's network may still be shown; `nil`: any number.
     public var room: Int?
 
-    /// Puts one together.
     public init(
         client: ClientID, secret: SecretHash, service: ServiceName, count: Int, key: Key?, urgentShards: [ShardID],
         normalShards: [ShardID], slotsConfirmed: Bool
@@ -194,30 +185,26 @@ public struct Reservation: Hashable, Sendable {
     }
 }
 
-/// What a user shard is asked for.
+/// A request to a user shard to grant a bucket.
 public struct GrantOrder: Hashable, Sendable {
-    /// The id to grant under: also what makes the order idempotent.
+    /// The id of the new lease. It makes the order idempotent.
     public var lease: LeaseID
-    /// For whom.
     public var client: ClientID
     /// The hash that later calls on the lease are checked against.
     public var secret: SecretHash
-    /// Of which service.
     public var service: ServiceName
-    /// From which lane.
     public var lane: Lane
     /// Users that the client's window still allows, at least 1.
     public var allowance: Int
-    /// Home shard and slot, to which `leaseEnded` goes.
+    /// The shard that receives the lease's events.
     public var home: ShardID
     /// The slot that asked.
     public var slot: SlotID
     /// The order is void once the shard's time has passed this.
     public var notAfter: Timestamp
-    /// The client has finished a bucket before: if this lease expires, that is an attempt of its users.
+    /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
     public var isProven: Bool
 
-    /// An order.
     public init(
         lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
         home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool
@@ -237,29 +224,26 @@ public struct GrantOrder: Hashable, Sendable {
 
 /// Which service and lane users are marked for.
 public struct Marking: Hashable, Sendable {
-    /// For which service.
     public var service: ServiceName
-    /// At which priority.
     public var lane: Lane
 
-    /// Puts one together.
     public init(service: ServiceName, lane: Lane) {
         self.service = service
         self.lane = lane
     }
 }
 
-/// What one shard tells another, exactly once in effect.
+/// An event from one shard to another. It takes effect exactly once.
 public enum OutboxEvent: Hashable, Sendable {
     /// How a lease ended.
     public enum Ending: UInt8, Hashable, Sendable { case done = 1, released = 2 }
 
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
-    /// A live lease ended: H closes the slot that stands for `lease`. `users`: what the bucket cost when granted.
+    /// A live lease ended, so the home shard closes its slot. `users` is the number of users that were granted.
     case leaseEnded(client: ClientID, slot: SlotID, lease: LeaseID, ending: Ending, users: Int, at: Timestamp)
-    /// Results were accepted: counts by verdict, how many of them were conclusive, and agreement with verdicts made by several
-    /// clients.
+    /// Results were accepted: counts by verdict, how many of them were conclusive, and agreement with verdicts made by
+    /// several clients.
     case resultsAccepted(
         client: ClientID, counts: [VerdictCount], conclusive: Int, agreeing: Int, judged: Int, at: Timestamp)
     /// Rows for users that are not in the bucket.

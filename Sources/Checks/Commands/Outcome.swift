@@ -1,14 +1,14 @@
 import HashRing
 
-/// What applying one command came to. The proposer's conversation gets it; replicas compute the same and drop it.
+/// The result of applying a command. The proposing operation receives it. Other replicas compute and discard it.
 public enum Outcome: Hashable, Sendable {
     /// Done, or a no-op that needs no answer of its own.
     case done
-    /// The command did not fit the state; nothing changed (but a fault that had to be counted).
+    /// The command did not fit the state. Nothing changed, except possibly a fault counter.
     case refused(CheckRefusal)
     case digest([UInt8])
     case jobStep(more: Bool)
-    /// The highest event number of `source` that this shard has taken.
+    /// The highest event number from `source` that this shard has applied.
     case inbox(source: ShardID, through: UInt64)
 
     case registered(ClientRecord, created: Bool)
@@ -24,9 +24,10 @@ public enum Outcome: Hashable, Sendable {
     /// The job's number in this shard.
     case jobStarted(UInt64)
     case granted(LeaseRecord)
-    /// Nothing to grant; the id is refused for good.
+    /// No bucket was available. The lease id is refused permanently.
     case nothingToGrant
-    /// What `fence` or `cancel` found: the lease lives (fence only), or the id is refused for good from here on.
+    /// The result of `fence` or `cancel`: the lease if it was granted (`fence` only). Otherwise the id cannot be
+    /// granted any more.
     case fenced(granted: LeaseRecord?)
     case reported(ReportReceipt)
     case renewed(deadline: Timestamp)
@@ -35,11 +36,11 @@ public enum Outcome: Hashable, Sendable {
 /// Why a command or query was refused. Each maps to one problem of the interface.
 public enum CheckRefusal: Error, Hashable, Sendable {
     case unauthenticated
-    /// The lease is another client's: the entry must authenticate the caller at its home before it says so.
+    /// The lease belongs to another client. The caller must be authenticated at its home shard before it is told this.
     case notYours
     /// No such live lease, and none remembered.
     case leaseGone
-    /// The client has given the lease back: doing that again is no error, and nothing else can be done with it.
+    /// The client has given the lease back. Repeating that succeeds; all other calls fail.
     case givenBack
     case identityTaken(field: String)
     case inviteRequired
@@ -52,27 +53,24 @@ public enum CheckRefusal: Error, Hashable, Sendable {
     case unknownClient
     case renewalTooEarly
     case idempotencyMismatch
-    /// The cap is reached by what this shard counts: confirm the slots (drain the outboxes toward this shard), then repeat with
+    /// The cap is reached, but the slot count may be outdated. Drain the outboxes toward this shard, then repeat with
     /// `slotsConfirmed`.
     case confirmSlots
     /// Slots are still open.
     case notFinished
-    /// The client has registered since the call to unregister it was looked at.
+    /// The client registered again after the unregistration was checked.
     case registeredAgain
 }
 
-/// One slot's current ask.
+/// An *ask*: a slot's current request to one shard for a bucket.
 public struct SlotAsk: Hashable, Sendable {
-    /// Whose ask.
     public var slot: SlotID
-    /// Under which id, and so at which shard.
+    /// The id to grant under. It also names the shard.
     public var lease: LeaseID
-    /// From which lane.
     public var lane: Lane
-    /// Users that the client's window still allows this ask.
+    /// The maximum number of users, as limited by the client's usage window.
     public var allowance: Int
 
-    /// Puts one together.
     public init(slot: SlotID, lease: LeaseID, lane: Lane, allowance: Int) {
         self.slot = slot
         self.lease = lease
@@ -81,7 +79,7 @@ public struct SlotAsk: Hashable, Sendable {
     }
 }
 
-/// What a reserve came to.
+/// The result of a reservation.
 public struct ReserveAnswer: Hashable, Sendable {
     /// min(the service's `maxOutstanding`, the capability's `maxBuckets`).
     public var cap: Int
@@ -89,19 +87,18 @@ public struct ReserveAnswer: Hashable, Sendable {
     public var outstanding: Int
     /// The new slots; fewer than asked for when clamped.
     public var slots: [SlotAsk]
-    /// Set when the window, not the cap, left nothing: when it will allow some.
+    /// Seconds until the usage window has room. Set only if the window, not the cap, prevented all slots.
     public var retryAfterSeconds: Int?
-    /// The window, by what the new slots may cost at most, left fewer than were asked for: once their real cost is committed,
-    /// a reserve that continues this one may open more.
+    /// Whether the usage window limited the number of slots, assuming full buckets. Once the real sizes are committed,
+    /// another round may open more.
     public var more = false
     /// The client has finished a bucket before.
     public var isProven = false
-    /// In answer to ``Query/mayLease(_:)``: the users that the reserve would come to at most. 0: it would open nothing.
+    /// For ``Query/mayLease(_:)``: the maximum number of users that would be reserved; 0 if no slot would be opened.
     public var users = 0
-    /// The same key was seen: the slots it opened, closed ones included, in their order. `slots` is empty then.
+    /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
     public var replay: [ReplayedSlot]?
 
-    /// Puts one together.
     public init(
         cap: Int, outstanding: Int, slots: [SlotAsk], retryAfterSeconds: Int? = nil, replay: [ReplayedSlot]? = nil
     ) {
@@ -115,14 +112,13 @@ public struct ReserveAnswer: Hashable, Sendable {
 
 /// A slot that an earlier request with the same key opened.
 public struct ReplayedSlot: Hashable, Sendable {
-    /// The ask that the slot stands for.
+    /// The slot's last ask.
     public var ask: SlotAsk
-    /// Its ask was granted (committed here), so that its user shard can show the lease as it was granted.
+    /// Whether the home shard has committed the grant. The user shard can then return the lease as it was granted.
     public var granted: Bool
-    /// Still open without a known outcome: the request goes on from its ask.
+    /// Whether the ask has no known outcome. The request then resumes it.
     public var undecided: Bool
 
-    /// Puts one together.
     public init(ask: SlotAsk, granted: Bool, undecided: Bool) {
         self.ask = ask
         self.granted = granted
@@ -130,7 +126,7 @@ public struct ReplayedSlot: Hashable, Sendable {
     }
 }
 
-/// What adding users came to, by count and by row.
+/// The result of adding users.
 public struct UserTally: Hashable, Sendable {
     /// New users.
     public var added = 0
@@ -142,15 +138,14 @@ public struct UserTally: Hashable, Sendable {
     public var unsuitable = 0
     /// Positions (in the command) of rows whose account id differs from the stored one; nothing of them was taken.
     public var accountMismatches: [Int] = []
-    /// Nothing yet.
     public init() {}
 }
 
-/// What marking came to.
+/// The result of marking users.
 public struct MarkTally: Hashable, Sendable {
     /// New tasks.
     public var marked = 0
-    /// Users that had a task, raised ones included.
+    /// Users that already had a task, including tasks raised to urgent.
     public var already = 0
     /// Names that no user has.
     public var unknown: [ScreenName] = []
@@ -160,7 +155,7 @@ public struct MarkTally: Hashable, Sendable {
     public init() {}
 }
 
-/// What a recheck came to.
+/// The result of a recheck.
 public struct RecheckTally: Hashable, Sendable {
     /// New tasks.
     public var requeued = 0

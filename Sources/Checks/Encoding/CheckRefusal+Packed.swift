@@ -1,4 +1,4 @@
-/// A byte for the case, then what it carries.
+/// Layout: a byte for the case, then its payload.
 extension CheckRefusal: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.byte(code)

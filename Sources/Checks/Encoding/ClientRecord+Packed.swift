@@ -1,4 +1,4 @@
-/// Id, screen name, state, reason, the three moments, capability, statistics.
+/// Layout: id, screen name, state, reason, three timestamps, capability, statistics.
 extension ClientRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.varint(id.rawValue)
@@ -20,7 +20,7 @@ extension ClientRecord: PackedRecord {
     }
 }
 
-/// Users, seconds, the buckets if they are limited, the services if they are.
+/// Layout: users per window, window seconds, optional bucket limit, optional services.
 extension Capability: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.count(usersPerWindow)
@@ -65,7 +65,7 @@ extension ClientStatistics: PackedRecord {
     }
 }
 
-/// The verdict, then how often.
+/// Layout: verdict, count.
 extension VerdictCount: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.byte(verdict.code)

@@ -3,7 +3,7 @@ import HashRing
 import SwiftProtobuf
 import Wire
 
-/// The commands of a shard's home role, as the schema has them.
+/// Protobuf conversion of the client store's commands.
 extension Command {
     var homeWire: WireEntry.OneOf_Command {
         switch self {

@@ -4,7 +4,6 @@ import SwiftProtobuf
 import Wire
 
 extension Command {
-    /// The command as the schema has it.
     var wire: WireEntry.OneOf_Command {
         switch self {
         case .configure(let configuration): .configure(configuration.wire)
@@ -56,7 +55,6 @@ extension Command {
         }
     }
 
-    /// The command that the schema's message means.
     init(wire: WireEntry.OneOf_Command) throws(CommandDecodingError) {
         switch wire {
         case .configure(let message): self = .configure(try DomainConfiguration(wire: message))

@@ -1,13 +1,13 @@
-/// Why bytes cannot be read.
+/// Why bytes cannot be decoded.
 ///
-/// From the log: the entry cannot be applied and the replica halts, since to skip an entry would let replicas differ. From
-/// another node: the call is refused. ``description`` is for the log.
+/// For a log entry, the replica halts, because skipping the entry would make replicas diverge. For a call from another
+/// node, the call is refused. ``description`` is worded for log entries.
 public enum CommandDecodingError: Error, Hashable, Sendable {
     /// Written by a later version of the program.
     case unknownVersion(UInt32)
     /// A command that this version does not know; between nodes also a query, an answer or an outcome.
     case unknownCommand
-    /// Not an entry, or one whose field cannot be read.
+    /// The message or one of its fields is invalid.
     case malformed(String)
 }
 

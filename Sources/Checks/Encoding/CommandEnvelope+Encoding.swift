@@ -5,7 +5,7 @@ extension CommandEnvelope {
     /// The version that this program writes and the highest that it applies.
     public static let version: UInt32 = 1
 
-    /// The entry as it goes into the log.
+    /// Encodes the entry for the log.
     public func encoded() -> [UInt8] {
         var entry = command.entry
         entry.stamp = stamp.milliseconds
@@ -28,17 +28,16 @@ extension CommandEnvelope {
 }
 
 extension Command {
-    /// The command on its way to the node that proposes it: an entry without time and draw, which are the proposer's.
+    /// Encodes the command for the node that will propose it. That node adds the time and the random seed.
     package func encoded() -> [UInt8] { entry.encodedBytes() }
 
-    /// Reads what ``encoded()`` made, or any other bytes.
+    /// Decodes the output of ``encoded()``. Safe for arbitrary bytes.
     ///
-    /// - Throws: ``CommandDecodingError``; the caller is told that its command is not known here.
+    /// - Throws: ``CommandDecodingError``, also for a command that this version does not know.
     package init(encoded bytes: [UInt8]) throws(CommandDecodingError) {
         self = try Command(entry: try WireEntry(encodedBytes: bytes))
     }
 
-    /// An entry with the command alone.
     fileprivate var entry: WireEntry {
         .with {
             $0.version = CommandEnvelope.version

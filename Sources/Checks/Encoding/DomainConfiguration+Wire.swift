@@ -1,7 +1,7 @@
 import SwiftProtobuf
 import Wire
 
-/// The order in which settings stand in the schema's lists; append only.
+/// The order of the settings in the encoded lists. Only append.
 private let serviceSettings: [any WritableKeyPath<ServiceSettings, Int> & Sendable] = [
     \.bucketSize, \.leaseSeconds, \.graceSeconds, \.maxLeaseSeconds, \.maxOutstanding, \.maxAttempts, \.maxWaitSeconds,
     \.epochSeconds, \.coolDownSeconds, \.redundancy, \.maxDepth, \.dailyBudget, \.maxConnections,
@@ -69,10 +69,10 @@ extension DomainConfiguration {
 }
 
 extension DomainConfiguration {
-    /// As it is kept in the shard's file.
+    /// Encodes the configuration for the shard's file.
     func packed() throws -> [UInt8] { try wire.serializedBytes() }
 
-    /// Reads what ``packed()`` made.
+    /// Decodes the output of ``packed()``.
     init(packed bytes: [UInt8]) throws {
         let message = try WireConfiguration(serializedBytes: bytes)
         try self.init(wire: message)

@@ -1,4 +1,4 @@
-/// When, kind, then service, client and lease where there are any, then the details.
+/// Layout: time, kind, optional service, optional client, optional lease, details.
 extension EventRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.time(at)
@@ -17,7 +17,7 @@ extension EventRecord: PackedRecord {
     }
 }
 
-/// The name, a byte for what kind of value it is, the value.
+/// Layout: name, type byte, value.
 extension EventRecord.Detail: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.text(name)

@@ -22,7 +22,7 @@ extension LeaseID: PackedRecord {
     init(from reader: inout PackedReader) throws(CommandDecodingError) { self = try reader.heldLease() }
 }
 
-/// The distance from the epoch, in milliseconds.
+/// Milliseconds since 1970.
 extension Timestamp: PackedRecord {
     func pack(into writer: inout PackedWriter) { writer.time(self) }
     init(from reader: inout PackedReader) throws(CommandDecodingError) { self = reader.time() }

@@ -1,4 +1,4 @@
-/// Id, service, when it was granted, how much later its deadline is, attempt, whether it took a report, users.
+/// Layout: id, service, grant time, deadline as an offset from it, attempt, reported flag, users.
 extension LeaseRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.lease(id)
@@ -21,7 +21,7 @@ extension LeaseRecord: PackedRecord {
     }
 }
 
-/// The counts, the state, then the rows that were not taken.
+/// Layout: counts, state, rejected rows.
 extension ReportReceipt: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         for count in [accepted, replayed, discarded, remaining] { writer.count(count) }
@@ -40,7 +40,7 @@ extension ReportReceipt: PackedRecord {
     }
 }
 
-/// The row, then why.
+/// Layout: row index, reason.
 extension ReportReceipt.Rejected: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.count(row)
@@ -52,7 +52,7 @@ extension ReportReceipt.Rejected: PackedRecord {
     }
 }
 
-/// The receipt, how many rows, the rows, whether the lease is over.
+/// Layout: receipt, row count, row indexes, `isOver`.
 extension ReportPreview: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         receipt.pack(into: &writer)

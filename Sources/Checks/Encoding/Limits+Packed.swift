@@ -1,8 +1,8 @@
 extension Limits {
-    /// The largest count that is taken from another node: 1024 shards of so many still add up within 64 bits, and no table of
-    /// ours ever holds as many rows.
+    /// The largest count accepted from another node. The sum over 1024 shards still fits in 64 bits, and no table has
+    /// that many rows.
     static let tally = 1 << 48
 
-    /// Records of a list for which room is made before they are read: a listing's part. A longer list grows.
+    /// The largest capacity reserved before a list is decoded: one page of a listing. Longer lists grow as needed.
     static let recordsReserved = 1000
 }

@@ -1,4 +1,4 @@
-/// One event, packed: in the outbox's table, and in the command that brings it to another shard.
+/// The packed form of an event, used in the outbox table and in ``Command/inbox(source:first:events:)``.
 extension OutboxEvent {
     /// A byte for the kind, then its fields in order.
     package func packed() -> [UInt8] {
@@ -41,7 +41,7 @@ extension OutboxEvent {
         return writer.bytes
     }
 
-    /// `nil` for bytes that ``packed()`` does not make.
+    /// Returns `nil` for invalid bytes.
     package init?(packed bytes: [UInt8]) {
         var reader = PackedReader(bytes)
         let kind = reader.byte()

@@ -4,10 +4,10 @@ import SwiftProtobuf
 import Wire
 
 extension Outcome {
-    /// The outcome on its way back to the node that sent the command.
+    /// Encodes the outcome for the node that sent the command.
     package func encoded() -> [UInt8] { WireOutcome.with { $0.outcome = wire }.encodedBytes() }
 
-    /// Reads what ``encoded()`` made, or any other bytes.
+    /// Decodes the output of ``encoded()``. Safe for arbitrary bytes.
     ///
     /// - Throws: ``CommandDecodingError``, also for an outcome that this version does not know.
     package init(encoded bytes: [UInt8]) throws(CommandDecodingError) {

@@ -1,8 +1,7 @@
-/// An enumeration that stands as a byte in the packed layouts. Codes are never reused: a new case takes a new one.
+/// An enumeration that is packed as one byte. Codes are never reused.
 protocol PackedCode {
-    /// The byte that stands for the case.
     var code: UInt8 { get }
-    /// `nil` for a byte that stands for no case.
+    /// Returns `nil` for an unknown code.
     init?(code: UInt8)
 }
 

@@ -1,6 +1,6 @@
 import HashRing
 
-/// The domain's values in the packed layouts: what is read is valid, or an error.
+/// Readers for domain values. Each returns a valid value or throws.
 extension PackedReader {
     /// `length` bytes that are a folded screen name.
     mutating func screenName(_ length: Int) throws(CommandDecodingError) -> ScreenName {
@@ -36,7 +36,7 @@ extension PackedReader {
         return value
     }
 
-    /// A count of things, which its reader may add up over all shards.
+    /// Reads a count that is small enough to be summed over all shards.
     mutating func tally() throws(CommandDecodingError) -> Int {
         let value = count()
         guard value <= Limits.tally else { throw .malformed("count \(value)") }

@@ -1,11 +1,11 @@
 import HashRing
 
-/// Reads the packed layouts. Past the end, and in what was not written by ``PackedWriter``, it reads zeros and notes it:
-/// look at ``failed`` before believing anything.
+/// Reads the packed layouts. On truncated or invalid input it returns zeros and sets ``failed``. Check that flag before
+/// using any value.
 package struct PackedReader {
     private let bytes: [UInt8]
     package private(set) var position = 0
-    /// Whether something was not there, or not as it must be.
+    /// Whether the input was truncated or invalid.
     package private(set) var failed = false
 
     package init(_ bytes: [UInt8]) { self.bytes = bytes }

@@ -1,16 +1,16 @@
 import FoundationEssentials
 
-/// A record with a packed layout: its fields one behind the other, as its conformance writes them. A layout never changes; the
-/// schema gives a new one a new number.
+/// A record whose fields are encoded in sequence, without tags. A layout never changes: a new layout gets a new field
+/// number in the schema.
 protocol PackedRecord {
     func pack(into writer: inout PackedWriter)
 
-    /// Reads what ``pack(into:)`` wrote. What it returns when the reader has ``PackedReader/failed`` is not to be believed.
+    /// Decodes the output of ``pack(into:)``. The result is invalid if ``PackedReader/failed`` is set.
     init(from reader: inout PackedReader) throws(CommandDecodingError)
 }
 
 extension PackedRecord {
-    /// The record alone, as a field of the schema.
+    /// The record encoded as a protobuf `bytes` field.
     var packed: WireBytes {
         var writer = PackedWriter(capacity: 128)
         pack(into: &writer)
@@ -25,7 +25,7 @@ extension PackedRecord {
     }
 }
 
-/// How many, then one behind the other.
+/// Layout: count, elements.
 extension Array: PackedRecord where Element: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.count(count)
@@ -35,7 +35,7 @@ extension Array: PackedRecord where Element: PackedRecord {
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         let count = reader.count()
         self.init()
-        // A count is only what someone wrote: memory follows the bytes that are there.
+        // The count is untrusted, so the remaining input limits the allocation.
         reserveCapacity(Swift.min(count, reader.remaining, Limits.recordsReserved))
         for _ in 0..<count {
             if reader.atEnd { throw .malformed("\(Self.self)") }
@@ -44,7 +44,7 @@ extension Array: PackedRecord where Element: PackedRecord {
     }
 }
 
-/// Zero, or one and the record.
+/// Layout: a presence flag, then the record if present.
 extension Optional: PackedRecord where Wrapped: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.flag(self != nil)
@@ -56,7 +56,7 @@ extension Optional: PackedRecord where Wrapped: PackedRecord {
     }
 }
 
-/// The items, then the cursor with zero or one before it.
+/// Layout: items, optional cursor.
 extension Listing: PackedRecord where Item: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         items.pack(into: &writer)

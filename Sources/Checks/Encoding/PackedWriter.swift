@@ -1,4 +1,4 @@
-/// Writes the packed layouts: rows that come by the hundred, and the records in the tables.
+/// Writes the packed layouts, used for bulk rows and for records in tables.
 package struct PackedWriter {
     package private(set) var bytes: [UInt8] = []
 
@@ -6,7 +6,7 @@ package struct PackedWriter {
 
     package mutating func byte(_ value: UInt8) { bytes.append(value) }
 
-    /// Seven bits a byte, lowest first; the top bit says that more follow.
+    /// LEB128: seven bits per byte, lowest first. The top bit is set if more bytes follow.
     package mutating func varint(_ value: UInt64) {
         var rest = value
         while rest > 0x7F {
@@ -18,12 +18,12 @@ package struct PackedWriter {
 
     package mutating func count(_ value: Int) { varint(UInt64(max(0, value))) }
 
-    /// A number that may be negative: small magnitudes stay small.
+    /// A zigzag varint, so small negative numbers stay short.
     package mutating func signed(_ value: Int64) { varint(UInt64(bitPattern: value << 1 ^ value >> 63)) }
 
     package mutating func time(_ value: Timestamp) { signed(value.milliseconds) }
 
-    /// A moment or none: zero, or one and the moment.
+    /// A presence flag, then the timestamp if present.
     package mutating func optionalTime(_ value: Timestamp?) {
         byte(value == nil ? 0 : 1)
         if let value { time(value) }

@@ -4,12 +4,12 @@ import SwiftProtobuf
 import Wire
 
 extension Query {
-    /// The question on its way to the node that leads the shard.
+    /// Encodes the query for the shard's leader.
     package func encoded() -> [UInt8] { WireQuery.with { $0.query = wire }.encodedBytes() }
 
-    /// Reads what ``encoded()`` made, or any other bytes.
+    /// Decodes the output of ``encoded()``. Safe for arbitrary bytes.
     ///
-    /// - Throws: ``CommandDecodingError``, also for a question that this version does not know.
+    /// - Throws: ``CommandDecodingError``, also for a query that this version does not know.
     package init(encoded bytes: [UInt8]) throws(CommandDecodingError) {
         guard let query = try WireQuery(encodedBytes: bytes).query else { throw .unknownCommand }
         self = try Query(wire: query)

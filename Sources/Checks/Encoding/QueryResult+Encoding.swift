@@ -3,12 +3,12 @@ import SwiftProtobuf
 import Wire
 
 extension QueryResult {
-    /// The answer on its way back to the node that asked.
+    /// Encodes the result for the node that sent the query.
     package func encoded() -> [UInt8] { WireQueryResult.with { $0.result = wire }.encodedBytes() }
 
-    /// Reads what ``encoded()`` made, or any other bytes.
+    /// Decodes the output of ``encoded()``. Safe for arbitrary bytes.
     ///
-    /// - Throws: ``CommandDecodingError``, also for an answer that this version does not know.
+    /// - Throws: ``CommandDecodingError``, also for a result that this version does not know.
     package init(encoded bytes: [UInt8]) throws(CommandDecodingError) {
         guard let result = try WireQueryResult(encodedBytes: bytes).result else { throw .unknownCommand }
         self = try QueryResult(wire: result)

@@ -3,10 +3,10 @@ import SwiftProtobuf
 import Wire
 
 extension [ShardSummary.Readiness] {
-    /// What a shard can grant, on its way to the nodes that ask shards.
+    /// Encodes a shard's readiness for announcements to other nodes.
     package func encoded() -> [UInt8] { WireReadiness.with { $0.rows = packed }.encodedBytes() }
 
-    /// Reads what ``encoded()`` made, or any other bytes.
+    /// Decodes the output of ``encoded()``. Safe for arbitrary bytes.
     package init(encoded bytes: [UInt8]) throws(CommandDecodingError) {
         self = try Self(packed: try WireReadiness(encodedBytes: bytes).rows)
     }

@@ -1,4 +1,4 @@
-/// Tasks by state, deleted and possibly renamed users, the verdicts, when the task that waits longest was marked.
+/// Layout: tasks by state, deleted users, possibly renamed users, verdicts, `oldestWaiting`.
 extension ShardCounts: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         for count in [unmarked, pending, bucketed, leased, done, failed, deleted, possiblyRenamed] {
@@ -23,7 +23,7 @@ extension ShardCounts: PackedRecord {
     }
 }
 
-/// Users, tasks, services, clients, live leases, then what was counted since the shard was made.
+/// Layout: users, tasks, services, clients, live leases, lifetime totals.
 extension ShardStatistics: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.count(users)
@@ -61,7 +61,7 @@ extension ShardStatistics.ServiceCounts: PackedRecord {
     }
 }
 
-/// The state, then how many.
+/// Layout: state, count.
 extension ShardStatistics.ClientStateCount: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.byte(state.code)

@@ -26,7 +26,7 @@ extension ReplayedSlot: PackedRecord {
     }
 }
 
-/// Cap, outstanding, slots, the wait if any, whether there may be more, whether the client is proven, users, the replay if any.
+/// Layout: cap, outstanding, slots, optional retry delay, `more`, `isProven`, users, optional replay.
 extension ReserveAnswer: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.count(cap)

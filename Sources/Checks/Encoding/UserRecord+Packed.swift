@@ -1,4 +1,4 @@
-/// The user's row, when it was added, tasks, verdicts, whether it was possibly renamed, what was found instead.
+/// Layout: user, time added, tasks, verdicts, `possiblyRenamed`, account mismatches.
 extension UserRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         user.pack(into: &writer)
@@ -17,7 +17,7 @@ extension UserRecord: PackedRecord {
     }
 }
 
-/// Account, client, lease, when.
+/// Layout: account, client, lease, time.
 extension AccountMismatch: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.text(account.text)
@@ -32,7 +32,7 @@ extension AccountMismatch: PackedRecord {
     }
 }
 
-/// Service, state, lane, attempt, why it failed if it did.
+/// Layout: service, state, lane, attempt, optional failure.
 extension UserRecord.TaskRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.text(service.text)
@@ -49,7 +49,7 @@ extension UserRecord.TaskRecord: PackedRecord {
     }
 }
 
-/// Service, verdict, whether it is conditional, from and to when, clients, leases.
+/// Layout: service, verdict, conditional flag, validity period, clients, leases.
 extension VerdictRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.text(service.text)

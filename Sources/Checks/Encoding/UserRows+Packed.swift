@@ -1,5 +1,5 @@
-/// The user's row, a byte with the state in its low three bits, 0x08 when the lane is known and 0x10 when it is urgent, the
-/// attempt, why it failed if it did.
+/// Layout: user, flag byte, attempt, and the failure of a failed task. The flag byte has the state in its low three
+/// bits, 0x08 if there is a lane, and 0x10 if the lane is urgent.
 extension UserListItem: PackedRecord {
     private static let hasLane: UInt8 = 0x08
     private static let urgent: UInt8 = 0x10
@@ -29,8 +29,8 @@ extension UserListItem: PackedRecord {
     }
 }
 
-/// The user's row, a byte with the state in its low three bits, 0x08 for a conditional verdict, 0x10 when there is a verdict
-/// and 0x20 when there is a moment; what the bits announce, in this order; the clients.
+/// Layout: user, flag byte, optional verdict, optional `validFrom`, clients. The flag byte has the state in its low
+/// three bits, 0x08 for a conditional verdict, 0x10 if a verdict follows, and 0x20 if `validFrom` follows.
 extension ExportRow: PackedRecord {
     private static let conditional: UInt8 = 0x08
     private static let hasVerdict: UInt8 = 0x10

@@ -3,10 +3,10 @@ import HashRing
 import SwiftProtobuf
 import Wire
 
-/// How the schema's `bytes` come to Swift.
+/// The Swift type of protobuf `bytes`.
 typealias WireBytes = Data
 
-/// Fields of the schema as the domain's types.
+/// Validating conversions from protobuf fields to domain types.
 enum WireField {
     static func shard(_ number: UInt32) throws(CommandDecodingError) -> ShardID {
         guard let number = UInt16(exactly: number), let shard = ShardID(rawValue: number) else {

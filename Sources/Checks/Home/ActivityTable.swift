@@ -1,7 +1,7 @@
 import ShardStore
 
-/// What clients did, append-only: the log that an operator reads and a revert goes by. What a client can repeat at will is
-/// counted in one entry an hour, and of each client only the newest ``Limits/activityPerClient`` entries are kept.
+/// The activity log of clients, for operators. Actions that a client can repeat freely are counted in one entry per
+/// hour. Only a client's newest ``Limits/activityPerClient`` entries are kept.
 final class ActivityTable {
     private let context: ShardContext
     private let insert: Statement
@@ -42,7 +42,7 @@ final class ActivityTable {
         nextNumber = 1
     }
 
-    /// The next entry's number; `after` is what the shard's state remembers.
+    /// Continues numbering after `last`, which comes from the shard's stored state.
     func start(after last: Int64) { nextNumber = last + 1 }
 
     var lastNumber: Int64 { nextNumber - 1 }
@@ -71,7 +71,7 @@ final class ActivityTable {
     /// How far back it is looked for an entry that a repetition is counted in.
     private static let entriesLookedAt = 32
 
-    /// Adds what a client can repeat at will; within an hour after the first time only that entry's count rises.
+    /// Records a repeatable action. Within an hour of the first occurrence, only that entry's count is increased.
     func count(
         _ kind: String, _ what: EventRecord.Detail, times: Int, of client: ClientID, at moment: Timestamp,
         lease: LeaseID? = nil

@@ -1,7 +1,7 @@
 import ShardStore
 
-/// The clients whose home a shard is. Records that change with every lease are kept in memory between commits; what decides
-/// who may act is written at once.
+/// The clients of a home shard. Changes that come with every lease are cached until the next commit. A change of status
+/// is written immediately.
 final class ClientsTable {
     private var cache: [ClientID: HomeClient] = [:]
     private var changed: Set<ClientID> = []
@@ -37,7 +37,7 @@ final class ClientsTable {
         return client
     }
 
-    /// Keeps a change; one that decides who may act is in the table before this returns.
+    /// Saves a client. A new client or a changed status is written to the table before this returns.
     func save(_ client: HomeClient) throws {
         let known = cache.updateValue(client, forKey: client.id)
         if let known, known.standing == client.standing {
@@ -54,9 +54,9 @@ final class ClientsTable {
         try upsert.run()
     }
 
-    /// Clients in order of their ids, those with an id above `id`.
+    /// Up to `limit` clients after `id`, in the order of the stored ids.
     func list(after id: UInt64?, limit: Int) throws -> [HomeClient] {
-        // Ids have at most 19 digits: as signed numbers those above 2^63 would come first, so they are compared as stored.
+        // Ids are stored and compared as signed numbers, so those from 2^63 come first.
         after.bind(1, id.map { Int64(bitPattern: $0) } ?? Int64.min)
         after.bind(2, limit)
         var clients: [HomeClient] = []
@@ -67,7 +67,7 @@ final class ClientsTable {
         return clients
     }
 
-    /// How many clients stand how.
+    /// The number of clients in each status.
     func counts() throws -> [HomeClient.Standing: Int] {
         var counts: [HomeClient.Standing: Int] = [:]
         while try byState.next() {
@@ -76,14 +76,14 @@ final class ClientsTable {
         return counts
     }
 
-    /// Clients whose ending is under way.
+    /// The clients that are being unregistered.
     func endingClients() throws -> [ClientID] {
         var ids: [ClientID] = []
         while try ending.next() { ids.append(ClientID(rawValue: UInt64(bitPattern: ending.int(0)))) }
         return ids
     }
 
-    /// Writes what is only in memory, in order of the ids.
+    /// Writes pending changes in id order.
     func flush() throws {
         for id in changed.sorted() {
             if let client = cache[id] { try write(client) }

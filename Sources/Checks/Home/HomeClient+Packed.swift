@@ -37,9 +37,9 @@ extension HomeClient {
         return writer.bytes
     }
 
-    /// Reads a stored record.
+    /// Decodes a stored record.
     ///
-    /// - Throws: ``CommandDecodingError`` when it is not one.
+    /// - Throws: ``CommandDecodingError`` if the record is malformed.
     init(id: ClientID, standing: Int64, packed bytes: [UInt8]) throws {
         var reader = PackedReader(bytes)
         let screenName = reader.text()

@@ -1,11 +1,11 @@
-/// A client as its home keeps it.
+/// A client's record in its home shard.
 struct HomeClient: Hashable {
-    /// Whether it may act. Stored: append only.
+    /// The raw values are stored: add cases, never renumber them.
     enum Standing: Int64, Hashable {
         case active = 0
         case throttled = 1
         case quarantined = 2
-        /// Its slots are being closed; nothing new is opened.
+        /// Being unregistered: its slots are being closed and no new ones are opened.
         case ending = 3
         case unregistered = 4
         /// Unregistered by an operator, and free to register with a new secret and screen name.
@@ -20,11 +20,11 @@ struct HomeClient: Hashable {
     /// Why it is throttled or quarantined.
     var reason: String?
     var throttledUntil: Timestamp?
-    /// Raised by each registration, also while the client is registered, so that a late call to unregister cannot hit a newer one.
+    /// Incremented by every registration, including repeated ones, so that a delayed unregistration cannot end a newer
+    /// registration.
     var generation: UInt64 = 1
-    /// What the ending leads to.
+    /// Whether the current unregistration is a reset.
     var endsInReset = false
-    /// What it was before the ending, to be restored never: an ended client registers anew.
     let firstRegisteredAt: Timestamp
     var lastRegisteredAt: Timestamp
     var lastAccessAt: Timestamp
@@ -32,7 +32,7 @@ struct HomeClient: Hashable {
     var window = UsageWindow()
     var conduct = Conduct()
 
-    /// Counts for ever; `held` is derived (I4).
+    /// Lifetime counters. The number of held buckets is derived from them (I4).
     struct Counters: Hashable {
         var assigned = 0
         var done = 0
@@ -40,7 +40,7 @@ struct HomeClient: Hashable {
         var released = 0
         /// By ``Verdict``'s raw value, from 1.
         var verdicts = [Int](repeating: 0, count: Verdict.allCases.count)
-        /// Results that answered the question: neither `unknown` nor conditional.
+        /// Results that are neither `unknown` nor conditional.
         var conclusive = 0
         /// By ``ClientFault``'s raw value, from 1.
         var faults = [Int](repeating: 0, count: ClientFault.allCases.count)
@@ -48,11 +48,11 @@ struct HomeClient: Hashable {
         var judged = 0
     }
 
-    /// What the malfunction rules look at, since the client was last found in order.
+    /// The input of the malfunction rules. It is cleared when the client is reinstated.
     struct Conduct: Hashable {
         var ended = 0
         var dead = 0
-        /// Requests refused for the window, since `refusedFrom`.
+        /// Requests refused since `refusedFrom` because the usage window was full.
         var refused = 0
         var refusedFrom = Timestamp(milliseconds: 0)
         /// Successive windows with an offence, and when the last of them began.
@@ -83,10 +83,11 @@ struct HomeClient: Hashable {
         lastAccessAt = access
     }
 
-    /// Whether it has finished a bucket and answered the question for at least one user: what it lets expire counts as an attempt.
+    /// Whether the client has finished a bucket and reported a conclusive result. Only a proven client's expired leases
+    /// count as attempts.
     var isProven: Bool { counters.done > 0 && counters.conclusive > 0 }
 
-    /// Whether calls with its secret are answered at all.
+    /// Whether the client can authenticate.
     var isRegistered: Bool {
         switch standing {
         case .active, .throttled, .quarantined: true
@@ -94,7 +95,7 @@ struct HomeClient: Hashable {
         }
     }
 
-    /// As it is shown at `now`.
+    /// The record that the API shows at `now`.
     func record(at now: Timestamp) -> ClientRecord {
         let state: ClientState =
             switch standing {

@@ -1,8 +1,9 @@
-/// Unregistering: *ending* first, from which on nothing is opened; then every open slot is closed by a committed answer of its
-/// shard; only then is the client unregistered (I3: a report is accepted before, refused after, never half).
+/// Unregistration has three steps. The client becomes *ending* and gets no new slots. Each open slot is closed after
+/// its lease's shard has committed a cancellation. Then the client is unregistered. So a report is either accepted
+/// before the cancellation or refused after it (I3).
 extension HomeRole {
-    /// Ends only the registration of that generation. The client may have given up and registered again with the same secret:
-    /// then nothing ends.
+    /// Starts to end the registration `generation`. Refused if the client has registered again since, for example after
+    /// a timeout.
     func beginUnregister(_ id: ClientID, by cause: EndingCause, generation: UInt64) throws -> Outcome {
         if let refusal = try objection(toEnding: id, by: cause) { return .refused(refusal) }
         guard var client = try clients.find(id) else { return .refused(.unknownClient) }
@@ -26,7 +27,7 @@ extension HomeRole {
         return .ending(generation: client.generation, open: slots.open(of: id).map(\.ask))
     }
 
-    /// Why a client is not ended; `nil` when it is.
+    /// Why the unregistration is refused; `nil` if it is allowed.
     func objection(toEnding id: ClientID, by cause: EndingCause) throws -> CheckRefusal? {
         let client = try clients.find(id)
         guard case .client(let secret) = cause else { return client == nil ? .unknownClient : nil }
@@ -50,7 +51,8 @@ extension HomeRole {
         return .done
     }
 
-    /// Done as well when the client was ended by another, or has registered again since: then nothing of it is this one's.
+    /// Completes an unregistration. Also returns `done`, without a change, if another operation completed it or the
+    /// client has registered again.
     func finishUnregister(_ id: ClientID, generation: UInt64) throws -> Outcome {
         let open = slots.open(of: id).map(\.ask)
         if context.faults.contains(.endLaterRegistrations), !open.isEmpty {

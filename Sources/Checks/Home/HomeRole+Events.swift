@@ -1,4 +1,4 @@
-/// What other shards tell of this home's clients, each exactly once in effect.
+/// Handles events from user shards about this shard's clients. Each event takes effect exactly once.
 extension HomeRole {
     func take(_ event: OutboxEvent) throws {
         switch event {
@@ -20,7 +20,7 @@ extension HomeRole {
 
     private func leaseDied(_ id: SlotID, _ lease: LeaseID) throws {
         guard var slot = try slots.find(id), slot.lease == lease, !slot.isDead, slot.isOpen else { return }
-        // The word that it was granted may come later than the word that it died.
+        // This event can arrive before the `granted` command.
         try count(&slot, users: slot.allowance)
         slot.state = .granted
         slot.isDead = true
@@ -45,7 +45,7 @@ extension HomeRole {
             client.conduct.ended += 1
             switch (ending, wasReleased) {
             case (.done, true):
-                // It was done before the cancel that closed the slot: counted as what it was.
+                // The lease was done before the cancellation that closed the slot. Correct the counters.
                 client.counters.released -= 1
                 client.counters.done += 1
             case (.done, false): client.counters.done += 1

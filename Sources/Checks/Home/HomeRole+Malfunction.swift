@@ -1,9 +1,9 @@
 /// The malfunction rules: warn, throttle, quarantine, each with its reason in the activity log, each reversible.
 extension HomeRole {
-    /// Offences in so many successive windows end in quarantine.
+    /// The number of successive windows with an offence that leads to quarantine.
     private static let strikesUntilQuarantine = 3
 
-    /// Too many of a client's ended buckets died.
+    /// Records an offence if too many of the client's ended buckets died.
     func judgeDeaths(_ id: ClientID) throws {
         guard let client = try clients.find(id), client.isRegistered else { return }
         let rule = context.configuration.settings.malfunction

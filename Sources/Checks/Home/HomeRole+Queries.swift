@@ -1,5 +1,5 @@
 extension HomeRole {
-    /// Answers a query of the home role; `nil` when it is not one.
+    /// Answers a query; `nil` if it is not for the client store.
     func query(_ query: Query) throws -> QueryResult? {
         switch query {
         case .authenticate(let id, let secret):
@@ -52,7 +52,7 @@ extension HomeRole {
         return Listing(items: found.map { $0.record(at: context.now) }, next: writer.bytes)
     }
 
-    /// What a new leader takes up: slots without an outcome, and endings under way.
+    /// The work that a new leader resumes: undecided slots and unfinished unregistrations.
     func openWork() throws -> (undecided: [OpenWork.ClientSlot], ending: [OpenWork.Ending]) {
         let undecided = slots.undecided.map { OpenWork.ClientSlot(client: $0.client, ask: $0.ask) }
         let ending = try clients.endingClients().compactMap { id in
@@ -63,7 +63,7 @@ extension HomeRole {
         return (undecided, ending)
     }
 
-    /// How many clients are in which state, in the order of ``ClientState``.
+    /// The number of clients in each state, in the order of ``ClientState``.
     func clientCounts() throws -> [ShardStatistics.ClientStateCount] {
         let counts = try clients.counts()
         func sum(_ standings: HomeClient.Standing...) -> Int { standings.reduce(0) { $0 + (counts[$1] ?? 0) } }

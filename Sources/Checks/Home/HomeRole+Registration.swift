@@ -24,7 +24,7 @@ extension HomeRole {
         return .registered(client.record(at: context.now), created: false)
     }
 
-    /// Why a registration is refused; `nil` when it is taken.
+    /// Why the registration is refused; `nil` if it is allowed.
     func objection(to registration: Registration, of id: ClientID) throws -> CheckRefusal? {
         guard let client = try clients.find(id) else { return registration.invited ? nil : .inviteRequired }
         switch client.standing {

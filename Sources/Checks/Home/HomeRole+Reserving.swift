@@ -1,11 +1,11 @@
 import HashRing
 
 extension HomeRole {
-    /// Everything that stands against a lease, or what it would be: changes nothing.
+    /// The decision about a reservation. Computing it changes nothing.
     enum Admission {
         case refused(CheckRefusal)
         case replay(ReserveAnswer)
-        /// Nothing now: the cap or the window is reached, or the service is paused.
+        /// No slots: the cap, the usage window or the network's budget is exhausted, or the service is paused.
         case nothing(ReserveAnswer)
         /// At most `slots`, with `room` users left in the window.
         case open(HomeClient, Service, ReserveAnswer, slots: Int, room: Int)
@@ -28,7 +28,7 @@ extension HomeRole {
             guard !reservation.continues else { return try continuing(client, service, reservation, answer, open) }
             guard known.body == key.body else { return .refused(.idempotencyMismatch) }
             answer.replay = known.replay
-            // As when the request was made: what it opened itself was not open before.
+            // Report the count from before the original request, without the slots that it opened.
             answer.outstanding -= open.count { slot in
                 slot.service == service.name && known.replay.contains { $0.ask.slot == slot.id }
             }
@@ -45,7 +45,7 @@ extension HomeRole {
         return room(client, service, reservation, answer, open)
     }
 
-    /// A later round of a request that was admitted before, and that the window limited.
+    /// Decides a later round of an admitted request that the usage window limited.
     private func continuing(
         _ client: HomeClient, _ service: Service, _ reservation: Reservation, _ answer: ReserveAnswer, _ open: [Slot]
     ) throws -> Admission {
@@ -72,13 +72,14 @@ extension HomeRole {
                 }, at: context.now)
             return .nothing(answer)
         }
-        // A network that has seen enough is no fault of this client's: nothing is counted against it.
+        // An exhausted network budget is not this client's fault and does not count against it.
         guard reservation.room != 0 else { return .nothing(answer) }
         let slots = min(max(1, reservation.count), answer.cap - answer.outstanding, Limits.slotsPerReserve)
         return .open(client, service, answer, slots: slots, room: min(room, reservation.room ?? room))
     }
 
-    /// What an earlier request with the key opened, if that is remembered: only answers that granted something are.
+    /// The slots of an earlier request with this key. `nil` if the key has expired or no slot was, or may still be,
+    /// granted.
     private func remembered(
         _ key: Reservation.Key, of client: ClientID
     ) throws -> (body: [UInt8], replay: [ReplayedSlot])? {

@@ -1,7 +1,7 @@
 import HashRing
 
-/// The life of a slot: asked here, then there, granted or not, and closed once, by its own state and only for the lease that it
-/// stands for. Order and repetition of what arrives do not matter.
+/// State transitions of slots. Each command checks the slot's state and current lease id, so reordered and repeated
+/// commands are harmless and a slot is closed only once.
 extension HomeRole {
     func ask(_ id: SlotID, after lease: LeaseID, shard: ShardID) throws -> Outcome {
         guard var slot = try slots.find(id), slot.state == .asking, slot.lease == lease,

@@ -1,9 +1,9 @@
 import HashRing
 import ShardStore
 
-/// A shard as the home of clients: who they are, what they hold, and how they behave. Its rows alone prove I4.
+/// The clients whose home is this shard: identity, slots and behaviour. Its rows alone are enough to check I4.
 ///
-/// It writes nothing to the outbox: what it must tell other shards goes through the conversations of its leader.
+/// It emits no outbox events. The leader's operations carry its requests to other shards.
 final class HomeRole {
     let context: ShardContext
     let clients: ClientsTable
@@ -14,7 +14,7 @@ final class HomeRole {
     var lanes: LaneTurn
     private var saved = State()
 
-    /// The small state besides the tables.
+    /// Counters that are stored in the `state` table.
     private struct State: Hashable {
         var lastSlot: UInt64 = 0
         var lastActivity: Int64 = 0
@@ -42,7 +42,7 @@ final class HomeRole {
         lanes = LaneTurn(turn: saved.laneTurn)
     }
 
-    /// What a command of the home role comes to; `nil` when it is not one.
+    /// Applies a command; `nil` if it is not for the client store.
     func apply(_ command: Command) throws -> Outcome? {
         switch command {
         case .register(let id, let registration): try register(id, registration)
@@ -72,7 +72,7 @@ final class HomeRole {
         try clients.save(client)
     }
 
-    /// When ``purge()`` next finds something.
+    /// When ``purge()`` next has work to do.
     func nextPurge() throws -> Timestamp? {
         let oldest = [try keys.oldestKey(), try slots.oldestEnd()].compactMap(\.self).min()
         return [oldest?.adding(seconds: Limits.memorySeconds), try sources.nextEnd()].compactMap(\.self).min()
@@ -83,7 +83,7 @@ final class HomeRole {
         return .done
     }
 
-    /// Forgets keys and closed slots past their 24 hours, and networks past their hour.
+    /// Deletes keys and closed slots older than 24 hours, and network usage older than an hour.
     func purge() throws {
         try sources.purge(at: context.now, limit: Limits.purgeRows)
         let before = context.now.adding(seconds: -Limits.memorySeconds)
@@ -91,7 +91,7 @@ final class HomeRole {
         try slots.purge(before: before, limit: Limits.purgeRows)
     }
 
-    /// Writes what is only in memory.
+    /// Writes pending in-memory changes to the tables.
     func flush() throws {
         try clients.flush()
         try slots.flush()

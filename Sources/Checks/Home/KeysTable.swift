@@ -1,7 +1,7 @@
 import ShardStore
 
-/// What lease requests with an `Idempotency-Key` opened, for 24 hours and for as long as one of their slots is open; of each
-/// client its last ``Limits/keysPerClient``.
+/// The slots opened under each `Idempotency-Key`. A key is kept for 24 hours, or longer while one of its slots is open.
+/// Only a client's newest ``Limits/keysPerClient`` keys are kept.
 final class KeysTable {
     struct Row {
         var body: [UInt8]
@@ -66,7 +66,7 @@ final class KeysTable {
         }
     }
 
-    /// Forgets keys made by `moment`, but those of which `isOpen` says that a slot is open.
+    /// Deletes keys created up to `moment`, except those with an open slot.
     func purge(before moment: Timestamp, limit: Int, isOpen: (SlotID) throws -> Bool) throws {
         old.bind(1, moment.milliseconds)
         old.bind(2, limit)
@@ -80,7 +80,7 @@ final class KeysTable {
         earliest.forget()
     }
 
-    /// Forgets what a client has too many of, the oldest first. Returns the slots that nothing asks for any more. O(its keys).
+    /// Deletes the client's oldest keys above the limit and returns their slots. O(keys of the client).
     func shorten(_ client: ClientID) throws -> [SlotID] {
         surplus.bind(1, Int64(bitPattern: client.rawValue))
         surplus.bind(2, Limits.keysPerClient)

@@ -1,4 +1,4 @@
-/// Whose turn it is while both lanes wait: of any four successive grants three are urgent, the first among them (N5).
+/// Chooses the lane while both have work: three of four successive grants are urgent, starting with the first (N5).
 struct LaneTurn: Hashable {
     /// Grants since both lanes began to wait, modulo ``period``.
     private(set) var turn = 0

@@ -1,8 +1,8 @@
 import Cryptography
 import HashRing
 
-/// Makes the ids of leases: the first 128 bits of SHA-256 over the entry's draw, the slot and the ask, so that each ask has its own
-/// and nobody outside can guess one.
+/// Derives lease ids: the first 128 bits of SHA-256 over the entry's random seed, the slot and the ask number. So each
+/// ask has a unique id that outsiders cannot guess.
 enum LeaseNaming {
     static func lease(_ draw: Draw, slot: SlotID, ask: UInt64, at shard: ShardID) -> LeaseID {
         var hash = SHA256()

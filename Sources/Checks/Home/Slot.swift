@@ -1,16 +1,17 @@
 import HashRing
 
-/// One slot of a client: the right to one bucket, from the reserve until its end. It stands for its last ask only.
+/// A client's right to one bucket, from the reservation until the lease ends. A slot asks one shard at a time, and only
+/// its latest ask counts.
 struct Slot: Hashable {
-    /// How far it has come. Stored: append only.
+    /// The raw values are stored: add cases, never renumber them.
     enum State: Int64, Hashable {
         /// The last ask has no committed outcome.
         case asking = 1
-        /// Its lease lives, as far as this home knows.
+        /// The lease is live, as far as the home shard knows.
         case granted = 2
-        /// Ended by a cancel; what the lease's own shard has to say of it is still to come, if it was ever granted.
+        /// Closed by a cancellation. If the lease was granted, its `leaseEnded` event is still to come.
         case cancelled = 3
-        /// Nothing was found.
+        /// No shard had a bucket.
         case exhausted = 4
         /// Its lease ended.
         case ended = 5
@@ -21,18 +22,18 @@ struct Slot: Hashable {
     let service: ServiceName
     let lane: Lane
     var state = State.asking
-    /// The last ask's.
+    /// The lease id of the latest ask.
     var lease: LeaseID
-    /// Asks so far; part of what the lease id is made from.
+    /// The number of asks so far. It is an input of the lease id.
     var asks: UInt64 = 1
-    /// Users that the client's window still allows it.
+    /// The maximum number of users, as limited by the client's usage window.
     var allowance: Int
     let requestedAt: Timestamp
     var endedAt: Timestamp?
     var isDead = false
     /// Whether its lease was counted as assigned.
     var isCounted = false
-    /// Whether an `Idempotency-Key` may ask for it again.
+    /// Whether a request with an `Idempotency-Key` may replay this slot.
     let isKeyed: Bool
 
     /// Whether it counts against the cap.

@@ -1,9 +1,9 @@
 import HashRing
 import ShardStore
 
-/// The slots of a home's clients: open ones in memory, closed ones for as long as a key may ask for them or an event may come.
+/// The slots of a home shard. Open slots are in memory. Closed slots are kept while a replay or an event may need them.
 ///
-/// Rows are written at commit, so that a slot which opened and closed in between costs none.
+/// Rows are written at commit, so a slot that is opened and discarded between two commits costs no row.
 final class SlotsTable {
     private var slots: [SlotID: Slot] = [:]
     private var open: [ClientID: Set<SlotID>] = [:]
@@ -44,7 +44,7 @@ final class SlotsTable {
         while try living.next() { remember(try Self.row(living)) }
     }
 
-    /// The next slot's number; `after` is what the shard's state remembers.
+    /// Continues numbering after `last`, which comes from the shard's stored state.
     func start(after last: UInt64) { nextID = last + 1 }
 
     var lastID: UInt64 { nextID - 1 }
@@ -74,14 +74,14 @@ final class SlotsTable {
     /// Slots that count against a cap, in order.
     var living: [Slot] { slots.keys.sorted().compactMap { slots[$0] }.filter(\.isOpen) }
 
-    /// Keeps a change. A closed slot that nothing can ask for again is forgotten.
+    /// Saves a slot, or deletes it if it is closed and no longer needed.
     func save(_ slot: Slot) {
         changed.insert(slot.id)
         let isNeeded = slot.isOpen || slot.isKeyed && slot.wasGranted || slot.state == .cancelled
         if isNeeded { remember(slot) } else { forget(slot.id, of: slot.client) }
     }
 
-    /// No key asks for the slot any more.
+    /// Deletes a closed slot whose idempotency key was deleted.
     func forgetClosed(_ id: SlotID) throws {
         guard let slot = try find(id), !slot.isOpen, slot.state != .cancelled else { return }
         changed.insert(id)
@@ -107,7 +107,7 @@ final class SlotsTable {
         if open[client]?.isEmpty == true { open[client] = nil }
     }
 
-    /// When the oldest closed slot ended, of those that are kept.
+    /// The earliest end time of the stored closed slots.
     func oldestEnd() throws -> Timestamp? {
         try earliest.value {
             guard try oldest.next() else { return nil }
@@ -116,7 +116,7 @@ final class SlotsTable {
         }
     }
 
-    /// Forgets slots that were closed by `moment`.
+    /// Deletes slots that were closed up to `moment`.
     func purge(before moment: Timestamp, limit: Int) throws {
         try flush()
         closed.bind(1, moment.milliseconds)
@@ -130,7 +130,7 @@ final class SlotsTable {
         earliest.forget()
     }
 
-    /// Writes what is only in memory, in order of the numbers.
+    /// Writes pending changes in id order.
     func flush() throws {
         for id in changed.sorted() {
             guard let slot = slots[id] else {

@@ -1,6 +1,6 @@
 import ShardStore
 
-/// What networks were shown and have reported, as the shard's leader last had it written: what its successor goes on from.
+/// The usage of each network, as last written by the shard's leader. The next leader continues from it.
 final class SourcesTable {
     private let upsert: Statement
     private let delete: Statement
@@ -52,7 +52,7 @@ final class SourcesTable {
         return records
     }
 
-    /// When the first of them says nothing any more.
+    /// When the next record expires.
     func nextEnd() throws -> Timestamp? {
         try earliest.value {
             guard try next.next() else { return nil }

@@ -1,7 +1,7 @@
-/// How many users a client was given lately, against its capability.
+/// A sliding window over the number of users granted to a client.
 ///
-/// Kept in bins of a sixtieth of the window, each of which counts until its last grant has left the window: at most 61 numbers
-/// however fast a client works, and never too few users counted.
+/// Each bin covers a sixtieth of the window and counts until its last grant has left the window. So there are at most
+/// 61 bins at any rate of work, and the count is never too low.
 struct UsageWindow: Hashable {
     struct Bin: Hashable {
         var first: Timestamp
@@ -15,7 +15,7 @@ struct UsageWindow: Hashable {
 
     init(bins: [Bin] = []) { self.bins = bins }
 
-    /// Counts a grant, and forgets what has left the window.
+    /// Counts a grant and drops expired bins.
     mutating func add(_ users: Int, windowSeconds: Int, at now: Timestamp) {
         bins.removeAll { $0.last.adding(seconds: windowSeconds) <= now }
         let width = max(1, Int64(windowSeconds) * 1000 / Self.binsPerWindow)
@@ -32,7 +32,7 @@ struct UsageWindow: Hashable {
         bins.reduce(0) { $1.last.adding(seconds: windowSeconds) > now ? $0 + $1.users : $0 }
     }
 
-    /// Whole seconds until at least one more user may be given; 1 at least. `pending`: what is on its way, as if it was given.
+    /// Seconds until another user may be granted; at least 1. `pending` are undecided asks, which count as granted.
     func secondsUntilRoom(for capability: Capability, pending: [Bin], at now: Timestamp) -> Int {
         let window = capability.windowSeconds
         let counting = (bins + pending).filter { $0.last.adding(seconds: window) > now }.sorted { $0.last < $1.last }

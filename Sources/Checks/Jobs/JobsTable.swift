@@ -1,8 +1,8 @@
 import ShardStore
 
-/// Large work as a row with a cursor: each step is one entry of the log, so a job goes on under any leader.
+/// A long-running job, stored as a row with a cursor. Each step is one log entry, so any leader can continue it.
 struct Job: Equatable {
-    /// What is done to every user.
+    /// The action applied to every user.
     enum Work: Equatable {
         case markUnmarked
         case recheck(olderThan: Timestamp)
@@ -11,9 +11,9 @@ struct Job: Equatable {
     var number: Int64
     var work: Work
     var marking: Marking
-    /// The last user there was when the job began.
+    /// The highest uid when the job started.
     var lastUID: Int64
-    /// The last user that was looked at.
+    /// The last uid that was processed.
     var cursor: Int64
 
     func packed() -> [UInt8] {
@@ -99,7 +99,7 @@ final class JobsTable {
         delete.bind(1, job.number)
         try delete.run()
         count -= 1
-        // As a machine that is opened now would number the next one.
+        // Match the numbering of a replica that restarts now (I8).
         if count == 0 { nextNumber = 1 }
     }
 }

@@ -1,5 +1,5 @@
 extension UserRole {
-    /// Starts a durable job over every user there is now.
+    /// Starts a durable job over all current users.
     func start(_ work: Job.Work, _ marking: Marking) throws -> Outcome {
         if let refusal = refusal(for: marking) { return .refused(refusal) }
         return .jobStarted(UInt64(try jobs.add(work, marking, lastUID: users.nextUID - 1).number))

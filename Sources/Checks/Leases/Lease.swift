@@ -2,12 +2,12 @@ import HashRing
 
 /// A lease's row. It is kept after its end: for the trace of a user, and because every observation names it.
 struct Lease {
-    /// How it stands. Stored: append only.
+    /// The raw values are stored: add cases, never renumber them.
     enum State: Int64 {
         case live = 1
-        /// By its holder's results.
+        /// Completed by its holder's results.
         case done = 2
-        /// By a report with `release`.
+        /// Ended by a report with `release`.
         case releasedByReport = 3
         case givenBack = 4
         /// Its client unregistered, or its request was given up.
@@ -27,11 +27,11 @@ struct Lease {
     var granted: Timestamp
     var deadline: Timestamp
     var ended: Timestamp?
-    /// When it last passed its deadline. Only the first time is counted: a lease that was renewed afterwards may pass it again.
+    /// When the lease last passed its deadline. A renewed lease can pass it again, but is counted as dead only once.
     var dead: Timestamp?
     var state: State
     var attempt: Int
-    /// What the bucket cost when granted.
+    /// The number of users that were granted.
     var users: Int
     var reported: Bool
     /// The positions that were granted, a byte each; `nil`: all.
@@ -39,7 +39,7 @@ struct Lease {
     /// Its client had finished a bucket when it was granted.
     var isProven: Bool
 
-    /// Whether it passed the deadline that it has now.
+    /// Whether the lease was marked dead at its current deadline.
     var isDead: Bool { dead.map { $0 >= deadline } ?? false }
 
     /// Whether the lease was granted with that position.
@@ -47,7 +47,7 @@ struct Lease {
         positions.map { position < $0.count && $0[position] != 0 } ?? (position < count)
     }
 
-    /// Ended more than 24 hours ago: answered like one that never was.
+    /// Whether the lease ended more than 24 hours ago. It is then treated as unknown.
     func isForgotten(at now: Timestamp) -> Bool {
         ended.map { $0.adding(seconds: Limits.memorySeconds) <= now } ?? false
     }

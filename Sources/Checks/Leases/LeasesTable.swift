@@ -4,7 +4,7 @@ import ShardStore
 /// All leases of a shard; the live ones in memory too.
 final class LeasesTable {
     private(set) var live: [LeaseID: Lease] = [:]
-    /// Leases as they stand after what the entry under way did to them, in order.
+    /// The leases that the current entry changed, in order.
     private var changed: [Lease] = []
     private let shard: ShardID
     private let insert: Statement
@@ -80,7 +80,7 @@ final class LeasesTable {
         changed.append(lease)
     }
 
-    /// Names every live lease among the changed ones, in the order in which they were granted.
+    /// Reports every live lease as changed, in grant order.
     func noteAllLive() { changed += live.values.sorted { $0.number < $1.number } }
 
     func takeChanged() -> [Lease] {
@@ -119,7 +119,7 @@ final class LeasesTable {
     /// The live lease of a bucket.
     func live(on first: TaskKey) -> Lease? { live.values.first { $0.first == first } }
 
-    /// The 16 bytes that are not the shard.
+    /// The id without its two shard bytes.
     private static func bytes(_ id: LeaseID) -> [UInt8] { Array(id.bytes.dropFirst(2)) }
 
     private func row(_ row: Statement) -> Lease? {

@@ -1,9 +1,9 @@
 import ShardStore
 
-/// Lease ids that will never be granted here: what was answered `none`, fenced or cancelled. Each is remembered longer than
-/// the order that carries the id can live.
+/// Lease ids that will never be granted here, because no bucket was found or they were fenced or cancelled. Each is
+/// kept until after its grant order has expired.
 final class Refusals {
-    /// Why. Stored: append only.
+    /// The raw values are stored: add cases, never renumber them.
     enum Kind: Int64 { case none = 1, fenced = 2, cancelled = 3 }
 
     private let insert: Statement
@@ -20,7 +20,7 @@ final class Refusals {
         selectOldest = try connection.prepare("SELECT min(at) FROM refusals")
     }
 
-    /// `at`: from when on its time counts; a grant's own deadline if that is later than now.
+    /// Refuses an id. Its retention starts `at`: now, or the grant order's expiry if that is later.
     func add(_ lease: LeaseID, _ kind: Kind, at: Timestamp) throws {
         insert.bind(1, lease.bytes)
         insert.bind(2, kind.rawValue)

@@ -1,9 +1,9 @@
 extension UserRole {
-    /// Ends a live lease: its bucket is closed, or ready again in its old epoch with what is unfinished.
+    /// Ends a live lease. Its bucket is closed, or becomes ready again in its old epoch if tasks remain.
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
         let service = service(of: lease.first)
         let settings = settings(service)
-        // Who stops half-way may go on later, though a user in there was renamed.
+        // A mismatch alone does not exclude a client that stops half-way: it may continue the bucket later.
         let observed = bucket.outcomes.contains { byte in
             let outcome = PositionOutcome(byte: byte)
             return outcome.reported && !outcome.isOvertaken && (how == .done || !outcome.isMismatched)
@@ -28,7 +28,7 @@ extension UserRole {
         }
         switch how {
         case .givenBack, .releasedByReport, .cancelled:
-            // Giving a bucket back buys no new draw of the same users.
+            // A client that gives a bucket back must not get the same users again at once.
             if settings.coolDownSeconds > 0 {
                 let until = now.adding(seconds: settings.coolDownSeconds).milliseconds
                 try exclusions.add(lease.client, lease.first, lease.count, until: until)
@@ -55,10 +55,10 @@ extension UserRole {
             to: lease.home)
     }
 
-    /// What the end of a lease says about the users that it leaves.
+    /// Updates the bucket's attempt counters for an ended lease.
     ///
-    /// Only an expiry under a client that finished a bucket before is an attempt. What is given back is none: otherwise a few
-    /// throwaway clients could use up every user's attempts in seconds.
+    /// Only an expiry under a proven client is an attempt. Giving back is not: otherwise a few throwaway clients could
+    /// use up every user's attempts in seconds.
     private func countAttempt(of lease: Lease, _ how: Lease.State, left: Int, _ bucket: inout Bucket) {
         switch how {
         case .live: break
@@ -73,8 +73,11 @@ extension UserRole {
         }
     }
 
-    /// Whether a bucket's users are to be leased one by one: strangers let it expire too often, reports lead to no verdict, or
-    /// those who do finish buckets have given this one back again and again for longer than anybody should wait.
+    /// Whether a bucket's users must be leased one by one. Any of these is enough:
+    /// - Only account mismatches remain.
+    /// - Unproven clients let the bucket expire too often.
+    /// - Repeated reports produced no verdict.
+    /// - Proven clients gave it back too often, and it is older than `maxWaitSeconds`.
     private func isToSetApart(_ bucket: Bucket, _ settings: ServiceSettings) -> Bool {
         bucket.outcomes.allSatisfy { !PositionOutcome(byte: $0).isWaiting || PositionOutcome(byte: $0).isMismatched }
             || bucket.unproven >= settings.maxAttempts || bucket.rounds >= bucket.redundancy + settings.maxAttempts
@@ -102,7 +105,7 @@ extension UserRole {
         }
     }
 
-    /// What waits is failed, visibly, until it is rechecked.
+    /// Fails all waiting positions. They stay failed until they are rechecked.
     private func fail(_ bucket: inout Bucket, _ failure: TaskFailure) {
         let waiting = bucket.waiting
         guard waiting > 0 else { return }
@@ -117,7 +120,7 @@ extension UserRole {
 
     // MARK: Users that are leased one by one
 
-    /// Puts a bucket among those that can be granted, or brings its entry there up to date.
+    /// Adds a bucket to the index of grantable buckets, or updates its entry.
     func offer(_ bucket: Bucket) {
         if bucket.apart == nil {
             ready[bucket.queue, default: ReadyBuckets()].put(bucket)
@@ -126,12 +129,12 @@ extension UserRole {
         }
     }
 
-    /// A bucket can not be granted any more.
+    /// Removes a bucket from the index of grantable buckets.
     func withdraw(_ bucket: Bucket) {
         if bucket.apart == nil { ready[bucket.queue]?.remove(bucket) } else { apart[bucket.queue]?.remove(bucket) }
     }
 
-    /// When the next users that were set apart are given up. O(buckets set apart).
+    /// When the next bucket that was set apart reaches `maxWaitSeconds`. O(buckets set apart).
     var nextGivingUp: Timestamp? {
         queues.all.compactMap { queue in
             guard let service = context.service(queue.service), service.state == .active else { return nil }
@@ -139,8 +142,8 @@ extension UserRole {
         }.min()
     }
 
-    /// Fails users that were set apart and had no verdict within the service's `maxWaitSeconds`; bounded. None of a service that
-    /// grants nothing now.
+    /// Fails a bounded number of users that were set apart and got no verdict within `maxWaitSeconds`. Skips services
+    /// that are not active.
     func giveUpApart() throws {
         for queue in queues.all {
             guard let service = context.service(queue.service), service.state == .active else { continue }

@@ -1,5 +1,5 @@
 extension UserRole {
-    /// Refuses `id` for good unless it was granted; a granted lease lives on.
+    /// Refuses `id` permanently unless it was granted. A granted lease is not affected.
     func fence(_ id: LeaseID, client: ClientID) throws -> Outcome {
         if let lease = try leases.find(id) {
             return .fenced(granted: try record(lease, asGranted: lease.state != .live))
@@ -8,7 +8,7 @@ extension UserRole {
         return .fenced(granted: nil)
     }
 
-    /// Ends a live lease as if given back, or refuses the id for good.
+    /// Ends a live lease as if it was given back. An id that was never granted is refused permanently.
     func cancel(_ id: LeaseID, client: ClientID) throws -> Outcome {
         if var lease = try leases.find(id) {
             if lease.state == .live, var bucket = try buckets.bucket(at: lease.first) {

@@ -1,5 +1,5 @@
 extension UserRole {
-    /// Grants a bucket under the order's lease id. Idempotent: the same id always comes to the same.
+    /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.
     func grant(_ order: GrantOrder) throws -> Outcome {
         if let lease = try leases.find(order.lease) {
             return .granted(try record(lease, asGranted: lease.state != .live))
@@ -36,8 +36,8 @@ extension UserRole {
         return .granted(try record(lease, bucket: bucket))
     }
 
-    /// The oldest epoch that has a bucket for this client, then one at random; with none, forms one from what waits. A user
-    /// that was set apart is a proven client's first choice, and another's last.
+    /// Picks a random bucket from the oldest epoch that has one for this client, or else forms a new bucket. Users that
+    /// were set apart come first for proven clients and last for others.
     private func choose(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
         if order.isProven, let bucket = try chooseApart(order, from: queue) { return bucket }
         let allowance = max(1, order.allowance)
@@ -65,7 +65,7 @@ extension UserRole {
         return entry.waiting <= allowance ? bucket : try split(bucket, keeping: allowance)
     }
 
-    /// One user of those that were set apart.
+    /// Picks a single user that was set apart.
     private func chooseApart(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
         let leaseSeconds = settings(order.service).leaseSeconds
         guard
@@ -80,14 +80,15 @@ extension UserRole {
         return entry.waiting <= 1 ? bucket : try split(bucket, keeping: 1)
     }
 
-    /// Whether users that were set apart are kept for proven clients: for the time of one lease, and twice as long after each
-    /// return by a client that is not. So strangers cannot hold such a user until it is given up.
+    /// Whether users that were set apart are still reserved for proven clients. The reservation lasts one lease
+    /// duration and doubles each time an unproven client fails to report. So unproven clients cannot hold a user until
+    /// it fails.
     private func isReserved(_ entry: ReadyBuckets.Entry, leaseSeconds: Int) -> Bool {
         guard let apart = entry.apart else { return false }
         return now < apart.adding(seconds: leaseSeconds << min(entry.unproven, 16))
     }
 
-    /// Cuts a bucket behind its `count`-th waiting position; the rest stays ready in its epoch.
+    /// Splits a bucket after its `count`-th waiting position and returns the front. The rest stays ready in its epoch.
     private func split(_ bucket: Bucket, keeping count: Int) throws -> Bucket {
         var cut = 0
         var seen = 0

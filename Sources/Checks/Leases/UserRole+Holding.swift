@@ -1,5 +1,5 @@
 extension UserRole {
-    /// A lease that this client may act on, or why not.
+    /// The result of checking a client's access to a lease.
     enum Holding {
         case held(Lease, Bucket)
         /// Ended, but remembered.
@@ -7,10 +7,10 @@ extension UserRole {
         case refused(CheckRefusal)
     }
 
-    /// The fence: id, client and secret are compared in the same apply as what is done under the lease (I3).
+    /// The fence: id, client and secret are compared in the same apply as the action under the lease (I3).
     ///
-    /// With another secret than the lease was granted under, the lease is gone: the client has registered anew since,
-    /// or the caller is somebody else. Only the client's home knows which.
+    /// A different secret gives `leaseGone`. Either the client has registered with a new secret or the caller is an
+    /// impostor. Only the home shard can tell which.
     func holding(_ id: LeaseID, _ client: ClientID, _ secret: SecretHash) throws -> Holding {
         guard let lease = try leases.find(id) else { return .refused(.leaseGone) }
         let isAnyones = context.faults.contains(.acceptStrangers)
@@ -44,7 +44,7 @@ extension UserRole {
         }
     }
 
-    /// Whether a renewal would change anything: who renews again and again would fill the log otherwise.
+    /// Whether a renewal would change anything. Without this check, repeated renewals could fill the log.
     func mayRenew(_ id: LeaseID, _ client: ClientID, _ secret: SecretHash) throws -> QueryResult {
         switch try holding(id, client, secret) {
         case .refused(let refusal): .refused(refusal)
@@ -70,10 +70,10 @@ extension UserRole {
         }
     }
 
-    /// Counts leases dead that passed the deadline the leader saw.
+    /// Marks leases as dead, unless their deadline has changed since the leader saw it.
     ///
-    /// That they did is the leader's word, which measures how much time passes. The shard's own time says when that was, but it
-    /// stands still while a clock that was ahead is put right.
+    /// The leader decides that a deadline has passed, by its monotonic clock. The shard's time is only recorded: it
+    /// cannot decide, because it stands still after a fast clock is corrected.
     func lapse(_ deadlines: [LeaseDeadline]) throws -> Outcome {
         for seen in deadlines {
             guard var lease = leases.live[seen.lease], lease.deadline == seen.deadline, !lease.isDead,
@@ -89,7 +89,7 @@ extension UserRole {
         return .done
     }
 
-    /// Ends leases that passed the deadline the leader saw, and the grace period behind it; likewise its word.
+    /// Ends leases whose grace period has passed. As in ``lapse(_:)``, the leader decides this.
     func release(_ deadlines: [LeaseDeadline]) throws -> Outcome {
         for seen in deadlines {
             guard var lease = leases.live[seen.lease], lease.deadline == seen.deadline,
@@ -101,7 +101,7 @@ extension UserRole {
         return .done
     }
 
-    /// Until when a dead lease may deliver.
+    /// Until when a dead lease accepts results.
     func graceEnd(_ lease: Lease) -> Timestamp {
         if context.faults.contains(.expireEarly) { return lease.deadline }
         return lease.deadline.adding(seconds: settings(service(of: lease.first)).graceSeconds)

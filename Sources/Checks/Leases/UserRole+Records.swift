@@ -1,5 +1,5 @@
 extension UserRole {
-    /// The users of a range of tasks, by position; from memory where they were read before.
+    /// The users of a bucket by position, from the cache if possible.
     func bucketUsers(_ bucket: Bucket) throws -> BucketUsers {
         if let known = remembered.find(bucket.first), known.entries.count == bucket.count { return known }
         let users = try readUsers(from: bucket.first, count: bucket.count, neighboursFrom: bucket.uid)
@@ -15,7 +15,7 @@ extension UserRole {
             })
     }
 
-    /// The users of the bucket that a lease was granted, by position, also when that was split since.
+    /// The users of a lease's original range by position, even if the bucket was split since.
     func users(of lease: Lease, _ bucket: Bucket) throws -> BucketUsers {
         bucket.count == lease.count
             ? try bucketUsers(bucket) : try readUsers(from: lease.first, count: lease.count, neighboursFrom: 0)
@@ -30,7 +30,7 @@ extension UserRole {
         return record(lease, users: granted)
     }
 
-    /// A live lease on its bucket.
+    /// The record of a live lease, with the users still to be reported.
     func record(_ lease: Lease, bucket: Bucket) throws -> LeaseRecord {
         let all = try bucketUsers(bucket)
         var open: [UserReference] = []

@@ -1,18 +1,18 @@
-/// The earliest moment in a table, remembered so that asking again costs no statement. It may lie before the true one, never
-/// behind it: then a purge finds nothing and asks anew.
+/// A cache of the earliest timestamp in a table. It may be too early but never too late. If it is too early, a purge
+/// finds nothing and invalidates it.
 struct Earliest {
     private var moment: Timestamp?
     private var isKnown = false
 
-    /// A row with this moment was added.
+    /// Records the timestamp of an added row.
     mutating func note(_ added: Timestamp) {
         if isKnown { moment = moment.map { min($0, added) } ?? added }
     }
 
-    /// Rows were taken out, or changed unseen.
+    /// Invalidates the cache after rows were deleted or changed.
     mutating func forget() { isKnown = false }
 
-    /// The moment, read from the table when it is not known.
+    /// The earliest timestamp. Calls `read` if it is not cached.
     mutating func value(_ read: () throws -> Timestamp?) rethrows -> Timestamp? {
         if !isKnown {
             moment = try read()

@@ -1,21 +1,21 @@
 import HashRing
 import ShardStore
 
-/// What both roles of a shard share while an entry is applied: its time, its draw and the registry's configuration.
+/// State shared by both stores while an entry is applied: time, random seed and the registry's configuration.
 ///
 /// Nothing in apply reads a clock.
 final class ShardContext {
     let shard: ShardID
     let connection: Connection
-    /// None, but in tests.
+    /// Empty except in tests.
     let faults: PlantedFaults
-    /// The shard's time: max over all stamps. It stands still while nothing happens.
+    /// The shard's time: the maximum of all stamps. It advances only with new entries.
     private var time: Timestamp
-    /// When the question under way was asked, by the leader's clock.
+    /// The wall time of the current query.
     var asked: Timestamp?
-    /// What counts as now: the shard's time, and for a question the time at which it was asked if that is later.
+    /// The shard's time, or the time of the current query if that is later.
     var now: Timestamp { asked.map { max($0, time) } ?? time }
-    /// The draw of the entry under way.
+    /// The random seed of the current entry.
     private(set) var draw = Draw(rawValue: 0)
     private(set) var configuration: DomainConfiguration
     private var services: [ServiceName: Service] = [:]
@@ -60,16 +60,16 @@ final class ShardContext {
         }
     }
 
-    /// Notes whose calls count from here on, or not any more.
+    /// Records a change for the leader's credential cache.
     func note(_ change: CredentialChange) { credentialChanges.append(change) }
 
-    /// What was noted since the last call.
+    /// Returns the changes recorded since the last call.
     func takeCredentialChanges() -> [CredentialChange] {
         defer { credentialChanges = [] }
         return credentialChanges
     }
 
-    /// What apply chooses by where it is free to choose: the draw, and nothing that other replicas do not have.
+    /// The random number for choices in apply. It depends only on the entry, so all replicas choose alike.
     var choice: UInt64 {
         faults.contains(.localDraw) ? connection.statements : UInt64(truncatingIfNeeded: draw.rawValue)
     }
@@ -99,14 +99,14 @@ final class ShardContext {
         try save.run()
     }
 
-    /// Reads one named row of the shard's small state.
+    /// Reads a row of the `state` table.
     func load(_ key: String) throws -> [UInt8]? {
         let load = try connection.prepare("SELECT value FROM state WHERE key = ?1")
         load.bind(1, key)
         return try load.next() ? load.blob(0) : nil
     }
 
-    /// Writes what is only in memory.
+    /// Writes pending in-memory changes to the tables.
     func flush() throws {
         guard timeChanged else { return }
         var writer = PackedWriter()

@@ -2,8 +2,8 @@ import Cryptography
 import ShardStore
 
 extension ShardMachine {
-    /// A digest of all tables, rows in the order of their keys (I8). Only how far the file has come is left out: that depends
-    /// on when commits happened, not on the log. O(size of the file).
+    /// A digest of all tables, with rows in key order (I8). The `position` table is left out because it depends on
+    /// commit timing, not on the log. O(size of the file).
     func digest() throws -> [UInt8] {
         try file.openTransaction()
         try flush()

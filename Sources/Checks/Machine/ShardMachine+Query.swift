@@ -1,8 +1,8 @@
 extension ShardMachine {
-    /// Answers from everything applied, committed to the file or not. Changes nothing.
+    /// Answers from the applied state, including changes not yet committed to the file. Changes nothing.
     ///
-    /// - Parameter moment: The time by the asker's clock. The shard's own is that of its last entry, perhaps long ago: by that
-    ///   alone a client that was told to wait would wait for ever.
+    /// `moment` is the caller's wall time. The shard's own time is that of its last entry, so without `moment` a
+    /// client's waiting period would never end on an idle shard.
     public func query(_ query: Query, at moment: Timestamp? = nil) throws -> QueryResult {
         context.asked = moment
         defer { context.asked = nil }

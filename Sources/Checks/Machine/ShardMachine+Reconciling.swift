@@ -1,22 +1,22 @@
 import HashRing
 import ShardStore
 
-/// Shards of a backup: each whole, but as of its own moment, some seconds apart from the others. What one of them tells of
-/// another may lie before or after what the other one knows.
+/// Restoring shards from a backup. Each shard is consistent in itself, but the shards were copied seconds apart and can
+/// disagree with each other.
 extension ShardMachine {
-    /// Makes the file another cluster's. Durable with the next ``checkpoint()``.
+    /// Assigns the file to another cluster. Durable after the next ``checkpoint()``.
     package func adopt(by cluster: String) throws { try file.adopt(by: cluster) }
 
-    /// Looks at every page of the file. O(size of the file).
+    /// Checks the integrity of every page. O(size of the file).
     package func checkFile() throws(StoreError) { try file.check() }
 
-    /// Has the channels and slots of all shards of a backup agree, in order of the shards. Each must be open, and none used by
-    /// anything else. Commits.
+    /// Makes the channels and slots of a backup's shards consistent, in shard order, and commits. All shards must be
+    /// open and otherwise unused.
     ///
-    /// - A channel goes on behind the last event that either side knows. Events between the two moments are lost where the
-    ///   target is the older one; they carry figures of clients, and the ends of leases.
-    /// - So a slot is closed whose lease has ended, or was never granted, as far as the lease's own shard knows: otherwise it
-    ///   would count against its client's cap for ever.
+    /// - A channel continues after the last event that either side counts as delivered. If the target's copy is older,
+    ///   the events in between are lost. They carry client statistics and the ends of leases.
+    /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
+    ///   count against its client's cap for ever.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
         for home in machines.keys.sorted() {
             guard let machine = machines[home] else { continue }

@@ -1,7 +1,7 @@
 import HashRing
 
 extension ShardMachine {
-    /// What one command comes to.
+    /// Dispatches a command to the store that handles it.
     func apply(_ command: Command) throws -> Outcome {
         switch command {
         case .configure(let configuration):
@@ -43,8 +43,8 @@ extension ShardMachine {
         }
     }
 
-    /// Takes events of another shard (or of this one), each once: what the watermark covers is skipped, and what follows a
-    /// gap waits for the gap to be filled.
+    /// Applies incoming events once each. Events up to the watermark are skipped. Events after a gap are ignored, and
+    /// the source sends them again.
     private func take(_ events: [OutboxEvent], from source: ShardID, first: UInt64) throws -> Outcome {
         if let covered = channels.covered(source, first: first, count: events.count) {
             let known = context.faults.contains(.repeatEvents) ? 0 : covered
@@ -54,7 +54,7 @@ extension ShardMachine {
         return .inbox(source: source, through: channels.taken(source))
     }
 
-    /// What the rest of the node needs to know after a batch, and once after opening.
+    /// The shard's summary. Called after each batch and after opening.
     public func summary() throws -> ShardSummary {
         ShardSummary(
             applied: appliedIndex, time: context.now, ready: users.readiness, outbox: channels.heads,

@@ -1,28 +1,28 @@
 import HashRing
 import ShardStore
 
-/// The whole of a shard at one index, to be sent to a replica that lacks what the log does not hold any more. Both forms open
-/// as a machine with the same digest.
+/// Snapshots: a whole shard at one index, for a replica that needs entries which were compacted. A snapshot is a file
+/// or an in-memory image. Both open as a machine with the same digest.
 extension ShardMachine {
-    /// Commits, and keeps the file as it is until ``thaw()``: whoever wants a snapshot copies it meanwhile, and the machine goes
-    /// on. O(what was applied since the last checkpoint).
+    /// Commits and keeps the file unchanged until ``thaw()``, so that it can be copied while the machine continues.
+    /// O(changes since the last checkpoint).
     ///
-    /// - Throws: ``StoreError``, above all when it is frozen already. The machine goes on as before; when the commit failed, it
-    ///   takes nothing more.
+    /// - Throws: ``StoreError``, for example if the file is already frozen. The machine stays usable unless the commit
+    ///   failed.
     public func freeze() throws -> FrozenFile {
         try commit()
         return try file.freeze()
     }
 
-    /// A snapshot was copied, or is not wanted any more.
+    /// Ends a freeze after the snapshot was copied or abandoned.
     public func thaw() { file.thaw() }
 
-    /// Whether somebody is copying the file: no checkpoint comes about then.
+    /// Whether the file is frozen. Checkpoints have no effect while it is.
     public var isFrozen: Bool { file.isFrozen }
 
-    /// Everything applied as bytes, for nodes without files. Commits.
+    /// Commits and returns the database image, for nodes without files.
     ///
-    /// - Throws: ``StoreError``; when the commit failed, the machine takes nothing more.
+    /// - Throws: ``StoreError``. If the commit failed, the machine accepts no more entries.
     public func snapshot() throws -> [UInt8] {
         try commit()
         return try file.connection.image()

@@ -1,12 +1,11 @@
 import HashRing
 import ShardStore
 
-/// One shard's state machine: takes committed entries in order, changes the tables, and says what each came to.
+/// One shard's state machine. It applies committed entries in order, changes the tables and returns their outcomes.
 ///
-/// Deterministic: two machines that applied the same log have the same tables, whenever either was restarted in between (I8).
-/// Not `Sendable`: owned and used by one thread at a time, the shard's applier.
+/// Deterministic: two machines that applied the same log have the same tables, regardless of restarts (I8). Not
+/// `Sendable`: only the shard's applier uses it, on one thread at a time.
 public final class ShardMachine {
-    /// Which shard.
     public let shard: ShardID
     /// The last entry applied, committed to the file or not.
     public private(set) var appliedIndex: UInt64
@@ -16,15 +15,15 @@ public final class ShardMachine {
     let channels: Channels
     let users: UserRole
     let home: HomeRole
-    /// After a failed apply or commit nobody knows what the open transaction holds: nothing more is taken.
+    /// Set after a failed apply or commit. The open transaction is then in an unknown state, so no more entries are
+    /// accepted.
     private var failure: (any Error)?
 
-    /// Opens or creates the shard's file; `nil` keeps it in memory. O(1) but for the open buckets and live leases, which are
-    /// read back.
+    /// Opens or creates the shard's file. With a `nil` path the shard is in memory. O(open buckets + live leases).
     ///
     /// - Parameters:
-    ///   - cluster: the cluster's id; a file that names another one is refused, one that names none is taken over.
-    ///   - creating: `false` for a file that must be there with contents: a snapshot that was received.
+    ///   - cluster: the cluster's id. A file of another cluster is refused. A file without a cluster is adopted.
+    ///   - creating: `false` if the file must already exist with contents, as a received snapshot does.
     /// - Throws: ``StoreError`` for the file, ``CommandDecodingError`` for a state of a later version.
     public convenience init(
         path: String?, shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil, creating: Bool = true
@@ -59,11 +58,11 @@ public final class ShardMachine {
     /// Rows of the shard's file written, changed and deleted since it was opened (N7).
     public var rows: UInt64 { file.connection.rows }
 
-    /// Applies entries in order. `command` is `nil` for an entry that means nothing here (empty, configuration): it only moves
-    /// ``appliedIndex``. Entries up to ``appliedIndex`` are skipped. Nothing is durable before ``checkpoint()``.
+    /// Applies entries in order and skips those up to ``appliedIndex``. `command` is `nil` for Raft's empty and
+    /// configuration entries, which only advance ``appliedIndex``. Nothing is durable before ``checkpoint()``.
     ///
-    /// - Throws: ``StoreError`` or ``CommandDecodingError``; the machine takes nothing more then, and a new one on the same
-    ///   file starts from the last ``commit()``.
+    /// - Throws: ``StoreError`` or ``CommandDecodingError``. The machine then accepts no more entries. A new machine on
+    ///   the same file starts from the last ``commit()``.
     public func apply(_ entries: [(index: UInt64, term: UInt64, command: [UInt8]?)]) throws -> AppliedBatch {
         if let failure { throw failure }
         do {
@@ -90,9 +89,9 @@ public final class ShardMachine {
         }
     }
 
-    /// Ends the open transaction: the file then holds everything applied, though not yet safe from a power loss.
+    /// Commits the open transaction. The file then holds everything applied, but is not yet safe from a power loss.
     ///
-    /// - Throws: ``StoreError``; the machine takes nothing more then, as after a failed ``apply(_:)``.
+    /// - Throws: ``StoreError``. The machine then accepts no more entries.
     public func commit() throws {
         if let failure { throw failure }
         do {
@@ -112,7 +111,7 @@ public final class ShardMachine {
         return try file.checkpoint()
     }
 
-    /// Writes what is only in memory into the tables.
+    /// Writes pending in-memory changes to the tables.
     func flush() throws {
         try context.flush()
         try channels.flush()

@@ -2,8 +2,9 @@ import ShardStore
 
 /// The tables of a shard's file, in numbered steps that are only ever appended to.
 ///
-/// A *task key* is `queue << 40 | n`: a queue is one service and lane, `n` counts its tasks in order of arrival. A bucket is
-/// the range of task keys that starts at its own key, so that no table repeats which task is in which bucket.
+/// A *task key* is `queue << 40
+/// n`: a queue is one service and lane, `n` counts its tasks in order of arrival. A bucket is the range of task keys
+/// that starts at its own key, so that no table repeats which task is in which bucket.
 enum ShardSchema {
     /// `dmcS`: marks a file as a shard's.
     static let migrations = Migrations(

@@ -1,31 +1,28 @@
 import HashRing
 
-/// What the rest of the node needs to know after a batch was applied (and once when a shard is opened).
+/// The part of a shard's state that the coordinator needs, reported after each batch and after opening.
 ///
-/// Derived from the state; replicas compute the same.
+/// It is derived from the state, so it is equal on all replicas.
 public struct ShardSummary: Hashable, Sendable {
     /// The last entry applied.
     public var applied: UInt64
     /// The shard's time: max over all stamps.
     public var time: Timestamp
-    /// What can be granted, by service and lane; only those that have anything. Sorted.
+    /// The services and lanes that have work to grant, sorted.
     public var ready: [Readiness]
     /// Undelivered outboxes, by target.
     public var outbox: [OutboxHead]
     /// Whether a durable job waits.
     public var jobs: Bool
-    /// When ``Command/purge`` next finds something.
+    /// When ``Command/purge`` next has work to do.
     public var nextPurge: Timestamp?
 
-    /// What one service and lane can grant here.
+    /// The grantable work of one service and lane.
     public struct Readiness: Hashable, Sendable {
-        /// Whose.
         public var service: ServiceName
-        /// At which priority.
         public var lane: Lane
         /// Ready buckets, and one for pending tasks that could be formed on demand.
         public var buckets: Int
-        /// Puts one together.
         public init(service: ServiceName, lane: Lane, buckets: Int) {
             self.service = service
             self.lane = lane
@@ -33,7 +30,6 @@ public struct ShardSummary: Hashable, Sendable {
         }
     }
 
-    /// Puts one together.
     public init(
         applied: UInt64, time: Timestamp, ready: [Readiness], outbox: [OutboxHead], jobs: Bool, nextPurge: Timestamp?
     ) {
@@ -48,16 +44,16 @@ public struct ShardSummary: Hashable, Sendable {
 
 /// The result of one applied batch.
 public struct AppliedBatch: Sendable {
-    /// One outcome an entry, in order. Empty entries and configurations of the log have none.
+    /// One outcome per command, in order. Raft's empty and configuration entries have none.
     public var outcomes: [AppliedOutcome]
-    /// Events that this batch put into the outbox, in order: what spares the leader a query.
+    /// The events that this batch emitted, in order. They save the leader an outbox query.
     public var emitted: [EmittedEvent]
-    /// Whose calls count since this batch, or not any more, in order.
+    /// Changes for the leader's credential cache, in order.
     public var credentials: [CredentialChange]
-    /// Leases that were granted, moved or ended, in order; after ``Command/configure(_:)`` every live one. So a leader, which
-    /// begins its term with that command, knows all of them.
+    /// The leases that were granted, changed or ended, in order. ``Command/configure(_:)`` lists all live leases. A
+    /// leader starts its term with that command, so it knows every lease.
     public var leases: [LeaseChange]
-    /// How the shard stands after the batch.
+    /// The shard's summary after the batch.
     public var summary: ShardSummary
 
     /// Results that the batch stored.
@@ -67,13 +63,10 @@ public struct AppliedBatch: Sendable {
         }
     }
 
-    /// What one entry came to.
+    /// The outcome of one entry.
     public struct AppliedOutcome: Sendable {
-        /// The entry's index.
         public var index: UInt64
-        /// What it came to.
         public var outcome: Outcome
-        /// Puts one together.
         public init(index: UInt64, outcome: Outcome) {
             self.index = index
             self.outcome = outcome
@@ -82,13 +75,10 @@ public struct AppliedBatch: Sendable {
 
     /// One event of the outbox.
     public struct EmittedEvent: Sendable {
-        /// To which shard.
         public var target: ShardID
         /// Its number in the outbox toward that shard; from 1, without gaps.
         public var number: UInt64
-        /// What is told.
         public var event: OutboxEvent
-        /// Puts one together.
         public init(target: ShardID, number: UInt64, event: OutboxEvent) {
             self.target = target
             self.number = number
@@ -96,30 +86,27 @@ public struct AppliedBatch: Sendable {
         }
     }
 
-    /// How a lease stands after an entry.
+    /// The state of a lease after an entry.
     public struct LeaseChange: Hashable, Sendable {
-        /// Which lease.
         public var lease: LeaseID
-        /// `nil`: it has ended.
+        /// `nil` if the lease has ended.
         public var term: LeaseTerm?
-        /// Puts one together.
         public init(lease: LeaseID, term: LeaseTerm?) {
             self.lease = lease
             self.term = term
         }
     }
 
-    /// How long a live lease has left.
+    /// The deadlines of a live lease.
     public struct LeaseTerm: Hashable, Sendable {
         /// When it counts as dead.
         public var deadline: Timestamp
-        /// When its users are anybody's again.
+        /// When the lease is released and its users can be leased again.
         public var graceEnd: Timestamp
         /// Whether this deadline was passed and counted.
         public var isDead: Bool
-        /// The shard's time in the entry that says so.
+        /// The shard's time at this change.
         public var time: Timestamp
-        /// Puts one together.
         public init(deadline: Timestamp, graceEnd: Timestamp, isDead: Bool, time: Timestamp) {
             self.deadline = deadline
             self.graceEnd = graceEnd
@@ -128,7 +115,6 @@ public struct AppliedBatch: Sendable {
         }
     }
 
-    /// Puts one together.
     public init(
         outcomes: [AppliedOutcome], emitted: [EmittedEvent], credentials: [CredentialChange] = [],
         leases: [LeaseChange] = [], summary: ShardSummary
@@ -141,17 +127,16 @@ public struct AppliedBatch: Sendable {
     }
 }
 
-/// A change of whose calls a shard takes: what its leader must know to refuse a stranger's call without writing it to
-/// the log.
+/// A change to the credentials that a shard accepts. The leader tracks these to refuse unauthenticated calls without
+/// writing to the log.
 public enum CredentialChange: Hashable, Sendable {
-    /// The client's calls count with this secret.
+    /// The client authenticates with this secret.
     case registered(ClientID, SecretHash)
     /// The client's calls are refused until it registers again.
     case ended(ClientID)
-    /// The client asked for a lease and there was none for it: its next request may well be as useless.
+    /// A lease request opened no slot, so the client's next request is checked before it is logged.
     case openedNothing(ClientID)
-    /// The lease on so many users is held by this client under this secret.
+    /// This client holds the lease on `users` users under this secret.
     case granted(LeaseID, ClientID, SecretHash, users: Int)
-    /// Nobody holds the lease any more.
     case leaseEnded(LeaseID)
 }

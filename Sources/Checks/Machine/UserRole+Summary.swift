@@ -1,5 +1,5 @@
 extension UserRole {
-    /// What can be granted, by service and lane, sorted.
+    /// The services and lanes that have work to grant, sorted.
     var readiness: [ShardSummary.Readiness] {
         var all: [ShardSummary.Readiness] = []
         for queue in queues.all {
@@ -11,7 +11,7 @@ extension UserRole {
         return all.sorted { ($0.service, $0.lane) < ($1.service, $1.lane) }
     }
 
-    /// What the entry under way did to leases. O(1) for each of them.
+    /// Returns the lease changes of the current entry. O(1) each.
     func takeLeaseChanges() -> [AppliedBatch.LeaseChange] {
         leases.takeChanged().map { lease in
             guard lease.state == .live else { return AppliedBatch.LeaseChange(lease: lease.id, term: nil) }
@@ -22,7 +22,7 @@ extension UserRole {
         }
     }
 
-    /// When ``purge()`` next finds something.
+    /// When ``purge()`` next has work to do.
     func nextPurge() throws -> Timestamp? {
         [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
@@ -30,7 +30,7 @@ extension UserRole {
         ].compactMap { $0 }.min()
     }
 
-    /// Forgets refusals past their time and exclusions past their end, and gives up users that were set apart; bounded.
+    /// Deletes expired refusals and exclusions, and fails users that were set apart for too long. The work is bounded.
     func purge() throws {
         try giveUpApart()
         try refusals.purge(before: now.adding(seconds: -Limits.refusalSeconds), limit: Limits.purgeRows)

@@ -1,8 +1,9 @@
-/// What one report said, as it is stored: a compact record instead of a row for each user.
+/// The stored form of a report: one compact record instead of a row per user.
 ///
-/// By position: the distance to the position before (less one) as a varint; a byte with the verdict in its low three bits,
-/// 0x08 for `followsChecker`, 0x10 for `checkedAt`, 0x20 for a note; then the moment as its distance from the report's time,
-/// and the note.
+/// For each position:
+/// - A varint: the distance from the previous position, minus one.
+/// - A byte: the verdict in the low three bits, 0x08 for `followsChecker`, 0x10 for `checkedAt`, 0x20 for a note.
+/// - If present, `checkedAt` as an offset from the report's time, then the note.
 struct ObservationRows {
     struct Row: Equatable {
         var position: Int
@@ -14,7 +15,7 @@ struct ObservationRows {
         var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
         var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
 
-        /// Whether a client that says this says the same.
+        /// Whether `result` has the same verdict and `followsChecker`.
         func agrees(with result: ReportedResult) -> Bool {
             verdict == result.verdict && followsChecker == result.followsChecker
         }

@@ -10,7 +10,7 @@ struct ObservationRecord {
     var rows: [ObservationRows.Row]
 }
 
-/// All reports, append-only, by bucket and order; what a deleted user's row said is taken out.
+/// All reports, by bucket and in order. Append-only, except that a deleted user's rows are erased.
 final class ObservationsTable {
     private let insert: Statement
     private let next: Statement
@@ -41,7 +41,7 @@ final class ObservationsTable {
         try insert.run()
     }
 
-    /// All reports on a bucket, in order; with `count`, also on those that begin within so many tasks.
+    /// The reports on the buckets that start within `count` tasks from `bucket`, in order.
     func records(of bucket: TaskKey, count: Int = 1) throws -> [ObservationRecord] {
         ofBucket.bind(1, bucket.rawValue)
         ofBucket.bind(2, bucket.rawValue + Int64(max(1, count)) - 1)
@@ -57,7 +57,7 @@ final class ObservationsTable {
         return records
     }
 
-    /// Moves what was said from position `cut` on to the bucket that begins there now.
+    /// Moves the rows at and after position `cut` to the bucket that now starts there.
     func split(_ bucket: TaskKey, at cut: Int) throws {
         for record in try records(of: bucket) {
             var moved = record.rows.filter { $0.position >= cut }
@@ -71,7 +71,7 @@ final class ObservationsTable {
         }
     }
 
-    /// Takes out everything that was said about one position.
+    /// Erases all observations of one position.
     func erase(_ position: Int, of bucket: TaskKey) throws {
         for record in try records(of: bucket) where record.rows.contains(where: { $0.position == position }) {
             rewrite.bind(1, bucket.rawValue)

@@ -1,18 +1,18 @@
 import HashRing
 
-/// How often a client was right where several clients made a verdict.
+/// How often a client agreed with verdicts that involved several clients.
 struct Judged {
     var agreeing = 0
     var judged = 0
 }
 
-/// A report while its rows are judged. Judging changes nothing but this.
+/// The working state while a report's rows are evaluated. Evaluation changes only this value.
 struct ReportInProgress {
-    /// Another account than the stored one, found under a user's name.
+    /// An account id that a client reported for a user and that differs from the stored one.
     struct FoundAccount {
         var uid: Int64
         var account: AccountID
-        /// Whether the operator is to see it.
+        /// Whether to flag the user as possibly renamed.
         var isNews: Bool
     }
 
@@ -20,23 +20,23 @@ struct ReportInProgress {
     var bucket: Bucket
     let users: BucketUsers
     let service: ServiceName
-    /// Rows taken, in the report's order.
+    /// The accepted rows, in report order.
     var rows: [ObservationRows.Row] = []
     var receipt = ReportReceipt()
     /// By position, the last row of the report that changes anything.
     var changes: [Int: Int] = [:]
     var accounts: [FoundAccount] = []
-    /// Tasks that fail: enough clients have found the same other account.
+    /// Tasks that fail because enough clients reported the same differing account id.
     var failed = 0
-    /// Rows taken, verdicts made, and verdicts that these replaced, at the verdict's raw value.
+    /// Counts of accepted rows, new verdicts and replaced verdicts, indexed by the verdict's raw value.
     var accepted = [Int](repeating: 0, count: 8)
     var verdicts = [Int](repeating: 0, count: 8)
     var replaced = [Int](repeating: 0, count: 8)
     var judged: [ClientID: Judged] = [:]
-    /// Where the other clients' statistics are kept.
+    /// The home shards of the other clients in `judged`.
     var homes: [ClientID: ShardID] = [:]
     private var earlierRows: [Int: ObservationRows.Row]?
-    /// What was said about the bucket before, by position.
+    /// Earlier observations of the bucket by position, loaded on demand.
     var said: [Int: [Testimony]]?
 
     init(lease: Lease, bucket: Bucket, users: BucketUsers, service: ServiceName) {
@@ -50,7 +50,7 @@ struct ReportInProgress {
         receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: reason))
     }
 
-    /// What the report is answered once all of its rows are judged.
+    /// The receipt, after all rows were evaluated.
     func answer(release: Bool) -> ReportReceipt {
         var answer = receipt
         answer.remaining = bucket.open
@@ -58,7 +58,7 @@ struct ReportInProgress {
         return answer
     }
 
-    /// What this lease has said about a position, in this report or before.
+    /// The row that this lease reported for a position, in this report or an earlier one.
     mutating func taken(_ position: Int, by role: UserRole) throws -> ObservationRows.Row? {
         if let row = rows.last(where: { $0.position == position }) { return row }
         let earlier = try earlierRows ?? role.rows(of: lease)

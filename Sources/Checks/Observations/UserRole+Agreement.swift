@@ -1,6 +1,6 @@
 import HashRing
 
-/// What one client said about one user, and under which lease.
+/// One client's result for one user, with its lease.
 struct Testimony {
     var client: ClientID
     var lease: LeaseID
@@ -10,7 +10,7 @@ struct Testimony {
 }
 
 extension UserRole {
-    /// What a lease said, by position; its bucket may have been split since.
+    /// The rows reported under a lease, by position. Works even if its bucket was split since.
     func rows(of lease: Lease) throws -> [Int: ObservationRows.Row] {
         var rows: [Int: ObservationRows.Row] = [:]
         for record in try observations.records(of: lease.first, count: lease.count) where record.lease == lease.number {
@@ -20,7 +20,7 @@ extension UserRole {
         return rows
     }
 
-    /// Everything that was said about a bucket, by position, in order.
+    /// All observations of a bucket by position, oldest first.
     func testimonies(of bucket: TaskKey) throws -> [Int: [Testimony]] {
         var said: [Int: [Testimony]] = [:]
         for record in try observations.records(of: bucket) {
@@ -33,7 +33,7 @@ extension UserRole {
         return said
     }
 
-    /// Everything that was said about a task, and about those it was moved from, in order.
+    /// All observations of a task and of the tasks that it was moved from, oldest first.
     func testimonies(of key: TaskKey) throws -> [Testimony] {
         var said: [Testimony] = []
         var next: TaskKey? = key
@@ -47,14 +47,14 @@ extension UserRole {
         return said
     }
 
-    /// Whether `row` completes a verdict: enough distinct clients say the same, none of them followed by the user (N14).
+    /// Whether `row` completes a verdict: enough distinct clients agree. Conditional results do not count (N14).
     func agrees(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws -> Bool {
         let key = report.bucket.first.advanced(by: row.position)
         if report.said == nil { report.said = try testimonies(of: report.bucket.first) }
         let earlier =
             report.bucket.hasEarlier ? try testimonies(of: key) : report.said?[row.position] ?? []
         guard !row.isConditional else { return false }
-        // What a client said last is what it says.
+        // Only each client's latest observation counts.
         var others: [ClientID: Testimony] = [:]
         for testimony in earlier where testimony.client != report.lease.client { others[testimony.client] = testimony }
         let agreeing = others.values.count { $0.row.verdict == row.verdict && !$0.row.isConditional }

@@ -1,5 +1,5 @@
 extension UserRole {
-    /// Takes a holder's rows, one by one; the last one ends the lease.
+    /// Applies a report row by row. The lease ends when no user remains or `release` is set.
     func report(
         _ id: LeaseID, _ client: ClientID, _ secret: SecretHash, rows: [ReportedResult], release: Bool
     ) throws -> Outcome {
@@ -27,7 +27,7 @@ extension UserRole {
         }
     }
 
-    /// What a report would come to. Changes nothing.
+    /// Previews a report without changing anything.
     func mayReport(
         _ id: LeaseID, _ client: ClientID, _ secret: SecretHash, rows: [ReportedResult], release: Bool
     ) throws -> QueryResult {
@@ -48,8 +48,8 @@ extension UserRole {
         }
     }
 
-    /// A repeated report on a lease that its holder's results ended: what it took is `replayed`. `nil` where anything else is in
-    /// it, or the lease ended in another way: then it is gone.
+    /// The receipt for a repeated report on a lease that its holder's results ended. Rows accepted earlier count as
+    /// `replayed`. Returns `nil`, meaning `leaseGone`, if the report has a new row or the lease ended in another way.
     private func repeated(_ rows: [ReportedResult], under lease: Lease) throws -> ReportReceipt? {
         guard lease.state == .done || lease.state == .releasedByReport, let bucket = try buckets.bucket(at: lease.first)
         else { return nil }
@@ -79,7 +79,7 @@ extension UserRole {
         return receipt
     }
 
-    /// What ``PlantedFault/countReplays`` does.
+    /// Implements ``PlantedFault/countReplays``.
     private func countAgain(_ replayed: Int, of lease: Lease) throws {
         guard context.faults.contains(.countReplays), replayed > 0 else { return }
         try channels.emit(
@@ -88,7 +88,7 @@ extension UserRole {
                 agreeing: 0, judged: 0, at: now), to: lease.home)
     }
 
-    /// Judges rows one by one. Nothing is written.
+    /// Evaluates the rows one by one without writing.
     private func judge(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket) throws -> ReportInProgress {
         var report = ReportInProgress(
             lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service(of: lease.first))
@@ -126,7 +126,7 @@ extension UserRole {
         if let stated = result.accountID, let known = report.users.entries[position].user?.accountID, stated != known,
             !stated.isRounded(from: known)
         {
-            // A stored id that lost its last digits is a list's fault, and still means this account.
+            // A rounded stored id is an error of the imported list and still means this account.
             guard known.isRounded(from: stated) else {
                 if try outcome.isOpen || !isMismatch(result, under: report.lease, uid: uid) {
                     report.changes[position] = row
@@ -144,7 +144,7 @@ extension UserRole {
                 checkedAt: result.checkedAt, note: result.note), &report)
     }
 
-    /// Takes one row: it makes a verdict, or the position waits for another client.
+    /// Accepts one row. It completes a verdict, or the position waits for another client.
     private func take(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws {
         let position = row.position
         report.rows.append(row)
@@ -167,7 +167,7 @@ extension UserRole {
         }
     }
 
-    /// Writes what a report took: one record, whatever its size.
+    /// Writes the accepted rows as one record, updates the counters and emits events.
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
         for found in report.accounts { try note(found, by: lease) }
         queues.count(report.service) {
@@ -215,7 +215,7 @@ extension UserRole {
         }
     }
 
-    /// Whether a name that is not in the bucket is that of a user that was, until it was deleted.
+    /// Whether `name` belongs to a user of this lease that has been deleted.
     private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
         let gone = try tombstones.deleted(name)
         guard !gone.isEmpty else { return false }

@@ -1,34 +1,34 @@
 import HashRing
 
-/// A question to one shard, answered from its applied state. Never changes anything.
+/// A read-only request to one shard, answered from its applied state.
 public enum Query: Hashable, Sendable {
-    // Home role
+    // Client store
     /// Whether the secret is that of a client that is registered here (and not unregistering).
     case authenticate(ClientID, SecretHash)
-    /// Everything that would refuse a lease before any shard is asked, and a replay by its key; commits nothing.
+    /// Previews a reservation: a refusal, a replay, or the size of the possible grant.
     case mayLease(Reservation)
-    /// Whether the registration would be taken.
+    /// Whether the registration would be accepted.
     case mayRegister(ClientID, Registration)
-    /// Which registration would end, unless there is something against it. A client may repeat the call while it is ending.
+    /// The generation that an unregistration would end, or a refusal. A client may repeat the call while it is ending.
     case mayUnregister(ClientID, by: EndingCause)
     case client(ClientID)
     case clients(Page)
     case activity(ClientID, from: Timestamp?, to: Timestamp?, Page)
-    /// Open slots: what the client holds, or may hold.
+    /// The client's open slots.
     case slots(ClientID)
-    /// What a new leader must take up again.
+    /// The unfinished work that a new leader resumes.
     case openWork
 
-    // User role
+    // Task store
     /// A live lease as its holder sees it, checked against client and secret.
     case lease(LeaseID, ClientID, SecretHash)
     /// Whether a renewal would move the deadline.
     case mayRenew(LeaseID, ClientID, SecretHash)
-    /// What a report would come to.
+    /// Previews a report without changing anything.
     case mayReport(LeaseID, ClientID, SecretHash, rows: [ReportedResult], release: Bool)
-    /// A lease as it was granted, whatever became of it (for a replay by key), or as it lives now.
+    /// A lease as it was granted, regardless of its current state. Used for replays.
     case leaseAsGranted(LeaseID, ClientID)
-    /// The live ones of these, as their holder sees them.
+    /// Those of the given leases that are live and belong to the client.
     case leases([LeaseID], ClientID)
     case users(UserFilter, Page)
     case user(ScreenName, asOf: Timestamp?)
@@ -36,21 +36,20 @@ public enum Query: Hashable, Sendable {
     case counts(ServiceName)
     case export(ServiceName, Page)
 
-    // Either
+    // The whole shard
     /// Events for `target` after number `after`.
     case outbox(target: ShardID, after: UInt64, limit: Int)
     case statistics
     case digest
 }
 
-/// A bounded part of a listing. `after` is what an earlier answer gave as `next`; opaque outside this module.
+/// A request for one page of a listing. Cursors are opaque outside this module.
 public struct Page: Hashable, Sendable {
-    /// Where the part before ended; `nil` begins.
+    /// The `next` cursor of the previous page; `nil` for the first page.
     public var after: [UInt8]?
-    /// Items at most.
+    /// The maximum number of items.
     public var limit: Int
 
-    /// Puts one together.
     public init(after: [UInt8]? = nil, limit: Int) {
         self.after = after
         self.limit = limit
@@ -59,18 +58,17 @@ public struct Page: Hashable, Sendable {
 
 /// Which users to list; `nil` means any.
 public struct UserFilter: Hashable, Sendable {
-    /// As this service sees them.
+    /// The service whose tasks are shown.
     public var service: ServiceName
     /// Only those in this state.
     public var state: TaskState?
     /// Only those whose task is in this lane.
     public var lane: Lane?
-    /// Folded.
+    /// A name prefix in lower case.
     public var prefix: String?
-    /// Only those under whose name a client found another account.
+    /// Only users with an account mismatch.
     public var possiblyRenamed: Bool
 
-    /// A filter.
     public init(
         service: ServiceName, state: TaskState? = nil, lane: Lane? = nil, prefix: String? = nil,
         possiblyRenamed: Bool = false
@@ -83,14 +81,14 @@ public struct UserFilter: Hashable, Sendable {
     }
 }
 
-/// What a query found.
+/// The result of a query.
 public enum QueryResult: Hashable, Sendable {
     case refused(CheckRefusal)
-    /// The caller is who it says, and may do what it asked about.
+    /// The caller is authenticated and the action is allowed.
     case authenticated
-    /// Nothing stands against a lease; what a reserve would say of cap and slots.
+    /// The reservation would not be refused. Contains the preview of its answer.
     case mayLease(ReserveAnswer)
-    /// What tells a client's present registration from those before and after it.
+    /// The generation of the client's current registration.
     case registration(generation: UInt64)
     case client(ClientRecord)
     case clients(Listing<ClientRecord>)
@@ -110,21 +108,20 @@ public enum QueryResult: Hashable, Sendable {
     case digest([UInt8])
 }
 
-/// A part of a listing. `next` is `nil` at the end; a part may hold fewer items than its limit (even none) and still go on.
+/// One page of a listing. `next` is `nil` on the last page. Other pages may also be short, or even empty.
 public struct Listing<Item: Hashable & Sendable>: Hashable, Sendable {
     /// The items, in order.
     public var items: [Item]
-    /// The cursor of the next part.
+    /// The cursor of the next page.
     public var next: [UInt8]?
 
-    /// Puts one together.
     public init(items: [Item], next: [UInt8]?) {
         self.items = items
         self.next = next
     }
 }
 
-/// What a leader takes up again after a change of leader or a restart.
+/// The unfinished work that a new leader resumes.
 public struct OpenWork: Hashable, Sendable {
     /// A slot whose last ask has no committed outcome: to be fenced at its shard, then settled.
     public var undecided: [ClientSlot]
@@ -134,31 +131,27 @@ public struct OpenWork: Hashable, Sendable {
     public var outbox: [OutboxHead]
     /// Whether a durable job waits.
     public var jobs: Bool
-    /// What was counted of networks that belong to this shard.
+    /// The stored usage of the networks that belong to this shard.
     public var sources: [SourceRecord]
 
-    /// A slot and whose it is.
+    /// A slot with its client.
     public struct ClientSlot: Hashable, Sendable {
-        /// Whose.
         public var client: ClientID
         /// The ask that has no committed outcome.
         public var ask: SlotAsk
-        /// Puts one together.
         public init(client: ClientID, ask: SlotAsk) {
             self.client = client
             self.ask = ask
         }
     }
 
-    /// A client on its way out.
+    /// A client that is being unregistered.
     public struct Ending: Hashable, Sendable {
-        /// Who.
         public var client: ClientID
-        /// Of which registration.
+        /// The registration that is being ended.
         public var generation: UInt64
         /// Slots still to be cancelled.
         public var open: [SlotAsk]
-        /// Puts one together.
         public init(client: ClientID, generation: UInt64, open: [SlotAsk]) {
             self.client = client
             self.generation = generation
@@ -166,7 +159,6 @@ public struct OpenWork: Hashable, Sendable {
         }
     }
 
-    /// Puts one together.
     public init(
         undecided: [ClientSlot], ending: [Ending], outbox: [OutboxHead], jobs: Bool, sources: [SourceRecord] = []
     ) {
@@ -180,14 +172,12 @@ public struct OpenWork: Hashable, Sendable {
 
 /// The undelivered events of an outbox toward one target: numbers `first` to `last`, without gaps.
 public struct OutboxHead: Hashable, Sendable {
-    /// Toward which shard.
     public var target: ShardID
-    /// The first that is not acknowledged.
+    /// The first unacknowledged event.
     public var first: UInt64
-    /// The last that was emitted.
+    /// The last emitted event.
     public var last: UInt64
 
-    /// Puts one together.
     public init(target: ShardID, first: UInt64, last: UInt64) {
         self.target = target
         self.first = first

@@ -1,8 +1,6 @@
 /// A user in a listing, as one service sees it.
 public struct UserListItem: Hashable, Sendable {
-    /// Who.
     public var user: UserReference
-    /// Where the current task stands.
     public var state: TaskState
     /// In which lane; `nil` when unmarked.
     public var lane: Lane?
@@ -11,7 +9,6 @@ public struct UserListItem: Hashable, Sendable {
     /// Why the task failed, if it did.
     public var failure: TaskFailure?
 
-    /// An item.
     public init(user: UserReference, state: TaskState, lane: Lane?, attempt: Int, failure: TaskFailure? = nil) {
         self.failure = failure
         self.user = user
@@ -23,7 +20,6 @@ public struct UserListItem: Hashable, Sendable {
 
 /// Everything known of a user.
 public struct UserRecord: Hashable, Sendable {
-    /// Who.
     public var user: UserReference
     /// When the user was added.
     public var addedAt: Timestamp
@@ -33,22 +29,18 @@ public struct UserRecord: Hashable, Sendable {
     public var verdicts: [VerdictRecord]
     /// A client found another account under the name: the user was possibly renamed, or the stored id is wrong.
     public var possiblyRenamed: Bool
-    /// What clients found since the id was last corrected; empty unless `possiblyRenamed`.
+    /// The mismatches reported since the id was last corrected. Empty unless `possiblyRenamed`.
     public var accountMismatches: [AccountMismatch]
 
     /// The current task of one service.
     public struct TaskRecord: Hashable, Sendable {
-        /// Which service.
         public var service: ServiceName
-        /// Where it stands.
         public var state: TaskState
-        /// In which lane.
         public var lane: Lane
         /// Attempts that were begun.
         public var attempt: Int
         /// Why it failed, if it did.
         public var failure: TaskFailure?
-        /// A task.
         public init(
             service: ServiceName, state: TaskState, lane: Lane, attempt: Int, failure: TaskFailure? = nil
         ) {
@@ -60,7 +52,6 @@ public struct UserRecord: Hashable, Sendable {
         }
     }
 
-    /// Puts one together.
     public init(
         user: UserReference, addedAt: Timestamp, tasks: [TaskRecord], verdicts: [VerdictRecord], possiblyRenamed: Bool,
         accountMismatches: [AccountMismatch] = []
@@ -74,18 +65,14 @@ public struct UserRecord: Hashable, Sendable {
     }
 }
 
-/// Another account than the stored one, as a client found it under a user's name.
+/// An account id that a client reported for a user and that differs from the stored one.
 public struct AccountMismatch: Hashable, Sendable {
-    /// What the client found.
     public var account: AccountID
-    /// Who found it.
     public var client: ClientID
-    /// Under which lease.
     public var lease: LeaseID
-    /// When it said so.
+    /// When it was reported.
     public var at: Timestamp
 
-    /// A mismatch.
     public init(account: AccountID, client: ClientID, lease: LeaseID, at: Timestamp) {
         self.account = account
         self.client = client
@@ -94,24 +81,21 @@ public struct AccountMismatch: Hashable, Sendable {
     }
 }
 
-/// What the system believed of a user for a time, and from whom.
+/// A verdict with its period of validity and its sources.
 public struct VerdictRecord: Hashable, Sendable {
-    /// For which service.
     public var service: ServiceName
-    /// What was believed.
     public var verdict: Verdict
-    /// Said only by clients that the user follows.
+    /// Whether only clients that the user follows reported it.
     public var conditional: Bool
-    /// Since when.
+    /// When the verdict became valid.
     public var validFrom: Timestamp
-    /// `nil`: still.
+    /// `nil` while the verdict is current.
     public var validTo: Timestamp?
-    /// Whose observations made it.
+    /// The clients whose observations made the verdict.
     public var clients: [ClientID]
-    /// Under which leases, in the order of `clients`.
+    /// Their leases, in the order of `clients`.
     public var leases: [LeaseID]
 
-    /// Puts one together.
     public init(
         service: ServiceName, verdict: Verdict, conditional: Bool, validFrom: Timestamp, validTo: Timestamp?,
         clients: [ClientID], leases: [LeaseID]
@@ -128,36 +112,27 @@ public struct VerdictRecord: Hashable, Sendable {
 
 /// One event in the trace of a user or the activity of a client. `kind` is camelCase; only what applies is set.
 public struct EventRecord: Hashable, Sendable {
-    /// When.
     public var at: Timestamp
-    /// What happened.
     public var kind: String
-    /// For which service.
     public var service: ServiceName?
-    /// By or to which client.
     public var client: ClientID?
-    /// Under which lease.
     public var lease: LeaseID?
-    /// Further facts, as name and text, in a fixed order (`verdict`, `lane`, `attempt`, `reason`, `fault`, `count`, ...).
+    /// Further facts, as name and text, in a fixed order (`verdict`, `lane`, `attempt`, `reason`, `fault`, `count`,
+    /// ...).
     public var details: [Detail]
 
-    /// One further fact.
+    /// A named value.
     public struct Detail: Hashable, Sendable {
-        /// What it is called.
         public var name: String
-        /// What it is.
         public var value: Value
-        /// Puts one together.
         public init(name: String, value: Value) {
             self.name = name
             self.value = value
         }
     }
 
-    /// Text, a number or yes and no.
     public enum Value: Hashable, Sendable { case text(String), number(Int), flag(Bool) }
 
-    /// Puts one together.
     public init(
         at: Timestamp, kind: String, service: ServiceName? = nil, client: ClientID? = nil, lease: LeaseID? = nil,
         details: [Detail] = []
@@ -183,17 +158,16 @@ public struct ShardCounts: Hashable, Sendable {
     public var leased = 0
     /// Tasks with a verdict.
     public var done = 0
-    /// Tasks whose attempts are used up.
+    /// Tasks that failed; see ``TaskFailure``.
     public var failed = 0
     /// Users that were deleted and not added again.
     public var deleted = 0
-    /// Users of whatever service under whose name a client found another account.
+    /// Users with an account mismatch, over all services.
     public var possiblyRenamed = 0
     /// Users by their current verdict.
     public var byVerdict: [VerdictCount] = []
     /// When the task that waits longest was marked.
     public var oldestWaiting: Timestamp?
-    /// Nothing yet.
     public init() {}
 }
 
@@ -203,26 +177,22 @@ public struct ShardStatistics: Hashable, Sendable {
     public var users = 0
     /// All services together; users that no service marked are `unmarked`.
     public var tasks = ShardCounts()
-    /// By service, those that have any task.
+    /// The counts of each service that has tasks.
     public var services: [ServiceCounts] = []
     /// Clients whose home this shard is, by state, in the order of ``ClientState``.
     public var clients: [ClientStateCount] = []
-    /// Leases that live now.
     public var leasesLive = 0
-    /// Since the shard was made.
+    /// The total since the shard was created.
     public var leasesGranted: UInt64 = 0
-    /// Rows of reports that were taken.
+    /// The total of accepted report rows.
     public var resultsAccepted: UInt64 = 0
     /// When those rows were accepted.
     package var history = ResultHistory()
 
     /// The counts of one service.
     public struct ServiceCounts: Hashable, Sendable {
-        /// Which service.
         public var service: ServiceName
-        /// Its counts.
         public var counts: ShardCounts
-        /// Puts one together.
         public init(service: ServiceName, counts: ShardCounts) {
             self.service = service
             self.counts = counts
@@ -231,36 +201,29 @@ public struct ShardStatistics: Hashable, Sendable {
 
     /// How many clients are in one state.
     public struct ClientStateCount: Hashable, Sendable {
-        /// Which state.
         public var state: ClientState
-        /// How many.
         public var count: Int
-        /// Puts one together.
         public init(state: ClientState, count: Int) {
             self.state = state
             self.count = count
         }
     }
-    /// Nothing yet.
     public init() {}
 }
 
 /// One user of an export.
 public struct ExportRow: Hashable, Sendable {
-    /// Who.
     public var user: UserReference
-    /// Where the current task stands.
     public var state: TaskState
     /// The current verdict, conditional or not.
     public var verdict: Verdict?
     /// Whether the verdict holds only under a condition.
     public var conditional: Bool
-    /// Since when it holds.
+    /// When the verdict became valid.
     public var validFrom: Timestamp?
-    /// Whose observations made it.
+    /// The clients whose observations made the verdict.
     public var clients: [ClientID]
 
-    /// Puts one together.
     public init(
         user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
         clients: [ClientID]

@@ -1,5 +1,5 @@
 extension UserRole {
-    /// Tasks of one service by state, users by verdict, and who waits longest.
+    /// One service's tasks by state, users by verdict, and oldest waiting time.
     func counts(_ service: ServiceName) throws -> ShardCounts {
         let kept = queues.counts[service] ?? ServiceCounts()
         var counts = ShardCounts()
@@ -19,7 +19,7 @@ extension UserRole {
         return counts
     }
 
-    /// Everything together, for the node's totals.
+    /// The shard's totals over all services.
     func statistics() throws -> ShardStatistics {
         var statistics = ShardStatistics()
         statistics.users = totals.users

@@ -8,14 +8,14 @@ extension UserRole {
         }
     }
 
-    /// A lease as it was granted (or as it lives), to whom it belongs.
+    /// A lease as it was granted. Only its own client may see it.
     func leaseAsGranted(_ id: LeaseID, _ client: ClientID) throws -> QueryResult {
         guard let lease = try leases.find(id) else { return .refused(.leaseGone) }
         guard lease.client == client else { return .refused(.notYours) }
         return .lease(try record(lease, asGranted: true))
     }
 
-    /// The live ones of these that belong to the client.
+    /// Those of the given leases that are live and belong to the client.
     func leases(_ ids: [LeaseID], _ client: ClientID) throws -> QueryResult {
         var records: [LeaseRecord] = []
         for id in ids {

@@ -36,7 +36,7 @@ extension UserRole {
         return .export(Listing(items: items, next: next))
     }
 
-    /// The next users to look at, and the cursor behind them; `nil` at the end.
+    /// The next users to scan and the cursor after them. The cursor is `nil` at the end.
     private func scan(
         _ page: Page, prefix: String?, limit: Int = Limits.usersPerScan
     ) throws -> (rows: [UserRow], next: [UInt8]?) {

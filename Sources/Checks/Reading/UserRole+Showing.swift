@@ -26,12 +26,12 @@ extension UserRole {
                     ? try currentMismatches(of: user.uid).filter { $0.account != user.account } : []))
     }
 
-    /// A leased task that was marked urgent meanwhile is shown as what it was marked for.
+    /// The lane shown in the API. A task that was marked urgent while leased is shown as urgent.
     func shownLane(_ standing: TaskStanding) -> Lane {
         standing.outcome.isWaiting && standing.outcome.raised ? .urgent : lane(of: standing.key)
     }
 
-    /// How one service sees a user.
+    /// The list item of a user for one service.
     func item(_ user: UserRow, _ reference: UserReference, service: ServiceName) throws -> UserListItem {
         guard let key = try latest(from: user.last, service: service) else {
             return UserListItem(user: reference, state: .unmarked, lane: nil, attempt: 0)

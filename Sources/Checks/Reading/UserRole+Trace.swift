@@ -1,5 +1,5 @@
 extension UserRole {
-    /// Everything that happened to a user, in order: derived from what is stored, so that no event is written twice.
+    /// A user's events in order. They are derived from the other tables and not stored separately.
     func trace(_ name: ScreenName, _ page: Page) throws -> QueryResult {
         guard let user = try users.find(name) else { return .refused(.unknownUser) }
         var events = [EventRecord(at: user.added, kind: "added")]
@@ -50,7 +50,7 @@ extension UserRole {
                 let account = EventRecord.Detail(name: "accountID", value: .text(mismatch.account.text))
                 events.append(event("accountMismatch", mismatch.at, [account]))
             }
-            // A user that was held again had waited again; whoever held it last has decided, if anybody has.
+            // Only the last lease can have produced the verdict. After each earlier lease the user was requeued.
             let isLast = number == holders.count - 1
             if let ended = lease.ended, !isLast || bucket[position].verdict == nil {
                 switch lease.state {
@@ -85,7 +85,7 @@ extension UserRole {
 }
 
 extension Listing {
-    /// A part of a list that is at hand as a whole; the cursor is a position in it.
+    /// One page of an in-memory list. The cursor is an index.
     init(all: [Item], _ page: Page) throws {
         var start = 0
         if let cursor = page.after {

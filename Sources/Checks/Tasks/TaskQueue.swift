@@ -5,7 +5,7 @@ struct TaskQueue {
     let lane: Lane
     /// The number of the next task.
     var next = 0
-    /// Everything below is in a bucket.
+    /// Bucket formation has processed all tasks below this number.
     var formed = 0
     /// Of `formed..<next`, those neither moved nor deleted.
     var waiting = 0
@@ -13,7 +13,7 @@ struct TaskQueue {
     var lastArrival = Timestamp(milliseconds: 0)
 }
 
-/// Tasks of one service by state, and users by verdict. Kept in the same apply as what they count.
+/// One service's tasks by state and users by verdict. Updated in the same apply as the tasks.
 struct ServiceCounts: Equatable {
     /// Live users that this service ever marked.
     var marked = 0

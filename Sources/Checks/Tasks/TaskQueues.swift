@@ -36,7 +36,6 @@ final class TaskQueues {
         }
     }
 
-    /// Reads and changes one queue.
     subscript(id: Int) -> TaskQueue {
         get { all[id - 1] }
         set {
@@ -48,7 +47,7 @@ final class TaskQueues {
     /// The queue of a service and lane, if anything was ever marked for it.
     func find(_ marking: Marking) -> Int? { ids[marking] }
 
-    /// The queue of a service and lane, made when it is the first time.
+    /// The queue of a service and lane. Creates it on first use.
     func queue(_ marking: Marking) throws -> Int {
         if let id = ids[marking] { return id }
         let id = all.count + 1
@@ -62,13 +61,13 @@ final class TaskQueues {
         return id
     }
 
-    /// Changes what is counted of one service.
+    /// Updates the counters of one service.
     func count(_ service: ServiceName, _ change: (inout ServiceCounts) -> Void) {
         change(&counts[service, default: ServiceCounts()])
         changedServices.insert(service)
     }
 
-    /// Writes what is only in memory, in a fixed order.
+    /// Writes pending changes in a deterministic order.
     func flush() throws {
         for id in changedQueues.sorted() {
             let queue = self[id]

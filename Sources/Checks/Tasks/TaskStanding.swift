@@ -1,9 +1,8 @@
-/// Where one task stands: derived from its bucket, or from its mark while it waits for one.
+/// The status of a task, derived from its bucket, or from its mark if it has no bucket yet.
 struct TaskStanding {
     var key: TaskKey
-    /// Its bucket and place; `nil` while it waits for one.
+    /// The task's bucket and position; `nil` if it has no bucket yet.
     var bucket: (bucket: Bucket, position: Int)?
-    /// What became of it: waiting, a verdict, moved, deleted, failed.
     var outcome: PositionOutcome
 
     var state: TaskState {
@@ -21,7 +20,6 @@ struct TaskStanding {
 }
 
 extension UserRole {
-    /// Where a task stands.
     func standing(of key: TaskKey) throws -> TaskStanding {
         if key.number < queues[key.queue].formed, let bucket = try buckets.bucket(containing: key),
             let position = bucket.position(of: key)
@@ -37,7 +35,7 @@ extension UserRole {
         return TaskStanding(key: key, bucket: nil, outcome: outcome)
     }
 
-    /// The user's last task of a service, from `key` back.
+    /// The user's latest task of a service, searching backward from `key`.
     func latest(from key: TaskKey?, service: ServiceName) throws -> TaskKey? {
         var next = key
         while let key = next {
@@ -47,7 +45,7 @@ extension UserRole {
         return nil
     }
 
-    /// All tasks of a user, the last first.
+    /// All tasks of a user, newest first.
     func chain(from key: TaskKey?) throws -> [Task] {
         var chain: [Task] = []
         var next = key
@@ -58,7 +56,7 @@ extension UserRole {
         return chain
     }
 
-    /// The verdict that counts for a user before the task at `key`, going back from its `previous`.
+    /// The user's latest verdict for a service, searching backward from the task `previous`.
     func verdict(from previous: TaskKey?, service: ServiceName) throws -> Verdict? {
         var next = try latest(from: previous, service: service)
         while let key = next {

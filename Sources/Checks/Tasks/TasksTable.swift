@@ -1,6 +1,6 @@
 import ShardStore
 
-/// The tasks, append-only in order of arrival, and when runs of them arrived.
+/// The tasks in order of arrival, append-only. Consecutive tasks with the same arrival time share one `arrivals` row.
 final class TasksTable {
     private let insert: Statement
     private let select: Statement
@@ -58,7 +58,7 @@ final class TasksTable {
         try setMark.run()
     }
 
-    /// From `key` on, tasks of its queue arrived at `at`.
+    /// Records the arrival time of `key` and the following tasks of its queue.
     func arrived(_ key: TaskKey, at: Timestamp) throws {
         insertArrival.bind(1, key.rawValue)
         insertArrival.bind(2, at.milliseconds)

@@ -1,6 +1,6 @@
 extension UserRole {
-    /// Gives a waiting task of the normal lane the urgent one. A leased task stays where it is (nobody else may get it); its
-    /// priority counts if that lease ends without a verdict.
+    /// Moves a waiting task from the normal to the urgent lane. A leased task must not be leased twice, so it moves
+    /// only if its lease ends without a verdict.
     func raise(_ key: TaskKey, user: UserRow) throws {
         guard lane(of: key) == .normal else { return }
         let standing = try standing(of: key)
@@ -27,7 +27,7 @@ extension UserRole {
         }
     }
 
-    /// The urgent task that takes the place of a moved one.
+    /// Appends the urgent task that replaces a moved one.
     func appendUrgent(_ user: UserRow, _ service: ServiceName) throws {
         let queue = try queues.queue(Marking(service: service, lane: .urgent))
         let key = try append(uid: user.uid, to: queue, previous: user.last)

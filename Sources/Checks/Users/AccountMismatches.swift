@@ -1,7 +1,7 @@
 import ShardStore
 
-/// What clients found under a user's name instead of the stored account, and when an operator corrected that: one row for each
-/// client, with its last word.
+/// Account ids that clients reported and that differ from the stored ones. There is one row per user and client with
+/// the latest report, and one for the operator's latest correction.
 final class AccountMismatches {
     static let table = """
         CREATE TABLE account_mismatches(
@@ -10,7 +10,7 @@ final class AccountMismatches {
         ) STRICT, WITHOUT ROWID;
         """
 
-    /// Stands for the operator where a client's id would be; no client has it.
+    /// The client id in the operator's row. No real client has it.
     private static let byOperator = ClientID(rawValue: 0)
 
     private let insert: Statement
@@ -36,12 +36,12 @@ final class AccountMismatches {
         try write(uid, mismatch.client, mismatch.account, mismatch.lease.bytes, mismatch.at)
     }
 
-    /// An operator gave the user this account.
+    /// Records that an operator corrected the user's account id.
     func correct(_ uid: Int64, to account: AccountID, at: Timestamp) throws {
         try write(uid, Self.byOperator, account, [], at)
     }
 
-    /// What clients found, in order.
+    /// The mismatches that clients reported, oldest first.
     func all(of uid: Int64) throws -> [AccountMismatch] {
         try rows(of: uid).compactMap { row in
             LeaseID(bytes: row.lease[...]).map {
@@ -99,11 +99,11 @@ extension UserRole {
             AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: now), to: user.uid)
     }
 
-    /// What another account under a user's name means for the task: this client has done its part, and another one looks. When
-    /// enough clients that do finish buckets have found the same account, the task has failed, visibly, until the id is corrected.
+    /// Evaluates a row with a differing account id. The position counts as reported and waits for another client. When
+    /// enough proven clients report the same id, the task fails until an operator corrects the id.
     ///
-    /// If an operator has corrected the id since the lease was granted, its holder was asked about the wrong account. That says
-    /// nothing about the right one: the user waits as if nobody had looked.
+    /// If the id was corrected after the lease was granted, the client compared against the old id. Its mismatch then
+    /// does not count, and the user keeps waiting.
     func judgeMismatch(_ account: AccountID, _ position: Int, _ report: inout ReportInProgress) throws {
         let uid = report.users.entries[position].uid
         let lease = report.lease
@@ -122,12 +122,12 @@ extension UserRole {
         }
     }
 
-    /// Whether the holder of a lease was asked about the account that is stored now.
+    /// Whether the lease was granted after the last correction of the account id.
     private static func isCurrent(_ lease: Lease, since corrected: Timestamp?) -> Bool {
         corrected.map { lease.granted > $0 } ?? true
     }
 
-    /// What clients found that were asked about the account that is stored now.
+    /// The mismatches from leases that were granted after the last correction.
     func currentMismatches(of uid: Int64) throws -> [AccountMismatch] {
         let corrected = try mismatches.correction(of: uid)?.at
         return try mismatches.all(of: uid).filter { mismatch in
@@ -135,15 +135,15 @@ extension UserRole {
         }
     }
 
-    /// Whether a client repeats what an ended lease of its has said already.
+    /// Whether `result` repeats a mismatch that was already reported under this lease.
     func isMismatch(_ result: ReportedResult, under lease: Lease, uid: Int64) throws -> Bool {
         try mismatches.all(of: uid).contains { $0.lease == lease.id && $0.account == result.accountID }
     }
 
-    /// Compares the account id of an operator's list with the stored one: it fills a gap, completes an id that lost digits, and
-    /// replaces another one only if that is asked for. An id never loses digits.
+    /// Merges an imported account id into a user. It fills a missing id or completes a rounded one. It replaces a
+    /// different id only if `replacing` is set. A rounded id never replaces the exact one.
     ///
-    /// - Returns: the user as it is now; `nil` when the ids differ.
+    /// - Returns: the updated user, or `nil` if the ids conflict.
     func joined(_ user: UserRow, _ account: AccountID, replacing: Bool) throws -> UserRow? {
         if let known = user.account {
             if account.isRounded(from: known) { return user }
@@ -163,7 +163,7 @@ extension UserRole {
         return try users.find(uid: user.uid)
     }
 
-    /// A waiting task that was set apart for its account is one like others again, also while it is leased.
+    /// Clears a waiting task's mismatch and returns its bucket to normal leasing, even while it is leased.
     private func putBack(_ key: TaskKey) throws {
         guard case (var bucket, let position)? = try standing(of: key).bucket, bucket[position].isMismatched else {
             return
@@ -186,8 +186,8 @@ extension UserRole {
         try buckets.save(bucket)
     }
 
-    /// A user whose account was corrected gets another chance: failed tasks begin anew, and the clients that found the other
-    /// account may have it again.
+    /// Retries a user whose account id was corrected. Failed tasks are requeued, and the clients that reported a
+    /// mismatch may lease the user again.
     private func checkAgain(_ user: UserRow) throws {
         let reporters = Set(try mismatches.all(of: user.uid).map(\.client)).sorted()
         var seen: Set<ServiceName> = []

@@ -1,13 +1,13 @@
 import Cryptography
 import ShardStore
 
-/// What stays of deleted users: a keyed hash of the name, so that nobody can tell which names are in it without the key.
+/// Markers of deleted users. Names are stored as keyed hashes, so they cannot be identified without the key.
 final class Tombstones {
     private let key: AuthenticationKey
     private let insert: Statement
     private let generation: Statement
     private let byUID: Statement
-    /// Whether there is any; spares the hashing while nobody was ever deleted.
+    /// Whether the table has rows. Avoids hashing until the first deletion.
     private var any: Bool
 
     init(_ connection: Connection, key: [UInt8]) throws {

@@ -69,7 +69,7 @@ extension UserRole {
         return .marked(tally)
     }
 
-    /// Marks users again whose task is over; a running task is joined.
+    /// Creates new tasks for users whose task has ended. An unfinished task is kept.
     func recheck(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
         if let refusal = refusal(for: marking) { return .refused(refusal) }
         let queue = try queues.queue(marking)
@@ -89,7 +89,7 @@ extension UserRole {
         return .rechecked(tally)
     }
 
-    /// Marking is refused for a service that is not there or takes no new work.
+    /// Refuses marking for an unknown or revoked service.
     func refusal(for marking: Marking) -> CheckRefusal? {
         guard let service = context.service(marking.service) else { return .unknownService }
         return service.state == .revoked ? .revokedService : nil
@@ -133,7 +133,7 @@ extension UserRole {
         return true
     }
 
-    /// Puts a new task at the end of a queue. What counts it is the caller's.
+    /// Appends a task to a queue. The caller updates the service's counters.
     @discardableResult
     func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
         var queue = queues[id]
@@ -149,7 +149,7 @@ extension UserRole {
         return key
     }
 
-    /// Drops the names in memory of every bucket that the user is in.
+    /// Evicts every bucket that contains the user from the cache.
     func forgetNames(of user: UserRow) throws {
         for task in try chain(from: user.last) {
             if let bucket = try standing(of: task.key).bucket?.bucket { remembered.forget(bucket.first) }

@@ -1,6 +1,6 @@
 extension UserRole {
-    /// Deletes what is known of a user: name, observations, verdicts. What stays is an empty row that keeps its tasks'
-    /// ranges whole, and a keyed hash.
+    /// Deletes a user's name, observations and verdicts. A tombstone remains, and an empty row that keeps task ranges
+    /// contiguous.
     func delete(_ name: ScreenName) throws -> Outcome {
         guard let user = try users.find(name) else { return .refused(.unknownUser) }
         let chain = try chain(from: user.last)

@@ -1,9 +1,9 @@
 import ShardStore
 
-/// A shard as keeper of users: their tasks, buckets, leases and observations.
+/// The users of a shard with their tasks, buckets, leases and observations.
 ///
-/// Each command has its file, `UserRole+…`. What is in memory (queues, ready buckets, live leases, exclusions, names of
-/// granted buckets) can be rebuilt from the tables alone and never decides differently from them.
+/// The in-memory state (queues, ready buckets, live leases, exclusions, cached names) can be rebuilt from the tables
+/// and always leads to the same decisions as they do.
 final class UserRole {
     let context: ShardContext
     let channels: Channels
@@ -18,9 +18,9 @@ final class UserRole {
     let observations: ObservationsTable
     let exclusions: Exclusions
     let jobs: JobsTable
-    /// What can be granted, by queue.
+    /// The grantable buckets of each queue.
     var ready: [Int: ReadyBuckets] = [:]
-    /// What can be granted user by user only, by queue.
+    /// The buckets of each queue that were set apart. Their users are granted one by one.
     var apart: [Int: ReadyBuckets] = [:]
     var remembered = RememberedBuckets()
     var totals: UserTotals
@@ -54,7 +54,7 @@ final class UserRole {
 
     var now: Timestamp { context.now }
 
-    /// Writes what is only in memory.
+    /// Writes pending in-memory changes to the tables.
     func flush() throws {
         try queues.flush()
         if totals != savedTotals {
@@ -63,7 +63,7 @@ final class UserRole {
         }
     }
 
-    /// The settings of a service; those of a service that is not known any more are the defaults.
+    /// The settings of a service, or the defaults if it is unknown.
     func settings(_ service: ServiceName) -> ServiceSettings { context.service(service)?.settings ?? ServiceSettings() }
 
     func platform(of service: ServiceName) -> Platform { context.service(service)?.platform ?? .x }

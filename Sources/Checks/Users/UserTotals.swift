@@ -6,9 +6,9 @@ struct UserTotals: Equatable {
     private var handles = 0
     /// Users that were deleted and not added again.
     var deleted = 0
-    /// Of `users`, those that no service ever marked.
+    /// Users that no service has marked.
     var unmarked = 0
-    /// Of `users`, those under whose name a client found another account.
+    /// Users with an account mismatch.
     var possiblyRenamed = 0
     var leasesGranted = 0
     var resultsAccepted = 0

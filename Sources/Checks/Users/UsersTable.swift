@@ -7,7 +7,7 @@ struct UserRow {
     var name: ScreenName?
     var account: AccountID?
     var added: Timestamp
-    /// The user's last task, of whatever service.
+    /// The user's latest task, of any service.
     var last: TaskKey?
     var generation: Int64
     /// A result named another account id.
@@ -104,7 +104,7 @@ final class UsersTable {
         return rows
     }
 
-    /// Names and account ids only, of neighbours: what granting a bucket reads.
+    /// The names and account ids of consecutive users. A grant needs no other columns.
     func references(_ uids: ClosedRange<Int64>) throws -> [BucketUsers.Entry] {
         references.bind(1, uids.lowerBound)
         references.bind(2, uids.upperBound)
@@ -127,7 +127,7 @@ final class UsersTable {
         try setLast.run()
     }
 
-    /// Gives a user an account, about which nobody has said anything yet.
+    /// Sets the account id and clears `possiblyRenamed`.
     func setAccount(_ uid: Int64, _ account: AccountID) throws {
         setAccount.bind(1, uid)
         Self.bind(setAccount, 2, account)
@@ -140,7 +140,7 @@ final class UsersTable {
         try setFlags.run()
     }
 
-    /// Takes everything personal out of a row.
+    /// Erases the personal data of a row.
     func empty(_ uid: Int64) throws {
         empty.bind(1, uid)
         try empty.run()

@@ -1,4 +1,4 @@
-/// What a client says it can do. Counts are users, not buckets: a part-filled bucket costs what it holds.
+/// A client's declared capacity. It counts users, not buckets, so a partly filled bucket uses less of it.
 public struct Capability: Hashable, Sendable {
     /// Users it can check in a window.
     public var usersPerWindow: Int
@@ -9,7 +9,7 @@ public struct Capability: Hashable, Sendable {
     /// The services it works for; `nil`: all.
     public var services: [ServiceName]?
 
-    /// What is left out of a registration: 180 users in 900 s, as many leases as the service allows, all services.
+    /// The defaults apply to fields that a registration omits.
     public init(
         usersPerWindow: Int = 180, windowSeconds: Int = 900, maxBuckets: Int? = nil, services: [ServiceName]? = nil
     ) {
@@ -37,9 +37,8 @@ public enum ClientFault: UInt8, Hashable, Sendable, CaseIterable {
     case malformed = 4
 }
 
-/// A client as it is shown.
+/// A client as the API shows it.
 public struct ClientRecord: Hashable, Sendable {
-    /// Its identity.
     public var id: ClientID
     /// Its screen name as it was given.
     public var screenName: String
@@ -47,18 +46,15 @@ public struct ClientRecord: Hashable, Sendable {
     public var state: ClientState
     /// Why it is throttled or quarantined.
     public var reason: String?
-    /// Set once, for ever.
+    /// Never changes.
     public var firstRegisteredAt: Timestamp
     /// The last registration.
     public var lastRegisteredAt: Timestamp
-    /// The last call that left a trace.
+    /// The time of the last recorded call.
     public var lastAccessAt: Timestamp
-    /// What it can do.
     public var capability: Capability
-    /// What it did.
     public var statistics: ClientStatistics
 
-    /// A record.
     public init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,
         lastRegisteredAt: Timestamp, lastAccessAt: Timestamp, capability: Capability, statistics: ClientStatistics
@@ -75,19 +71,19 @@ public struct ClientRecord: Hashable, Sendable {
     }
 }
 
-/// What a client did. Always `assigned = done + released + held` (I4).
+/// A client's counters. Always `assigned = done + released + held` (I4).
 public struct ClientStatistics: Hashable, Sendable {
     /// Buckets granted to it.
     public var bucketsAssigned = 0
     /// Buckets that it finished.
     public var bucketsDone = 0
-    /// Counted once a bucket, at its deadline; the bucket is still held until it is done or released.
+    /// Buckets that passed their deadline, each counted once. A dead bucket is still held until it is done or released.
     public var bucketsDead = 0
     /// Buckets that ended unfinished.
     public var bucketsReleased = 0
-    /// Buckets whose lease lives.
+    /// Buckets with a live lease.
     public var bucketsHeld = 0
-    /// Accepted results by verdict, in the order of ``Verdict``'s raw values; verdicts that never came are left out.
+    /// Accepted results by verdict, in raw value order. Zero counts are omitted.
     public var usersByVerdict: [VerdictCount] = []
     /// Rows for users that were not in the bucket.
     public var unassignedUser = 0
@@ -99,23 +95,19 @@ public struct ClientStatistics: Hashable, Sendable {
     public var malformed = 0
     /// Users granted within the last window of the capability.
     public var usersInWindow = 0
-    /// Of its results on which a verdict was made by several clients, those that agreed with it.
+    /// The results in `judged` that agreed with the verdict.
     public var agreeing = 0
-    /// Its results on which a verdict was made by several clients.
+    /// The client's results for verdicts that involved several clients.
     public var judged = 0
 
-    /// Nothing done yet.
     public init() {}
 }
 
-/// How many results said a verdict.
+/// The number of results with one verdict.
 public struct VerdictCount: Hashable, Sendable {
-    /// Which verdict.
     public var verdict: Verdict
-    /// How often.
     public var count: Int
 
-    /// A count.
     public init(verdict: Verdict, count: Int) {
         self.verdict = verdict
         self.count = count

@@ -35,7 +35,8 @@ public struct AccountID: Hashable, Sendable, CustomStringConvertible {
     /// The id.
     public var description: String { text }
 
-    /// Whether this is `exact` with its last digits lost: spreadsheets and JavaScript keep 15 to 17 of them and write zeros.
+    /// Whether this is `exact` with its last digits lost: spreadsheets and JavaScript keep 15 to 17 of them and write
+    /// zeros.
     ///
     /// Two accounts are never that close: they would be made in the same millisecond.
     public func isRounded(from exact: AccountID) -> Bool {
@@ -67,9 +68,7 @@ public struct ClientID: Hashable, Comparable, Sendable, CustomStringConvertible 
         rawValue = value
     }
 
-    /// By number.
     public static func < (lhs: ClientID, rhs: ClientID) -> Bool { lhs.rawValue < rhs.rawValue }
-    /// The digits.
     public var description: String { String(rawValue) }
 }
 
@@ -97,21 +96,17 @@ public struct Timestamp: Hashable, Comparable, Sendable {
     /// Milliseconds since 1970-01-01 UTC.
     public let milliseconds: Int64
 
-    /// From milliseconds since 1970-01-01 UTC.
     public init(milliseconds: Int64) { self.milliseconds = milliseconds }
 
     /// This moment moved by whole seconds.
     public func adding(seconds: Int) -> Timestamp { Timestamp(milliseconds: milliseconds + Int64(seconds) * 1000) }
 
-    /// Earlier first.
     public static func < (lhs: Timestamp, rhs: Timestamp) -> Bool { lhs.milliseconds < rhs.milliseconds }
 }
 
-/// What a proposer drew for one command: 128 random bits from which apply derives every choice it makes.
+/// 128 random bits that the proposer adds to a command. Apply derives all its random choices from them.
 public struct Draw: Hashable, Sendable {
-    /// The bits.
     public let rawValue: UInt128
 
-    /// From 128 random bits.
     public init(rawValue: UInt128) { self.rawValue = rawValue }
 }

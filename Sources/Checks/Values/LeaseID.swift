@@ -1,16 +1,15 @@
 import HashRing
 
-/// Names one lease for ever and *is* its fence: every write names it and apply compares it.
+/// The unique id of a lease. It is also the fencing token: every write names it and apply compares it.
 ///
-/// The shard that holds the bucket, then 128 bits that nobody can guess. Its text is 24 characters of base64url; since 18
-/// bytes fill 24 characters exactly, there is one spelling only.
+/// It consists of the bucket's shard and 128 unguessable bits. The text form is 24 characters of base64url. 18 bytes
+/// fill them exactly, so each id has only one spelling.
 public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The shard that grants and holds the lease.
     public let shard: ShardID
     /// The unguessable part.
     public let secret: UInt128
 
-    /// A lease of `shard`.
     public init(shard: ShardID, secret: UInt128) {
         self.shard = shard
         self.secret = secret
@@ -21,7 +20,7 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
         (lhs.shard, lhs.secret) < (rhs.shard, rhs.secret)
     }
 
-    /// The 18 bytes behind the text: shard, then secret, big endian.
+    /// The binary form, 18 bytes: shard, then secret, big endian.
     public var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(18)

@@ -1,20 +1,19 @@
-/// A kind of check, as a value: what a plug-in is here. Created and changed at run time.
+/// A kind of check. Services are data, created and changed at run time.
 public struct Service: Hashable, Sendable {
     /// Whether the service forms and grants buckets.
     public enum State: String, Hashable, Sendable, CaseIterable { case active, paused, revoked }
 
-    /// What a result says.
+    /// The kind of result.
     public enum Schema: String, Hashable, Sendable { case verdict }
 
     /// `[a-z][a-z0-9-]{0,31}`.
     public let name: ServiceName
-    /// What a result says; never changes.
+    /// Never changes.
     public let schema: Schema
     /// The platform whose users it checks; never changes.
     public let platform: Platform
     /// Whether it forms and grants buckets.
     public var state: State
-    /// Everything that can be set.
     public var settings: ServiceSettings
 
     /// A service.
@@ -29,7 +28,6 @@ public struct Service: Hashable, Sendable {
 
 /// The name of a service: `[a-z][a-z0-9-]{0,31}`.
 public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// The name itself.
     public let text: String
 
     /// `nil` when the name does not follow the rule.
@@ -48,9 +46,7 @@ public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertib
     /// The same check for users of Bluesky.
     package static let dmcheckBluesky = ServiceName(stored: "dmcheck-bluesky")
 
-    /// By name.
     public static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
-    /// The name.
     public var description: String { text }
 }
 
@@ -60,7 +56,7 @@ public struct ServiceSettings: Hashable, Sendable {
     public var bucketSize = 180
     /// How long a lease lasts before it must be renewed.
     public var leaseSeconds = 1200
-    /// How long after its deadline a dead lease may still deliver.
+    /// How long after its deadline a dead lease still accepts results.
     public var graceSeconds = 300
     /// How long a lease may last in all, however often it is renewed.
     public var maxLeaseSeconds = 7200
@@ -70,7 +66,7 @@ public struct ServiceSettings: Hashable, Sendable {
     public var maxAttempts = 5
     /// A task that waits longer raises the alarm of N8.
     public var maxWaitSeconds = 86400
-    /// What is formed within the same so many seconds is one epoch.
+    /// The length of an epoch. Buckets formed in one epoch are granted in random order.
     public var epochSeconds = 600
     /// How long a client that gave a bucket back is not given its users again.
     public var coolDownSeconds = 3600
@@ -83,7 +79,6 @@ public struct ServiceSettings: Hashable, Sendable {
     /// Accounts with more connections are skipped.
     public var maxConnections = 1000
 
-    /// The defaults.
     public init() {}
 }
 
@@ -98,12 +93,11 @@ public struct ClusterSettings: Hashable, Sendable {
         public var enabled = true
         /// The share of ended buckets that may have died, in thousandths (apply has no floating point).
         public var deadShareThousandths = 500
-        /// Ended buckets before the share says anything.
+        /// The number of ended buckets required before the dead share is evaluated.
         public var minimumBuckets = 10
-        /// How many times its cap a client may be refused in a window for asking faster than it can check.
+        /// The allowed number of refusals for a full usage window, per window, as a multiple of the client's cap.
         public var windowFactor = 3
 
-        /// The defaults.
         public init() {}
     }
 
@@ -122,20 +116,18 @@ public struct ClusterSettings: Hashable, Sendable {
     /// When a client counts as malfunctioning.
     public var malfunction = Malfunction()
 
-    /// The defaults.
     public init() {}
 }
 
-/// What every shard must know of the registry to apply commands alone: all services and the settings, at one version.
+/// The part of the registry that shards need to apply commands: all services and the settings, at one version.
 public struct DomainConfiguration: Hashable, Sendable {
-    /// The registry's version that this is; a shard ignores an older one.
+    /// The registry version. A shard ignores an older configuration.
     public var version: UInt64
     /// All services, by name.
     public var services: [Service]
     /// The cluster's settings.
     public var settings: ClusterSettings
 
-    /// A configuration.
     public init(version: UInt64, services: [Service], settings: ClusterSettings) {
         self.version = version
         self.services = services

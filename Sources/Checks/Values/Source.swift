@@ -1,7 +1,7 @@
-/// Where a connection or a call comes from, as far as limits count it: an IPv4 address, or the /64 network of an IPv6
-/// address, because one host usually has a whole /64 to choose its address from.
+/// The network of a caller, as limits count it: an IPv4 address, or the /64 of an IPv6 address, because one host
+/// usually controls a whole /64.
 ///
-/// 64 bits, so that it can be stored and sent as a number.
+/// It has 64 bits, so it can be stored and sent as a number.
 public struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The first half of an IPv6 address. IPv4 addresses lie in `0000::/8`, which is reserved and has no hosts.
     package let rawValue: UInt64
@@ -16,7 +16,7 @@ public struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
         rawValue = address.ipv4.map { Self.ipv4Prefix | UInt64($0) } ?? address.high
     }
 
-    /// - Parameter address: as a socket gives it, without a port. `nil` when it is no address.
+    /// Parses an IP address without a port. Returns `nil` if it is invalid.
     package init?(_ address: String) {
         guard let address = InternetAddress(address) else { return nil }
         self.init(address)
@@ -29,7 +29,6 @@ public struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
             : InternetAddress.groups(rawValue) + "::/64"
     }
 
-    /// By number.
     public static func < (left: Source, right: Source) -> Bool { left.rawValue < right.rawValue }
 }
 
@@ -44,14 +43,12 @@ package struct InternetAddress: Hashable, Sendable, CustomStringConvertible {
     /// `64:ff9b::/96`, behind which a translator puts IPv4 hosts that reach an IPv6 server (RFC 6052).
     private static let translatedPrefix: UInt64 = 0x0064_FF9B << 32
 
-    /// - Parameters:
-    ///   - high: The first eight bytes of an IPv6 address.
-    ///   - low: The others.
+    /// An IPv6 address from its first and last eight bytes.
     package init(high: UInt64, low: UInt64) { (self.high, self.low) = (high, low) }
 
     package init(ipv4: UInt32) { self.init(high: 0, low: Self.mappedPrefix | UInt64(ipv4)) }
 
-    /// - Parameter text: `192.0.2.7`, `2001:db8::7`, `fe80::7%eth0`. `nil` when it is no address.
+    /// Parses `192.0.2.7`, `2001:db8::7` or `fe80::7%eth0`. Returns `nil` if the text is not an address.
     package init?(_ text: some StringProtocol) {
         guard text.utf8.count <= Self.longestText else { return nil }
         let address = text.prefix { $0 != "%" }
@@ -69,7 +66,7 @@ package struct InternetAddress: Hashable, Sendable, CustomStringConvertible {
         self.init(high: groups[..<4].reduce(0) { $0 << 16 | $1 }, low: groups[4...].reduce(0) { $0 << 16 | $1 })
     }
 
-    /// The IPv4 address that this is, maps or translates.
+    /// The IPv4 address, if this is a mapped or translated one.
     package var ipv4: UInt32? {
         let isMapped = high == 0 && low >> 32 == Self.mappedPrefix >> 32
         let isTranslated = high == Self.translatedPrefix && low >> 32 == 0
@@ -124,10 +121,10 @@ package struct InternetAddress: Hashable, Sendable, CustomStringConvertible {
 /// A range of addresses in CIDR notation: `10.0.0.0/8`, `2001:db8::/32`, or one address.
 package struct AddressRange: Hashable, Sendable {
     private let first: InternetAddress
-    /// Bits that an address shares with ``first``, of 128.
+    /// The prefix length, out of 128 bits.
     private let length: Int
 
-    /// `nil` when it is no range.
+    /// Returns `nil` if the text is not a valid range.
     package init?(_ text: String) {
         let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         guard let first = InternetAddress(parts[0]) else { return nil }

@@ -1,10 +1,10 @@
-/// What a network was shown and has reported within the hour: the account of its budget of unreported users.
+/// A network's use of its budget: the users shown to it and reported by it within the last hour.
 ///
-/// Kept in bins of five minutes, each of which counts until its last moment has left the hour: at most 13 pairs of numbers,
-/// and never too few users counted.
+/// Each bin covers five minutes and counts until its end is an hour old. So there are at most 13 bins, and the count of
+/// shown users is never too low.
 public struct SourceUse: Hashable, Sendable {
     struct Bin: Hashable, Sendable {
-        /// The time since 1970 in lengths of a bin.
+        /// The start of the bin, in bin lengths since 1970.
         var number: Int64
         /// Users that were shown then and are not reported yet.
         var unreported: Int
@@ -13,7 +13,7 @@ public struct SourceUse: Hashable, Sendable {
 
     private static let binMilliseconds: Int64 = 300_000
     private static let binsPerHour: Int64 = 12
-    /// A result is worth so many users besides its own: whoever reports what it sees never comes to the end of the budget.
+    /// The extra budget that each result earns. A network that reports its users never runs out.
     private static let creditPerResult = 2
 
     private(set) var bins: [Bin] = []
@@ -21,7 +21,7 @@ public struct SourceUse: Hashable, Sendable {
     package init() {}
     init(bins: [Bin]) { self.bins = bins }
 
-    /// From this moment on it says nothing any more.
+    /// When the last bin expires.
     package var end: Timestamp {
         let last = bins.last?.number ?? 0
         return Timestamp(milliseconds: (last + 1 + Self.binsPerHour) * Self.binMilliseconds)
@@ -43,7 +43,8 @@ public struct SourceUse: Hashable, Sendable {
         bins[bin].unreported += users
     }
 
-    /// Counts results. Each takes a user off those that are not reported, the oldest first: what is left counts the longest.
+    /// Counts results. Each removes one unreported user, oldest first, so the remaining ones count for as long as
+    /// possible.
     package mutating func report(_ users: Int, at now: Timestamp) {
         guard users > 0 else { return }
         let bin = current(at: now)
@@ -51,7 +52,7 @@ public struct SourceUse: Hashable, Sendable {
         settle(users, in: bins.indices)
     }
 
-    /// Takes off users that were counted beforehand and were not shown after all.
+    /// Removes users that were counted in advance but not shown.
     package mutating func takeBack(_ users: Int) { settle(users, in: bins.indices.reversed()) }
 
     private mutating func settle(_ users: Int, in order: some Sequence<Int>) {
@@ -63,7 +64,7 @@ public struct SourceUse: Hashable, Sendable {
         }
     }
 
-    /// The bin of this moment; forgets those that have left the hour.
+    /// The index of the current bin. Drops expired bins.
     private mutating func current(at now: Timestamp) -> Int {
         let number = max(bins.last?.number ?? 0, now.milliseconds / Self.binMilliseconds)
         bins.removeAll { $0.number + 1 + Self.binsPerHour <= number }
@@ -72,11 +73,10 @@ public struct SourceUse: Hashable, Sendable {
     }
 }
 
-/// What is kept of one network.
+/// The stored usage of one network.
 public struct SourceRecord: Hashable, Sendable {
-    /// Which network.
     package var source: Source
-    /// Empty: nothing is to be kept any more.
+    /// Empty usage deletes the record.
     package var use: SourceUse
 
     package init(source: Source, use: SourceUse) {
@@ -85,7 +85,7 @@ public struct SourceRecord: Hashable, Sendable {
     }
 }
 
-/// The network, how many bins, then each: its distance from the one before, what is not reported, what is.
+/// Layout: network, bin count, then for each bin its distance from the previous one, `unreported` and `reported`.
 extension SourceRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.varint(source.rawValue)

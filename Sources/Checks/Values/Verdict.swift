@@ -1,8 +1,8 @@
-/// What one look-up found. The raw value is the outcome's byte in a bucket's record: append only.
+/// The result of one look-up. The raw values are stored in buckets: never renumber them.
 public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     /// The account accepts direct messages from the checker.
     case dm = 1
-    /// It does not.
+    /// The account does not accept them.
     case nonDM = 2
     /// The look-up came to no conclusion; it ends the task like any other.
     case unknown = 3
@@ -25,13 +25,13 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// `nonexistent`.
+    /// The length of `nonexistent`.
     private static let longestName = 11
 
     /// The verdict of that name in the interface, if any.
     public init?(name: String) {
-        // Asked for every row of a report: no array of all cases, no search. A stranger writes the name, and comparing a
-        // long text of combining marks takes quadratic time: its length is looked at first.
+        // This runs for every row of a report, so it avoids `allCases`. The length is checked first because the name is
+        // untrusted, and comparing a long text of combining marks takes quadratic time.
         guard name.utf8.count <= Self.longestName else { return nil }
         switch name {
         case "dm": self = .dm
@@ -55,7 +55,7 @@ extension Verdict {
     }
 }
 
-/// How soon a task is wanted.
+/// The priority of a task.
 public enum Lane: UInt8, Hashable, Comparable, Sendable, CaseIterable {
     case normal = 0
     case urgent = 1
@@ -73,26 +73,25 @@ public enum Lane: UInt8, Hashable, Comparable, Sendable, CaseIterable {
         }
     }
 
-    /// Normal before urgent.
     public static func < (lhs: Lane, rhs: Lane) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
-/// Why a task failed. Stored: append only.
+/// Why a task failed. The raw values are stored: never renumber them.
 public enum TaskFailure: UInt8, Hashable, Sendable, CaseIterable {
-    /// Leases on it expired too often under clients that do finish buckets.
+    /// Its leases expired too often under proven clients.
     case attempts = 0
-    /// No client that finishes buckets reported it within the service's longest wait.
+    /// It was set apart and got no result within `maxWaitSeconds`.
     case noProvenClient = 1
-    /// It was reported again and again, and no verdict came of it.
+    /// Repeated reports produced no verdict.
     case noAgreement = 2
     /// The name belongs to another account than the stored one: the operator corrects the id, or deletes the user.
     case accountMismatch = 3
 
-    /// As the interface has it.
+    /// The name in the interface.
     public var name: String { "\(self)" }
 }
 
-/// Where a task stands.
+/// The stage of a task.
 public enum TaskState: String, Hashable, Sendable, CaseIterable {
     case unmarked, pending, bucketed, leased, done, failed
 }

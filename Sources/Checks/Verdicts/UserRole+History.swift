@@ -1,6 +1,6 @@
 extension UserRole {
-    /// What the system believed of a user, for one service or all, oldest first: derived from the observations, so that a
-    /// re-run adds and nothing is overwritten (I7).
+    /// A user's verdicts for one service or all, oldest first. They are derived from the observations, so a recheck
+    /// adds to the history and overwrites nothing (I7).
     func history(of user: UserRow, service: ServiceName? = nil) throws -> [VerdictRecord] {
         let chain = try chain(from: user.last).reversed()
         var histories: [ServiceName: VerdictHistory] = [:]
@@ -9,7 +9,7 @@ extension UserRole {
             let name = self.service(of: task.key)
             if let service, service != name { continue }
             guard let (bucket, position) = try standing(of: task.key).bucket else { continue }
-            // A task that was moved to the urgent lane before it had a bucket says nothing, and must not name its service.
+            // Tasks without a bucket were skipped above: they have no observations and must not add their service.
             if histories[name] == nil { order.append(name) }
             var history = histories[name] ?? VerdictHistory(service: name, faults: context.faults)
             for testimony in try testimonies(of: bucket.first)[position] ?? [] {
@@ -24,12 +24,12 @@ extension UserRole {
     }
 }
 
-/// Folds what was said about one user for one service into verdicts with their time of validity.
+/// Folds the observations of one user and service into verdicts with periods of validity.
 struct VerdictHistory {
     let service: ServiceName
     let faults: PlantedFaults
     private(set) var records: [VerdictRecord] = []
-    /// What was said in the task under way; by client, the last word.
+    /// Each client's latest observation in the current task.
     private var said: [Testimony] = []
     private var decided = false
 
@@ -38,7 +38,7 @@ struct VerdictHistory {
         self.faults = faults
     }
 
-    /// The next testimony of the task under way.
+    /// Adds the next observation of the current task.
     mutating func take(_ testimony: Testimony, redundancy: Int) {
         guard !decided else { return }
         said.removeAll { $0.client == testimony.client }
@@ -47,7 +47,7 @@ struct VerdictHistory {
         let agreeing = said.filter { $0.row.verdict == testimony.row.verdict && !$0.row.isConditional }
         guard agreeing.count >= max(1, redundancy) else { return }
         decided = true
-        // A verdict closes what was believed before, whether that held or held only under a condition.
+        // A verdict closes all earlier ones, including conditional ones.
         let ending = faults.contains(.keepVerdicts) ? [] : records.indices.filter { records[$0].validTo == nil }
         for index in ending { records[index].validTo = testimony.at }
         records.append(
@@ -70,7 +70,7 @@ struct VerdictHistory {
                 clients: [testimony.client], leases: [testimony.lease]))
     }
 
-    /// The next testimony belongs to a new run.
+    /// Ends the current task. Later observations belong to a recheck.
     mutating func endTask() {
         said = []
         decided = false
