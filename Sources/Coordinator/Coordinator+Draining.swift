@@ -1,23 +1,23 @@
 import Checks
 import HashRing
 
-/// How far a node has come in stopping.
+/// The stage of a node's shutdown.
 enum Ending: Hashable, Sendable {
     case none
-    /// Leadership goes to others while everything is served, so that nobody waits for an election.
+    /// Leaderships are being transferred while requests are still served, so that no caller waits for an election.
     case handingOver(until: Duration, drainsThen: Bool)
     case handedOver
-    /// Nothing new is begun.
+    /// New requests are refused.
     case draining
 }
 
 extension Coordinator {
-    /// SIGTERM, first part; or the beginning of the second.
+    /// The first stage of shutdown: transfers leaderships. With `drainsThen`, draining follows.
     mutating func handOver(drainsThen: Bool) {
         let until = node.now.monotonic + Limits.handoverPatience
         switch node.ending {
         case .none:
-            // Said first: whoever takes over must not hand leadership back to where the ring would have it.
+            // Announce the departure first, so that new leaders do not transfer leadership back.
             node.leaveGossip()
         case .handedOver where drainsThen: break
         case .handingOver(let until, false) where drainsThen:
@@ -41,7 +41,7 @@ extension Coordinator {
         }
     }
 
-    /// SIGTERM, second part: what is new is refused, and what is under way is answered.
+    /// The second stage of shutdown: refuses new requests and finishes pending ones.
     mutating func drain() { handOver(drainsThen: true) }
 
     private mutating func close() {

@@ -44,7 +44,7 @@ extension Coordinator {
         node.events.append((asked.ticket.conversation, .answer(asked.ticket.step, answer)))
     }
 
-    /// Everything whose time has come.
+    /// Runs all timers that are due.
     mutating func takeDueWork() {
         while let work = node.timers.takeDue(at: node.now.monotonic) { take(due: work) }
     }
@@ -52,7 +52,7 @@ extension Coordinator {
     private mutating func take(due work: TimedWork) {
         switch work {
         case .group(let key):
-            // A timer that an earlier one has replaced means nothing.
+            // Ignore a timer that was replaced by an earlier one.
             guard let position = node.position(of: key), let timer = node.groups[position].timer,
                 timer <= node.now.monotonic
             else { return }
@@ -61,7 +61,7 @@ extension Coordinator {
         case .request(let request):
             guard let id = node.requests.conversation(of: request) else { return }
             node.refuse(request, .timeout(conversations[id]?.delivery ?? .unknown))
-            // Its caller may do the opposite now: nothing more is begun for it.
+            // The caller may now make the opposite call, so the operation must start nothing new.
             node.events.append((id, .abandoned))
         case .conversation(let id): node.events.append((id, .due))
         case .settlements(let home): node.sendSettlements(of: home)

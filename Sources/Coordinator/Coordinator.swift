@@ -3,21 +3,21 @@ import Consensus
 import DequeModule
 import HashRing
 
-/// One node's brain: a synchronous state machine that is told what happens and at what time, and says what to do.
+/// The decision logic of a node: a synchronous state machine that takes inputs with the time and returns effects.
 ///
-/// It owns no thread, has no clock and never waits for a disk. The same inputs at the same times with the same random
-/// words give the same effects (I9). After each call carry out the effects in their order, and call again at
-/// ``nextDeadline`` at the latest, with ``Input/tick``.
+/// It owns no thread, has no clock and never waits for a disk. The same inputs, times and random numbers give the same
+/// effects (I9). After each call, execute the effects in order. Call again with ``Input/tick`` no later than
+/// ``nextDeadline``.
 ///
-/// Inside, each request is a *conversation* with the shards it concerns (a state advanced by events), over this node's
-/// Raft groups where it leads them and by calls to their leaders elsewhere. What conversations want of a shard is gathered
-/// and handed to consensus once a call, so that a burst of inputs costs one persist effect a group.
+/// Each request runs as an *operation*, a small state machine that talks to shards. It uses the local Raft group if
+/// this node leads a shard, and a remote call otherwise. Proposals are batched once per call, so a burst of inputs
+/// costs one persist effect per group.
 public struct Coordinator: Sendable {
     var node: NodeState
     var conversations: [ConversationID: any Conversation] = [:]
 
-    /// A node as it was found on disk: groups with their logs, the registry's image, the shards' summaries. `restored`
-    /// has group 0 first and then the groups of the shards that it holds, in order. Call ``start(now:using:)`` next.
+    /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
+    /// Call ``start(now:using:)`` next.
     public init(_ restored: RestoredNode, now: Moment, using random: inout some RandomNumberGenerator) {
         self.init(restored, faults: [], now: now, using: &random)
     }
@@ -35,12 +35,13 @@ public struct Coordinator: Sendable {
             preconditionFailure("the registry's image is of a later version than this program, or damaged")
         }
         node.registry = registry
-        // A newcomer's image tells it where everyone is; its replica learns the same from the log.
+        // A new member uses its join image only until its replica has caught up from the log.
         if image.applied > .zero { node.replicated = registry }
         node.registryImage = image.applied
     }
 
-    /// Stands for election at once wherever this node is the only voter; elsewhere it waits to hear of a leader first.
+    /// Starts the node. It campaigns at once in groups where it is the only voter, and waits for a leader in the
+    /// others.
     public mutating func start(now: Moment, using random: inout some RandomNumberGenerator) -> [Effect] {
         node.read(now)
         if node.registry.version > 0 {
@@ -48,7 +49,7 @@ public struct Coordinator: Sendable {
             node.followRegistry(since: Registry())
         }
         for position in node.groups.indices where node.groups[position].raft != nil {
-            // Where others vote too, whoever waits least asks first: a node that comes back disturbs nobody.
+            // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
             if node.groups[position].isAlone { node.groups[position].raft?.campaign(now: now.monotonic) }
             node.touch(position)
         }
@@ -56,14 +57,14 @@ public struct Coordinator: Sendable {
         return work(using: &random)
     }
 
-    /// Takes one input.
+    /// Handles one input.
     public mutating func handle(
         _ input: Input, now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
         handle([input], now: now, using: &random)
     }
 
-    /// Takes a burst of inputs in order and returns the effects of all of them together.
+    /// Handles a burst of inputs in order and returns their combined effects.
     public mutating func handle(
         _ inputs: [Input], now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
@@ -79,7 +80,7 @@ public struct Coordinator: Sendable {
     /// The registry as this node has applied it.
     public var registry: Registry { node.registry }
 
-    /// Where this node has a shard by the ring of the registry that it goes by.
+    /// The shard's placement on this node's ring.
     package func placement(of shard: ShardID) -> [NodeID] { node.ring.placement(of: shard) }
 
     /// How many groups this node leads, the registry's among them, as far as it knows.
@@ -93,7 +94,7 @@ public struct Coordinator: Sendable {
     /// What consensus found broken; ends the process but with a planted fault.
     package var broken: String? { node.groups.lazy.compactMap { $0.raft?.broken }.first }
 
-    /// Lets conversations and consensus work until neither has anything left to do now.
+    /// Runs operations and Raft groups until neither has work left.
     private mutating func work(using random: inout some RandomNumberGenerator) -> [Effect] {
         repeat {
             beginReleased()

@@ -3,7 +3,6 @@ import HashRing
 
 /// The cluster as this node sees it.
 public struct ClusterView: Hashable, Sendable {
-    /// Its id.
     public var id: String
     /// The registry's version.
     public var registryVersion: UInt64
@@ -13,39 +12,34 @@ public struct ClusterView: Hashable, Sendable {
     public var members: [Member]
     /// Every shard, in order.
     public var shards: [Shard]
-    /// The version of the membership that the ring was made of.
+    /// The registry version from which the ring was built.
     public var ringVersion: UInt64
-    /// Whether every shard is where the ring wants it.
+    /// Whether every shard is at its target placement.
     public var balanced: Bool
     /// Whether every shard has a leader.
     public var healthy: Bool
-    /// Shards of which a voter does not answer.
+    /// The number of shards with a dead or missing voter.
     public var underReplicated: Int
 
-    /// A member's place in the cluster, as the registry says it.
+    /// A member's state in the registry.
     public enum MemberState: String, Hashable, Sendable { case joining, active, draining, lost }
-    /// What gossip believes of a member.
+    /// A member's liveness according to gossip.
     public enum Health: String, Hashable, Sendable { case alive, suspect, dead }
     /// Whether a replica votes.
     public enum ReplicaRole: String, Hashable, Sendable { case voter, learner }
 
-    /// One member.
     public struct Member: Hashable, Sendable {
-        /// Its name, for people.
         public var name: String
-        /// Its id.
         public var id: NodeID
-        /// Where clients reach it.
+        /// The address for clients.
         public var http: String
-        /// Where peers reach it.
+        /// The address for peers.
         public var peer: String
-        /// Its place in the cluster.
         public var state: MemberState
-        /// What gossip believes of it.
         public var health: Health
-        /// Where it stands.
+        /// The failure zone. Replicas are spread over zones.
         public var zone: String
-        /// Its share of the shards against others.
+        /// The node's relative share of the shards.
         public var weight: Int
         /// Shards of which it holds a replica.
         public var shards: Int
@@ -53,7 +47,6 @@ public struct ClusterView: Hashable, Sendable {
         public var leaders: Int
         /// How far its clock is from its peers' median.
         public var clockOffsetMilliseconds: Int
-        /// Puts one together.
         public init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int
@@ -72,21 +65,18 @@ public struct ClusterView: Hashable, Sendable {
         }
     }
 
-    /// One shard.
     public struct Shard: Hashable, Sendable {
-        /// Its id.
         public var id: ShardID
-        /// Who leads it, as far as this node knows.
+        /// The leader, if one is known.
         public var leader: NodeID?
         /// Its leader's term.
         public var term: UInt64
         /// Its replicas, in order of nodes.
         public var replicas: [Replica]
-        /// Where the ring wants it; the preferred leader first.
+        /// The target placement, with the preferred leader first.
         public var target: [NodeID]
-        /// What is being changed now, if anything.
+        /// The current change of replicas, if any.
         public var move: Move?
-        /// Puts one together.
         public init(
             id: ShardID, leader: NodeID?, term: UInt64, replicas: [Replica], target: [NodeID], move: Move? = nil
         ) {
@@ -101,28 +91,25 @@ public struct ClusterView: Hashable, Sendable {
 
     /// A change of a shard's replicas that is under way, or waits.
     public struct Move: Hashable, Sendable {
-        /// What it is at.
         public enum Stage: String, Hashable, Sendable {
             /// A replica is being made.
             case adding
-            /// A learner takes over what there is.
+            /// A learner is catching up.
             case copying
             /// Voters change.
             case joint
-            /// Leadership is to move.
+            /// Leadership is being transferred.
             case leading
-            /// A replica is being given up.
+            /// A replica is being removed.
             case removing
-            /// It cannot go on: a node that it needs is not alive.
+            /// The move is blocked by an unreachable node.
             case waiting
         }
-        /// Where to.
+        /// The destination node.
         public var to: NodeID?
-        /// What it is at.
         public var stage: Stage
         /// 0 to 100 while copying.
         public var percent: Int?
-        /// Puts one together.
         public init(to: NodeID?, stage: Stage, percent: Int? = nil) {
             self.to = to
             self.stage = stage
@@ -132,15 +119,12 @@ public struct ClusterView: Hashable, Sendable {
 
     /// One replica of a shard.
     public struct Replica: Hashable, Sendable {
-        /// Who holds it.
         public var node: NodeID
-        /// Whether it votes.
         public var role: ReplicaRole
         /// The last entry it has applied.
         public var applied: UInt64
         /// Its contents' digest, when asked for.
         public var digest: [UInt8]?
-        /// Puts one together.
         public init(node: NodeID, role: ReplicaRole, applied: UInt64, digest: [UInt8]? = nil) {
             self.node = node
             self.role = role
@@ -149,7 +133,6 @@ public struct ClusterView: Hashable, Sendable {
         }
     }
 
-    /// Puts one together.
     public init(
         id: String, registryVersion: UInt64, stateVersion: Int, members: [Member], shards: [Shard], ringVersion: UInt64,
         balanced: Bool, healthy: Bool, underReplicated: Int

@@ -3,43 +3,43 @@ import Consensus
 import HashRing
 import Membership
 
-/// Everything that happens to a node.
+/// An input to the coordinator.
 public enum Input: Sendable {
     /// Time passed; due by ``Coordinator/nextDeadline`` at the latest.
     case tick
     case request(RequestID, Request)
-    /// Another node passed a client's request on, because this one leads what it is about.
+    /// A client's request that another node forwarded to this node as the shard's leader.
     case forwarded(RequestID, Request)
-    /// Nobody waits for the answer any more: a long poll is dropped, a mutation goes on.
+    /// The caller no longer waits. A long poll is dropped; a mutation that has started continues.
     case abandoned(RequestID)
     /// Everything up to and including this ticket is on disk.
     case persisted(PersistTicket)
     case applied(ShardID, AppliedBatch)
-    /// What a query found; `nil` on a fault of the store.
+    /// The result of a query; `nil` if the store failed.
     case answered(QueryID, QueryResult?)
-    /// A checkpoint of the shard's file has made everything up to here durable in it: the log may be compacted below.
+    /// The shard's file is durable up to this index, so the log may be compacted.
     case checkpointed(ShardID, durable: LogIndex)
-    /// SIGTERM: hand leadership over; everything is served meanwhile.
+    /// Transfer all leaderships while still serving requests (SIGTERM).
     case handOver
-    /// Refuse what is new and answer what is under way; whatever is led here is handed over first.
+    /// Transfer the remaining leaderships, then refuse new requests and finish the pending ones.
     case drain
 
-    /// A peer says something, over the link; messages of one peer come in order.
+    /// A message from a peer link. Messages from one peer arrive in order.
     case peer(NodeID, PeerMessage)
-    /// The link to a peer is up: what is sent to it from now on may arrive.
+    /// The link to a peer is up.
     case connected(NodeID)
-    /// It is broken: what was sent may be lost.
+    /// The link to a peer broke. Messages sent on it may be lost.
     case disconnected(NodeID)
-    /// Gossip, opened and decoded.
+    /// A gossip datagram, decrypted and decoded.
     case datagram(Datagram, from: PeerAddress)
-    /// Whoever answers at the address has shown the key of that member, which was looked for elsewhere.
+    /// A member proved its key at an address other than the known one.
     case found(NodeID, at: PeerAddress)
-    /// The cluster has answered this node, which is a member, where the others are.
+    /// The members' addresses, from the answer to this member's repeated join.
     case contacts(Contacts)
 
     /// A shard's file is open and empty, or is the snapshot that was installed.
     case opened(ShardID, ShardSummary)
-    /// A snapshot was taken as of `index`; `nil`: it failed. Comes right behind the batch that brought the shard there.
+    /// A snapshot was taken at `index`; `nil` if it failed. Directly follows the batch that reached this index.
     case snapshotTaken(TransferID, index: LogIndex?)
     /// A snapshot was received by its target, or could not be sent.
     case snapshotSent(TransferID, Bool)
@@ -47,38 +47,38 @@ public enum Input: Sendable {
     case snapshotReceived(from: NodeID, SnapshotHeader, path: String)
 }
 
-/// Everything a node is to do. Effects are carried out in order; the coordinator waits for none of them.
+/// An action for the runtime. Effects are executed in order, and the coordinator never blocks on one.
 public enum Effect: Sendable {
     /// One part of the next `node.db` transaction.
     case persist(PersistTicket, GroupWrite)
-    /// Committed entries, to be applied in order. Registry entries never come here: the coordinator applies them itself.
+    /// Committed entries, to be applied in order. Registry entries never come here: the coordinator applies them
+    /// itself.
     case apply(ShardID, [CommittedEntry])
-    /// To be asked of the shard after everything that was handed to `apply` before it; `at`: when it is asked.
+    /// Query the shard after all earlier `apply` effects. `at` is the wall time of the query.
     case query(QueryID, ShardID, Query, at: Timestamp)
     case reply(RequestID, Result<Response, Refusal>)
-    /// The group's log below and including this index is no longer needed; the configuration counts there, or later.
+    /// Compact the group's log through this index. The configuration is the one in force at that index or later.
     case compact(GroupKey, through: LogIndex, Configuration)
     /// The registry changed; the runtime reads limits and settings from it (rate limits, enrollment).
     case settingsChanged(ClusterSettings)
     /// Something an operator should see, for log and metrics.
     case alarm(Alarm)
-    /// ``Input/handOver`` is finished: nothing is led here that another node could lead.
+    /// ``Input/handOver`` has finished: all possible transfers are done or have timed out.
     case handedOver
-    /// ``Input/drain`` is finished: nothing is under way.
+    /// ``Input/drain`` has finished: no request is pending.
     case drained
 
-    /// Another node leads what the request is about: pass it on, and come back with it if that one refuses it with
-    /// ``Refusal/elsewhere``.
+    /// Forward the request to the shard's leader. Submit it here again if that node answers ``Refusal/elsewhere``.
     case redirect(RequestID, to: NodeID)
-    /// The node has not been heard for longer than callers wait: what was passed on to it may have been carried out or not.
+    /// The node has been silent for too long. Requests forwarded to it have an unknown outcome.
     case silent(NodeID)
-    /// To be sent over the link, in order; dropped when there is none.
+    /// Send these messages in order. They are dropped if the link is down.
     case send(NodeID, [PeerMessage])
-    /// To be sealed and sent as one datagram.
+    /// Encrypt and send one datagram.
     case datagram(Datagram, to: PeerAddress)
-    /// Keep links to these nodes, and let no others in.
+    /// Keep links to these nodes and reject all others.
     case peers([NodeID: KnownPeer])
-    /// Members, keys or settings changed: what to seal gossip with, and which authority certifies.
+    /// The registry changed. The runtime reads the gossip keys and the certificate authority from it.
     case registryChanged(Registry)
 
     /// Open the shard's file of that generation, making an empty one if there is none; answered with ``Input/opened``.
@@ -86,19 +86,18 @@ public enum Effect: Sendable {
     case openShard(ShardID, generation: UInt64)
     /// Close the shard's file and delete it: the replica is gone.
     case dropShard(ShardID)
-    /// Take a snapshot of everything handed to the shard before.
+    /// Take a snapshot after all earlier `apply` effects.
     case takeSnapshot(TransferID, ShardID)
     /// Send the snapshot that was taken.
     case sendSnapshot(TransferID, to: NodeID, SnapshotHeader)
-    /// The snapshot that was taken is not wanted any more.
+    /// Discard the snapshot that was taken.
     case dropSnapshot(TransferID)
-    /// A received file is not wanted.
+    /// Delete a received snapshot file.
     case discardReceived(path: String)
 }
 
-/// What one group wants on disk, as one piece.
+/// One atomic write of a group to `node.db`.
 public struct GroupWrite: Sendable {
-    /// Whose it is.
     public var group: GroupKey
     /// The new term, vote and commit index, if they changed.
     public var hardState: HardState?
@@ -108,26 +107,25 @@ public struct GroupWrite: Sendable {
     public var entries: [Entry]
     /// The registry's state after applying up to an index; only group 0 sets it.
     public var registry: RegistryImage?
-    /// A new replica of the group begins here; one that was here before goes, with its log.
+    /// Creates a replica. Any previous replica of the group is deleted with its log.
     public var create: ReplicaID?
     /// The generation of a new replica's file.
     public var generation: UInt64 = 0
-    /// The replica goes, with its log.
+    /// Deletes the replica and its log.
     public var remove = false
-    /// Before everything else in here: the log is replaced by a snapshot.
+    /// Replaces the log with a snapshot, before the other parts of this write.
     public var install: Installation?
 
-    /// A snapshot that takes the place of log and file.
+    /// A snapshot that replaces the log and the shard's file.
     public struct Installation: Sendable {
-        /// What it contains, and the configuration that counts there.
+        /// The snapshot's log position and configuration.
         public var snapshot: Snapshot
         /// The generation of the shard's file from then on; 0 for the registry, which has none.
         public var generation: UInt64
-        /// Where the received file lies, to be moved to its place first; `nil` for the registry.
+        /// The received file, which must be moved into place first; `nil` for the registry.
         public var path: String?
     }
 
-    /// Puts one together.
     public init(
         group: GroupKey, hardState: HardState? = nil, truncateFrom: LogIndex? = nil, entries: [Entry] = [],
         registry: RegistryImage? = nil
@@ -144,24 +142,19 @@ public struct GroupWrite: Sendable {
 public struct RegistryImage: Sendable {
     /// The last entry that it holds.
     public var applied: LogIndex
-    /// The encoded registry.
     public var bytes: [UInt8]
-    /// Puts one together.
     public init(applied: LogIndex, bytes: [UInt8]) {
         self.applied = applied
         self.bytes = bytes
     }
 }
 
-/// One committed entry as the applier takes it. `command` is `nil` for empty entries and configurations.
+/// A committed entry for the applier. `command` is `nil` for empty and configuration entries.
 public struct CommittedEntry: Sendable {
-    /// Where it stands.
     public var index: LogIndex
     /// The term it was proposed in.
     public var term: Term
-    /// What the shard is to do.
     public var command: [UInt8]?
-    /// Puts one together.
     public init(index: LogIndex, term: Term, command: [UInt8]?) {
         self.index = index
         self.term = term
@@ -177,11 +170,11 @@ public enum Alarm: Hashable, Sendable {
     case overloaded(ShardID)
     /// A query or an apply failed for a reason of the store.
     case storeFault(ShardID)
-    /// This node's clock is further from its peers' than is safe: it leads nothing until that is mended.
+    /// This node's clock skew is too large. It gives up leadership until the clock is corrected.
     case clockSkewed(milliseconds: Int)
-    /// A member was not heard of for so long that its replicas are replaced.
+    /// A member has been dead for so long that its replicas are being replaced.
     case memberLost(NodeID)
-    /// The disk has lost entries of a group that this node has confirmed to have, up to this one: the node must end, and never
-    /// start again as the one that it is.
+    /// The disk lost log entries, up to this index, that this node had acknowledged. The node must stop and never
+    /// restart with the same identity.
     case forgotten(GroupKey, through: LogIndex)
 }

@@ -3,94 +3,85 @@ import Consensus
 import HashRing
 import Membership
 
-/// What nodes say to each other over their links. A message may be lost with its link, never repeated or overtaken on it.
+/// A message between nodes. It may be lost when the link breaks, but a link never duplicates or reorders messages.
 public enum PeerMessage: Sendable {
-    /// Consensus, of several groups at once: what one turn has for one peer leaves as one message.
+    /// All Raft messages of one turn for one peer, from any number of groups.
     case raft([GroupMessage])
-    /// The registry whole, for a replica that lacks what was compacted.
+    /// The whole registry, for a replica that needs entries which were compacted.
     case registrySnapshot(Consensus.Message, image: [UInt8])
-    /// Asks for something at the group's leader, on behalf of a conversation here.
+    /// A remote call on behalf of one of the sender's operations.
     case call(CallID, CallBody)
-    /// What that came to.
+    /// The answer to a call.
     case answer(CallID, CallAnswer)
-    /// What the sender leads, and what can be had there.
+    /// The groups that the sender leads and their available work.
     case leading(Announcement)
-    /// A part of a comparison of views.
+    /// A part of a gossip push-pull exchange.
     case pushPull(PushPull)
-    /// Where the members are that the sender knows: first on every link.
+    /// The addresses of the members that the sender knows. The first message on every link.
     case contacts(Contacts)
 }
 
 /// A message of one group.
 public struct GroupMessage: Sendable {
-    /// Which group.
     public var group: GroupKey
-    /// What is said.
     public var message: Consensus.Message
-    /// Puts one together.
     public init(group: GroupKey, message: Consensus.Message) {
         self.group = group
         self.message = message
     }
 }
 
-/// Names a call of one node to others. Made by the caller, never reused in a process's life.
+/// Identifies a remote call. Assigned by the caller and unique within its process.
 public struct CallID: Hashable, Comparable, Sendable {
-    /// The number itself.
     public let rawValue: UInt64
-    /// Puts one together.
     public init(rawValue: UInt64) { self.rawValue = rawValue }
-    /// Earlier ones first.
     public static func < (lhs: CallID, rhs: CallID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
-/// What one node asks of another.
+/// The request of a remote call.
 public enum CallBody: Sendable {
-    /// Have it committed and applied; `admits`: refuse it while the shard has more to do than it should.
+    /// Commit and apply the command. With `admits`, it first passes admission control.
     case command(ShardID, Command, admits: Bool)
-    /// Answer it, linearizably.
+    /// Answer the query linearizably.
     case query(ShardID, Query)
-    /// Have this entry committed and applied by the registry; `nil`: only say which version it is at, linearizably.
+    /// Commit and apply a registry entry. With `nil`, only read the registry's version linearizably.
     case registry(entry: [UInt8]?)
-    /// Enter what networks were shown and have reported into the count that the shard's leader keeps.
+    /// Add these tallies to the network usage that the shard's leader keeps.
     case sources(ShardID, [SourceTally])
-    /// Deliver everything that the shards led there have emitted for a home.
+    /// Deliver all pending events for this home shard from the shards that the receiver leads.
     case drain(toward: ShardID)
-    /// Say what is held and led there.
+    /// Return the receiver's ``NodeReport``.
     case report
 }
 
-/// What a call came to.
+/// The answer to a remote call.
 public enum CallAnswer: Sendable {
     case outcome(Outcome)
     case found(QueryResult)
-    /// What the registry made of it, and a version that holds it: the caller waits until its own copy is there.
+    /// The outcome and a registry version that includes it. The caller waits until its own copy has that version.
     case registry(RegistryOutcome, version: UInt64)
-    /// Entered; there is room for so many of the users that the last tally wants.
+    /// The tallies were counted. The value is how many of the last tally's wanted users fit in the budget.
     case room(Int)
     case drained
     case report(NodeReport)
-    /// Not carried out, or not as far as is known.
+    /// The call failed or its outcome is unknown.
     case lost(Loss)
-    /// Another leads the group, maybe that one.
+    /// The receiver is not the leader. Contains a leader hint, if it has one.
     case elsewhere(NodeID?)
 }
 
-/// What a node leads, told to its peers once a second and when it changes.
+/// The groups that a node leads. Sent to all peers about once a second and after changes.
 public struct Announcement: Sendable {
-    /// One group.
     public struct Lead: Sendable {
-        /// Which.
         public var group: GroupKey
-        /// The term of the office.
+        /// The leader's term.
         public var term: UInt64
-        /// What the shard can grant.
+        /// The shard's grantable work.
         public var ready: [ShardSummary.Readiness]
         /// Whether a durable job waits there.
         public var jobs: Bool
-        /// What a quorum last confirmed of it; `nil` if none has yet.
+        /// The latest commit index confirmed by a quorum, if any.
         public var confirmed: Confirmation?
-        /// Puts one together.
         public init(
             group: GroupKey, term: UInt64, ready: [ShardSummary.Readiness], jobs: Bool, confirmed: Confirmation?
         ) {
@@ -102,13 +93,11 @@ public struct Announcement: Sendable {
         }
     }
 
-    /// At that time nothing of a group was committed beyond that entry.
+    /// States that no entry after `index` was committed at the time `at`.
     public struct Confirmation: Hashable, Sendable {
-        /// The entry.
         public var index: UInt64
         /// The time, by the leader's clock.
         public var at: Timestamp
-        /// Puts one together.
         public init(index: UInt64, at: Timestamp) {
             self.index = index
             self.at = at
@@ -117,32 +106,26 @@ public struct Announcement: Sendable {
 
     /// The sender's wall clock.
     public var wall: Timestamp
-    /// Groups of which something is new, or all of them.
+    /// The groups that changed, or all groups that the sender leads.
     public var leads: [Lead]
-    /// Puts one together.
     public init(wall: Timestamp, leads: [Lead]) {
         self.wall = wall
         self.leads = leads
     }
 }
 
-/// What a node holds and leads, for the view of the whole cluster.
+/// A node's replicas and leaderships, used to build the cluster view.
 public struct NodeReport: Sendable {
-    /// One replica.
     public struct Replica: Sendable {
-        /// Of which group.
         public var group: GroupKey
-        /// Its id.
         public var id: ReplicaID
-        /// Its term.
         public var term: UInt64
         /// The last entry it has applied.
         public var applied: UInt64
-        /// The digest of its contents and the entry after which it was taken, if one was.
+        /// The replica's latest digest, if any.
         public var digest: Digest?
-        /// What only a leader in office says.
+        /// Set only by an established leader.
         public var office: Office?
-        /// Puts one together.
         public init(
             group: GroupKey, id: ReplicaID, term: UInt64, applied: UInt64, digest: Digest?, office: Office?
         ) {
@@ -157,11 +140,9 @@ public struct NodeReport: Sendable {
 
     /// A digest of a shard's contents.
     public struct Digest: Hashable, Sendable {
-        /// The log command that took it.
+        /// The index of the `digest` command.
         public var index: UInt64
-        /// The digest.
         public var bytes: [UInt8]
-        /// Puts one together.
         public init(index: UInt64, bytes: [UInt8]) {
             self.index = index
             self.bytes = bytes
@@ -170,13 +151,12 @@ public struct NodeReport: Sendable {
 
     /// A leader's view of its group.
     public struct Office: Sendable {
-        /// The configuration that counts.
+        /// The current Raft configuration.
         public var configuration: Configuration
-        /// Learners on their way to become voters, with how far they are.
+        /// The learners that have not caught up, with their match indexes.
         public var catchingUp: [(replica: ReplicaID, match: UInt64)]
         /// The end of the log.
         public var lastIndex: UInt64
-        /// Puts one together.
         public init(
             configuration: Configuration, catchingUp: [(replica: ReplicaID, match: UInt64)], lastIndex: UInt64
         ) {
@@ -190,30 +170,24 @@ public struct NodeReport: Sendable {
     public var replicas: [Replica]
     /// How far its clock is from its peers' median.
     public var clockOffsetMilliseconds: Int
-    /// Puts one together.
     public init(replicas: [Replica], clockOffsetMilliseconds: Int) {
         self.replicas = replicas
         self.clockOffsetMilliseconds = clockOffsetMilliseconds
     }
 }
 
-/// Names the sending of one snapshot.
+/// Identifies a snapshot transfer.
 public struct TransferID: Hashable, Comparable, Sendable {
-    /// The number itself.
     public let rawValue: UInt64
-    /// Puts one together.
     public init(rawValue: UInt64) { self.rawValue = rawValue }
-    /// Earlier ones first.
     public static func < (lhs: TransferID, rhs: TransferID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
-/// What travels with a shard's snapshot.
+/// The metadata sent with a shard's snapshot.
 public struct SnapshotHeader: Sendable {
-    /// Which shard.
     public var shard: ShardID
-    /// The message that has it installed.
+    /// The Raft message that installs the snapshot.
     public var message: Consensus.Message
-    /// Puts one together.
     public init(shard: ShardID, message: Consensus.Message) {
         self.shard = shard
         self.message = message

@@ -1,20 +1,20 @@
 import Checks
 import HashRing
 
-/// Everything a node is asked for, in the domain's words: what the HTTP layer makes of a call once its form is checked.
+/// A request to a node in domain types. The HTTP layer builds it after validating a call.
 ///
-/// Each carries who calls. Who may call is decided here, so that one answer holds whichever face the call came through.
+/// Requests carry their caller. The coordinator authorizes them, so the rules are the same for every front end.
 public enum Request: Sendable {
-    /// A read whose caller takes what any replica says, and wants to know how old that may be: this node answers from what it
-    /// holds, and asks others only for what it does not. Answered with ``Response/stale(_:seconds:)``.
+    /// A read that accepts stale data. This node answers from its own replicas and asks leaders only for the other
+    /// shards. Answered with ``Response/stale(_:seconds:)``.
     indirect case stale(Request)
 
     // Anyone
     /// Registers a client; `invite` is the text of an invite, if one came.
     case register(ClientID, Registration, invite: String?)
 
-    // A client's own calls (operators where said)
-    /// Only whether the caller is who it says, and of that kind: what a call with a bad form is answered after.
+    // Clients (and operators where noted)
+    /// Only authenticates the caller and checks its role. Used, for example, before a malformed call is rejected.
     case authenticate(Caller, as: Role)
     /// A `/results` body that was refused whole: authenticates, counts the fault, answers ``Response/done``.
     case malformedReport(Caller)
@@ -65,18 +65,18 @@ public enum Request: Sendable {
     case changeOperator(Caller, OperatorChange)
 
     // Nodes
-    /// A newcomer shows a join token; answered with the registry that holds it, for that node alone.
+    /// Joins a node with a join token. The answer, for that node only, is a registry that lists it as a member.
     case join(Newcomer)
     case createJoinToken(Caller, uses: Int, expiresInSeconds: Int)
-    /// Moves everything away from the node of that name.
+    /// Moves all shard replicas off the named node.
     case drainNode(Caller, name: String)
-    /// The same, and then out of the cluster. `isCompromised`: others may have its disk, so that clients are not to believe the
-    /// present authority any more.
+    /// Drains the node and removes it from the cluster. `isCompromised` means that others may have its disk, so clients
+    /// must stop trusting the current authority.
     case removeNode(Caller, name: String, isCompromised: Bool = false)
-    /// Has the node of that name lead the shard, with a replica there first.
+    /// Makes the named node the shard's leader, after adding a replica there if needed.
     case moveShard(Caller, ShardID, to: String)
 
-    /// Answered with nothing but that an operator calls and that this node leads the shard: a snapshot of it may be taken.
+    /// Only checks that the caller is an operator and that this node leads the shard, so a snapshot may be taken.
     case backUp(Caller, ShardID)
     case cluster(Caller, digest: Bool)
     case statistics(Caller)
@@ -86,26 +86,25 @@ public enum Request: Sendable {
 
 /// A node that wants to become a member.
 public struct Newcomer: Hashable, Sendable {
-    /// Its identity, minted with its folder.
+    /// The node's id, generated when its data folder was created.
     public var node: NodeID
-    /// SHA-256 of its public key, which it has shown to hold.
+    /// SHA-256 of the node's public key. The node has proved that it holds the private key.
     public var key: [UInt8]
-    /// For people; no other member may have it.
+    /// The display name. Unique among members.
     public var name: String
-    /// Where clients reach it.
+    /// The address for clients.
     public var http: String
-    /// Where peers reach it.
+    /// The address for peers.
     public var peer: String
-    /// Where it stands.
+    /// The failure zone. Replicas are spread over zones.
     public var zone: String
-    /// Its share of the shards against others'.
+    /// The node's relative share of the shards.
     public var weight: Int
     /// SHA-256 of its token's secret.
     public var tokenDigest: [UInt8]
     /// The newest version of commands that its program applies.
     public var stateVersion: UInt32
 
-    /// Puts one together.
     public init(
         node: NodeID, key: [UInt8], name: String, http: String, peer: String, zone: String, weight: Int,
         tokenDigest: [UInt8], stateVersion: UInt32 = StateVersion.newest
@@ -122,20 +121,20 @@ public struct Newcomer: Hashable, Sendable {
     }
 }
 
-/// Who calls: what the bearer token says, not yet believed.
+/// The identity that a bearer token claims, not yet verified.
 public enum Caller: Hashable, Sendable {
-    /// No token, or none that has the form of one.
+    /// A missing or malformed token.
     case nobody
     case client(ClientID, SecretHash)
     /// `name` without `op-`.
     case `operator`(name: String, SecretHash)
-    /// This node itself, which needs no token: for its own pages, and for the owner of its data folder, who can read everything in
-    /// there anyway. Never what a call from the network says of itself.
+    /// This node itself, which needs no token. Used for its own pages and for the owner of its data folder, who can
+    /// read all data anyway. A network call can never claim this identity.
     case node
 }
 
 extension Caller: CustomStringConvertible {
-    /// For a log: nothing of its secret.
+    /// A description for logs, without the secret.
     public var description: String {
         switch self {
         case .nobody: "nobody"
@@ -146,12 +145,11 @@ extension Caller: CustomStringConvertible {
     }
 }
 
-/// What kind of caller a call wants.
+/// The kind of caller that a call requires.
 public enum Role: Hashable, Sendable { case client, `operator`, either }
 
 /// A lease request.
 public struct LeaseOrder: Hashable, Sendable {
-    /// What is to be checked.
     public var service: ServiceName
     /// 1 or more; clamped to the cap.
     public var count: Int
@@ -162,7 +160,6 @@ public struct LeaseOrder: Hashable, Sendable {
     /// The network that the client asks from.
     public var source: Source
 
-    /// Puts one together.
     public init(
         service: ServiceName, count: Int, waitSeconds: Int, key: Reservation.Key?, source: Source = .local
     ) {
@@ -174,36 +171,31 @@ public struct LeaseOrder: Hashable, Sendable {
     }
 }
 
-/// A part of a listing over all shards; `cursor` is what the part before gave, opaque to callers.
+/// A request for one page of a listing over all shards. `cursor` comes from the previous page and is opaque.
 public struct PageRequest: Hashable, Sendable {
     /// `nil`: from the beginning.
     public var cursor: [UInt8]?
     /// 1 to 1000.
     public var limit: Int
 
-    /// Puts one together.
     public init(cursor: [UInt8]? = nil, limit: Int = 100) {
         self.cursor = cursor
         self.limit = limit
     }
 }
 
-/// The settings of a service that a call names; `nil` leaves as it is (or the default for a new one).
+/// A partial update of a service. Omitted settings keep their values, or get the defaults in a new service.
 public struct ServiceChange: Hashable, Sendable {
-    /// Counts when the service is created; must not differ later.
+    /// Set when the service is created. It cannot be changed later.
     public var schema: Service.Schema?
     /// Counts when the service is created; must not differ later.
     public var platform: Platform?
     /// Applied in order.
     public var settings: [Setting]
 
-    /// One setting.
     public struct Setting: Hashable, Sendable {
-        /// Which.
         public var name: ServiceSettingName
-        /// Its new value.
         public var value: Int
-        /// Puts one together.
         public init(name: ServiceSettingName, value: Int) {
             self.name = name
             self.value = value
@@ -232,7 +224,7 @@ public enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// Where the setting lives.
+    /// The setting's property in ``ServiceSettings``.
     public var keyPath: any WritableKeyPath<ServiceSettings, Int> & Sendable {
         switch self {
         case .bucketSize: \.bucketSize

@@ -1,10 +1,10 @@
 import Checks
 import HashRing
 
-/// What a request came to when it was not refused.
+/// The result of a successful request.
 public enum Response: Sendable {
-    /// What a ``Request/stale(_:)`` came to. Whatever was acknowledged so many seconds before the request came is in it; 0 where
-    /// every part was read linearizably.
+    /// The result of ``Request/stale(_:)``. It includes every write acknowledged at least `seconds` before the request.
+    /// `seconds` is 0 if all parts were read linearizably.
     indirect case stale(Response, seconds: Int)
 
     case done
@@ -29,28 +29,26 @@ public enum Response: Sendable {
     case settings(ClusterSettings)
     case invite(String, expiresAt: Timestamp)
     case operators([OperatorRecord])
-    /// The secret of a join token; it leaves once.
+    /// The secret of a join token. It is returned only once.
     case joinToken(secret: [UInt8], expiresAt: Timestamp)
     /// The registry's image, for a newcomer.
     case joined(registry: [UInt8])
     case cluster(ClusterView)
     case statistics(ClusterStatistics)
-    /// Empty: ready. Otherwise why not, one sentence each.
+    /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
     case readiness([String])
 }
 
-/// An operator as it is shown.
+/// An operator as the API shows it.
 public struct OperatorRecord: Hashable, Sendable {
     /// Without `op-`.
     public var name: String
-    /// When it was made.
     public var createdAt: Timestamp
-    /// Up to an hour too early; `nil`: never.
+    /// May be up to an hour out of date. `nil` if the token was never used.
     public var lastUsedAt: Timestamp?
     /// The founding node, for the operator that is revoked together with it.
     public var node: String?
 
-    /// Puts one together.
     public init(name: String, createdAt: Timestamp, lastUsedAt: Timestamp?, node: String?) {
         self.name = name
         self.createdAt = createdAt
@@ -67,12 +65,11 @@ public struct LeaseAnswer: Hashable, Sendable {
     public var cap: Int
     /// Leases of this service that it held before.
     public var outstanding: Int
-    /// What was granted, or what an earlier call with the same key was granted.
+    /// The granted leases, or those of an earlier call with the same key.
     public var leases: [LeaseRecord]
     /// When to ask again, if nothing was granted.
     public var retryAfterSeconds: Int?
 
-    /// Puts one together.
     public init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
         self.requested = requested
         self.cap = cap
@@ -101,20 +98,19 @@ public enum Refusal: Error, Hashable, Sendable {
     case unavailable(DeliveryOutcome, retryAfterSeconds: Int)
     case timeout(DeliveryOutcome)
     case internalError(String)
-    /// Only for requests that another node passed on: this one does not lead what they are about.
+    /// This node does not lead the request's shard. Only for forwarded requests.
     case elsewhere
 }
 
-/// What is known of a mutation that was not answered.
+/// Whether a failed mutation may have been applied.
 public enum DeliveryOutcome: String, Hashable, Sendable { case notApplied, unknown }
 
-/// Totals over all shards. Rates are made by the node from two of these.
+/// Totals over all shards. The node computes rates from two samples.
 public struct ClusterStatistics: Hashable, Sendable {
     /// The sum over all shards.
     public var totals: ShardStatistics
-    /// Now, as the coordinator was told.
+    /// The time of the sample.
     public var at: Timestamp
-    /// Puts one together.
     public init(totals: ShardStatistics, at: Timestamp) {
         self.totals = totals
         self.at = at

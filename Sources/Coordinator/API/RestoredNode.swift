@@ -2,19 +2,16 @@ import Checks
 import Consensus
 import HashRing
 
-/// What a node finds on its disk when it starts.
+/// The state that a node loads from disk at startup.
 public struct RestoredNode: Sendable {
     /// One group's log and the index up to which its state is applied.
     public struct Group: Sendable {
-        /// Which group.
         public var key: GroupKey
         /// This node's replica of it.
         public var replica: ReplicaID
-        /// Its log and state.
         public var restored: Restored
         /// The generation of the shard's file; 0 for the registry.
         public var generation: UInt64
-        /// Puts one together.
         public init(key: GroupKey, replica: ReplicaID, restored: Restored, generation: UInt64 = 1) {
             self.key = key
             self.replica = replica
@@ -23,17 +20,15 @@ public struct RestoredNode: Sendable {
         }
     }
 
-    /// Who this node is.
     public var identity: NodeIdentity
     /// Group 0 and those of the shards that this node holds, sorted.
     public var groups: [Group]
-    /// `nil`: a node that was just founded; the coordinator proposes the first registry. A node that has just joined
-    /// has the image it was given, applied through zero.
+    /// `nil` for a newly founded cluster, whose first registry the coordinator proposes. A newly joined node has the
+    /// image that it received, with applied index 0.
     public var registry: RegistryImage?
     /// Each shard's summary as its file was opened.
     public var summaries: [ShardID: ShardSummary]
 
-    /// Puts one together.
     public init(
         identity: NodeIdentity, groups: [Group], registry: RegistryImage?, summaries: [ShardID: ShardSummary]
     ) {
@@ -44,48 +39,47 @@ public struct RestoredNode: Sendable {
     }
 }
 
-/// Who this node is, and the cluster's constants.
+/// The node's identity and the cluster's constants.
 public struct NodeIdentity: Sendable {
-    /// Minted with the folder.
+    /// The node's id, generated when its data folder was created.
     public var node: NodeID
-    /// SHA-256 of its public key: by that its peers know it.
+    /// SHA-256 of the node's public key, by which peers authenticate it.
     public var key: [UInt8] = []
     /// The cluster's id.
     public var cluster: String
-    /// For people.
     public var name: String
-    /// Where clients reach it.
+    /// The address for clients.
     public var http: String
-    /// Where peers reach it.
+    /// The address for peers.
     public var peer: String
-    /// Where it stands, for spreading replicas.
+    /// The failure zone. Replicas are spread over zones.
     public var zone: String
-    /// Its share of the shards against others.
+    /// The node's relative share of the shards.
     public var weight: Int
     /// Shards of the cluster, chosen at founding.
     public var shardCount: Int
-    /// Replicas that a shard is to have.
+    /// The target number of replicas per shard.
     public var replicationFactor: Int
-    /// Places keys on shards (HMAC-SHA-256): given as a function, since this layer does no cryptography.
+    /// Maps keys to shards with HMAC-SHA-256. Injected, like the functions below, because this layer does no
+    /// cryptography.
     public var placement: @Sendable (PlacementKey) -> ShardID
-    /// SHA-256 of an invite's text, likewise.
+    /// SHA-256 of an invite's text.
     public var inviteDigest: @Sendable (String) -> [UInt8]
-    /// SHA-256 of bytes, likewise.
+    /// SHA-256 of bytes.
     public var digest: @Sendable ([UInt8]) -> [UInt8]
-    /// What the founding writes into the first registry: its operators.
+    /// The operators of the first registry.
     public var foundingOperators: [Registry.Operator]
-    /// What the founding writes into the first registry for members only.
+    /// The secrets of the first registry.
     public var secrets = ClusterSecrets()
-    /// Makes the authority that comes after the one in the secrets. With `isCompromised` nothing leads from the old one to it.
-    /// `nil`: it cannot be made now. A function, since this layer does no cryptography.
+    /// Creates the successor of the current authority, or returns `nil` if that fails. With `isCompromised` there is no
+    /// cross-certificate from the old authority.
     public var nextAuthority:
         @Sendable (ClusterSecrets, _ isCompromised: Bool, Timestamp) -> ClusterSecrets.Authority? = { _, _, _ in nil }
     /// The newest version of commands that its program applies.
     public var stateVersion = StateVersion.newest
-    /// How often it was started: what it says of itself now counts more than whatever it said before.
+    /// How often the node has started. Gossip from a later start overrides gossip from earlier ones.
     public var starts: UInt64 = 0
 
-    /// Puts one together.
     public init(
         node: NodeID, cluster: String, name: String, http: String, peer: String, zone: String, weight: Int,
         shardCount: Int,
@@ -108,7 +102,7 @@ public struct NodeIdentity: Sendable {
     }
 }
 
-/// What is placed on shards.
+/// A key that is mapped to a shard.
 public enum PlacementKey: Hashable, Sendable {
     case user(ScreenName)
     /// Hashed as `c:` and the id.

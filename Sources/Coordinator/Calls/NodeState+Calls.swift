@@ -2,10 +2,10 @@ import Checks
 import Consensus
 import HashRing
 
-// Asking other nodes. A call goes to the leader of its group, one hop; whoever does not lead says so and who may.
+// Remote calls. A call makes one hop to the group's leader. A receiver that is not the leader returns a leader hint.
 
 extension NodeState {
-    /// Asks the leader of a group, wherever it is; the answer comes to the ticket's conversation.
+    /// Calls the leader of a group. The answer goes to the ticket's operation.
     mutating func call(_ body: CallBody, position: Int, ticket: Ticket?) {
         let call = RemoteCalls.Call(
             id: calls.nextID(), ticket: ticket, position: position, body: body,
@@ -13,7 +13,7 @@ extension NodeState {
         dispatch(call)
     }
 
-    /// Asks one node; the answer comes to the ticket's conversation.
+    /// Calls a specific node. The answer goes to the ticket's operation.
     mutating func call(_ body: CallBody, at node: NodeID, ticket: Ticket, within patience: Duration) {
         var call = RemoteCalls.Call(
             id: calls.nextID(), ticket: ticket, position: nil, body: body, deadline: now.monotonic + patience)
@@ -25,7 +25,7 @@ extension NodeState {
         post(.call(call.id, body), to: node)
     }
 
-    /// Sends a call where its group is led now, or lets it wait for a leader.
+    /// Sends a call to the group's current leader, or parks it until there is one.
     mutating func dispatch(_ call: RemoteCalls.Call) {
         guard let position = call.position else { return lose(call, .noLeader) }
         guard calls.open.count < Limits.callsUnderWay, call.attempts < Limits.callAttempts else {
@@ -50,7 +50,7 @@ extension NodeState {
         }
     }
 
-    /// The group is led here by now.
+    /// Executes a call locally because this node has become the leader.
     private mutating func serveHere(_ call: RemoteCalls.Call, at position: Int) {
         switch call.body {
         case .command(let shard, let command, let admits):
@@ -85,7 +85,7 @@ extension NodeState {
             guard let position = call.position else { return lose(call, .noLeader) }
             routes.forget(node, of: position)
             if let hint, hint != node, peers.isConnected(hint) || hint == identity.node {
-                // Without a term it counts until anyone says better.
+                // The hint has no term, so any other hint replaces it.
                 _ = routes.note(hint, term: 0, of: position)
             }
             dispatch(call)
@@ -104,7 +104,7 @@ extension NodeState {
         if let ticket { events.append((ticket.conversation, event(ticket.step))) }
     }
 
-    /// What the registry's leader has said counts here once this node's own copy is as far.
+    /// Delivers a registry outcome once this node's copy has reached `version`.
     private mutating func tellRegistry(_ ticket: Ticket?, _ outcome: RegistryOutcome, version: UInt64) {
         guard let ticket else { return }
         if registry.version >= version {
@@ -116,26 +116,26 @@ extension NodeState {
         }
     }
 
-    /// A call that waits for a leader has waited long enough.
+    /// Fails a call that has waited too long for a leader.
     mutating func giveUpParked(_ id: CallID) {
         guard let call = calls.open[id], call.node == nil else { return }
         _ = calls.remove(id)
         lose(call, call.attempts == 0 ? .noLeader : call.loss)
     }
 
-    /// The time of a call is over.
+    /// Fails a call that has timed out.
     mutating func giveUp(_ id: CallID) {
         guard let call = calls.remove(id) else { return }
         lose(call, call.loss)
     }
 
-    /// The link to a node broke: nobody knows what became of what it was asked.
+    /// Handles a broken link. Reads are retried, and writes fail with an unknown outcome.
     mutating func abandonCalls(at node: NodeID) {
         for call in calls.take(at: node) { retryOrLose(call) }
     }
 
-    /// A group is led elsewhere than where it was asked. A question is asked there. A command stays for a while: whoever led
-    /// before sees what becomes of it, or says that it was not proposed.
+    /// Handles a change of leader. Reads are retried at the new leader. Commands keep waiting briefly, because the old
+    /// leader can still report their outcome or that they were not proposed.
     mutating func abandonCalls(to position: Int, butNotAt node: NodeID) {
         for call in calls.take(for: position, butNotAt: node) {
             if call.body.isRead { retryOrLose(call) } else { keep(call) }
@@ -148,7 +148,7 @@ extension NodeState {
         timers.add(.abandonedCall(call.id, at: node), due: now.monotonic + Limits.fatePatience)
     }
 
-    /// The node that led before has not said what became of a command.
+    /// Fails a command whose outcome the old leader did not report in time.
     mutating func giveUp(_ id: CallID, at node: NodeID) {
         if calls.open[id]?.node == node { giveUp(id) }
     }
@@ -173,11 +173,11 @@ extension NodeState {
 }
 
 extension RemoteCalls.Call {
-    /// What is known of it when no answer comes.
+    /// The failure to report if no answer arrives.
     fileprivate var loss: Loss { body.isRead ? .noLeader : .deposed }
 }
 
-/// An answer of the registry's leader that waits for this node's copy.
+/// An outcome from the registry's leader that waits until this node's copy reaches `version`.
 struct AwaitedVersion: Sendable {
     let version: UInt64
     let ticket: Ticket

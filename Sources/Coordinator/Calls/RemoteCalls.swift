@@ -1,20 +1,19 @@
 import Checks
 import HashRing
 
-/// What this node has asked of others and was not answered.
+/// This node's pending calls to other nodes.
 struct RemoteCalls: Sendable {
     struct Call: Sendable {
         let id: CallID
-        /// Who waits for the answer; `nil`: nobody.
+        /// The recipient of the answer, if any.
         let ticket: Ticket?
-        /// The group that it is for; `nil` when it is for one node.
+        /// The target group; `nil` for a call to a specific node.
         let position: Int?
         let body: CallBody
-        /// When it is given up.
         let deadline: Duration
-        /// Times that it was sent.
+        /// How often the call was sent.
         var attempts = 0
-        /// Where it is; `nil` while it waits for a leader.
+        /// The node that it was sent to; `nil` while it waits for a leader.
         var node: NodeID?
     }
 
@@ -29,18 +28,18 @@ struct RemoteCalls: Sendable {
     mutating func add(_ call: Call) { open[call.id] = call }
     mutating func remove(_ id: CallID) -> Call? { open.removeValue(forKey: id) }
 
-    /// The calls that wait for a leader of that group, in order.
+    /// Removes and returns the calls that wait for a leader of the group, in order.
     mutating func takeParked(at position: Int) -> [Call] {
         take { $0.node == nil && $0.position == position }
     }
 
-    /// The calls that are at that node, in order.
+    /// Removes and returns the calls sent to `node`, in order.
     mutating func take(at node: NodeID) -> [Call] { take { $0.node == node } }
 
-    /// The calls for groups that are at that node, in order.
+    /// Removes and returns the calls sent to `node` as a group's leader, in order.
     mutating func takeForGroups(at node: NodeID) -> [Call] { take { $0.node == node && $0.position != nil } }
 
-    /// The calls for that group that are at any other node, in order.
+    /// Removes and returns the group's calls that were sent to other nodes than `node`, in order.
     mutating func take(for position: Int, butNotAt node: NodeID) -> [Call] {
         take { $0.position == position && $0.node != nil && $0.node != node }
     }
@@ -54,7 +53,7 @@ struct RemoteCalls: Sendable {
 }
 
 extension CallBody {
-    /// Whether doing it twice is doing it once.
+    /// Whether the call is safe to repeat.
     var isRead: Bool {
         switch self {
         case .query, .registry(entry: nil), .drain, .report: true

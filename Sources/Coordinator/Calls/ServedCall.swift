@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// Another node's call, carried out here.
+/// Executes another node's call on this node.
 struct ServedCall: Conversation {
     let peer: NodeID
     let call: CallID
@@ -63,7 +63,8 @@ struct ServedCall: Conversation {
         return .goesOn
     }
 
-    /// Who is elected and about to take office lets the call wait for that.
+    /// Whether this node is the leader, including a newly elected one for which the call will wait. Otherwise answers
+    /// with a leader hint.
     private func isLedHere(in node: inout NodeState) -> Bool {
         guard let position = position(in: node), node.groups[position].isInOffice || node.groups[position].leads else {
             elsewhere(in: &node)
@@ -72,7 +73,7 @@ struct ServedCall: Conversation {
         return true
     }
 
-    /// Never passed on a second time: whoever asked is told where to go.
+    /// Answers with a leader hint. A call is never forwarded twice.
     private func elsewhere(in node: inout NodeState) {
         let leader = position(in: node).flatMap { node.routes.leader(of: $0) }
         answer(.elsewhere(leader == node.identity.node ? nil : leader), in: &node)

@@ -1,55 +1,56 @@
 import Checks
 import HashRing
 
-/// Names a conversation under way on this node; never reused.
+/// Identifies an operation on this node. Never reused.
 struct ConversationID: Hashable, Comparable, Sendable {
     let rawValue: UInt64
     static func < (left: ConversationID, right: ConversationID) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// Where an answer goes: a conversation, and which of its questions it was.
+/// The recipient of an answer: an operation and one of its steps.
 struct Ticket: Hashable, Sendable {
     let conversation: ConversationID
     let step: Int
-    /// Another node asks: where it asked in vain it is told who leads, and nothing is passed on a second time.
+    /// Whether the call came from another node. Such a call is not forwarded again; the caller gets a leader hint.
     var isPassedOn = false
 }
 
-/// One exchange with shards and registry from its beginning to its end: a state advanced by events.
+/// A state machine that executes one request or background duty. Events advance it.
 ///
-/// It survives nothing. After a change of leader it is taken up again from what its shard has committed (``Recovery``).
+/// Operations exist only in memory. A new leader resumes unfinished work from the shard's committed state
+/// (``ShardRecovery``).
 protocol Conversation: Sendable {
-    /// What is known of its mutation as long as nobody was answered.
+    /// The outcome to report if the request times out now.
     var delivery: DeliveryOutcome { get }
-    /// Takes one event; the first is always ``Event/begin``.
+    /// Handles one event. The first is always ``Event/begin``.
     mutating func advance(_ event: Event, in node: inout NodeState) -> Progress
 }
 
-/// Whether a conversation waits for more.
+/// Whether an operation expects more events.
 enum Progress: Sendable { case goesOn, finished }
 
-/// What happens to a conversation.
+/// An input to an operation. The `Int` of an answer is the step number from its ``Ticket``.
 enum Event: Sendable {
     case begin
-    /// A command was applied, or it is lost.
+    /// A command was applied or has failed.
     case outcome(Int, Result<Outcome, Loss>)
     case answer(Int, Result<QueryResult, Loss>)
     case registry(Int, Result<RegistryOutcome, Loss>)
-    /// How many users the client's network may be shown; `nil`: nobody keeps its count now.
+    /// How many users the client's network may be shown; `nil` if the leader that counts them is unavailable.
     case room(Int?)
-    /// What another node holds and leads.
+    /// Another node's report.
     case report(Int, NodeReport, from: NodeID)
     /// The node that was asked for its report does not answer.
     case silent(Int)
-    /// Everything that other shards had emitted for a home is delivered.
+    /// Pending events for a home shard have been delivered.
     case drained
-    /// There may be work for a lease request that waits.
+    /// The awaited condition may hold now, for example new work for a long poll.
     case ready
-    /// The client is being unregistered: nothing may be given to it any more.
+    /// The client is being unregistered and must not get any more leases.
     case ending
-    /// The time it asked for has come.
+    /// The operation's timer fired.
     case due
-    /// Nobody waits for the answer: the caller may have asked elsewhere since, or for the opposite. What has begun is brought to
-    /// its end; nothing more is begun.
+    /// The caller no longer waits. It may have retried at another node or made the opposite call. The operation
+    /// finishes what it has started and starts nothing new.
     case abandoned
 }

@@ -1,15 +1,12 @@
 import Checks
 
-/// A command or query that was not carried out, or not as far as anyone knows.
+/// The failure of a command or query: it was not executed, or its outcome is unknown.
 public struct Loss: Error, Hashable, Sendable {
-    /// Why.
     public enum Reason: String, Hashable, Sendable { case noLeader, overloaded, tooLarge, fault }
-    /// Why.
     public let reason: Reason
-    /// Whether it may have been carried out all the same.
+    /// Whether it may have been executed anyway.
     public let outcome: DeliveryOutcome
 
-    /// Puts one together.
     public init(reason: Reason, outcome: DeliveryOutcome) {
         self.reason = reason
         self.outcome = outcome
@@ -21,7 +18,7 @@ public struct Loss: Error, Hashable, Sendable {
     static let tooLarge = Loss(reason: .tooLarge, outcome: .notApplied)
     static let fault = Loss(reason: .fault, outcome: .unknown)
 
-    /// What a caller is told.
+    /// The refusal returned to the caller.
     var refusal: Refusal {
         switch reason {
         case .noLeader, .overloaded: .unavailable(outcome, retryAfterSeconds: Limits.busyRetrySeconds)

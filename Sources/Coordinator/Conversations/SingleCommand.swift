@@ -1,12 +1,12 @@
 import Checks
 import HashRing
 
-/// One command to one shard, and its outcome as the answer.
+/// Sends one command to one shard and replies with its outcome.
 struct SingleCommand: Conversation {
     let request: RequestID
     let shard: ShardID
     let command: Command
-    /// `nil` for an outcome that cannot be.
+    /// Maps the outcome to a response; `nil` if it is unexpected.
     let answer: @Sendable (Outcome) -> Response?
 
     var delivery: DeliveryOutcome { .unknown }
@@ -30,14 +30,14 @@ struct SingleCommand: Conversation {
     }
 }
 
-/// One question to one shard, and what it found as the answer.
+/// Sends one query to one shard and replies with its result.
 struct SingleQuery: Conversation {
     let request: RequestID
     let shard: ShardID
     let query: Query
-    /// First everything that other shards know of this one's clients is delivered.
+    /// Whether to deliver pending events to the shard first.
     var drains = false
-    /// `nil` for a result that cannot be.
+    /// Maps the result to a response; `nil` if it is unexpected.
     let answer: @Sendable (QueryResult) -> Response?
 
     var delivery: DeliveryOutcome { .notApplied }

@@ -1,6 +1,6 @@
 import HashRing
 
-/// Puts a message between nodes together: integers big endian at full width, what has a length after it.
+/// Encodes a peer message. Integers are fixed-width and big endian. Variable-length parts have a length prefix.
 struct FrameWriter {
     private(set) var bytes: [UInt8] = []
 
@@ -12,7 +12,7 @@ struct FrameWriter {
 
     mutating func put(_ node: NodeID) { put(node.rawValue) }
 
-    /// To the end of the message.
+    /// Appends the last part of the message, without a length.
     mutating func putRest(_ rest: [UInt8]) { bytes += rest }
 
     mutating func putCounted(_ part: [UInt8]) {
@@ -23,13 +23,13 @@ struct FrameWriter {
     mutating func put(_ text: String) { putCounted(Array(text.utf8)) }
 }
 
-/// A message that is none of this program's, or was cut or changed on the way.
+/// A peer message that is unknown, truncated or corrupt.
 public struct FrameError: Error, Hashable, Sendable {
-    /// What was to be read.
+    /// The part that could not be decoded.
     public let what: String
 }
 
-/// Takes a message between nodes apart. Any bytes give a value or an error.
+/// Decodes a peer message. Any input gives a value or an error.
 struct FrameReader {
     private var rest: ArraySlice<UInt8>
 
@@ -65,7 +65,7 @@ struct FrameReader {
         return text
     }
 
-    /// How many parts of at least `size` bytes follow; no more than there is room for.
+    /// Reads the number of following items, each at least `size` bytes long. Throws if the input is too short for them.
     mutating func takeCount(of size: Int) throws(FrameError) -> Int {
         let count = Int(try take(UInt32.self))
         guard count <= rest.count / max(size, 1) else { throw FrameError(what: "a count") }

@@ -7,7 +7,7 @@ import Wire
 extension PeerMessage {
     private enum Kind: UInt8 { case raft = 1, registrySnapshot, call, answer, leading, pushPull, contacts }
 
-    /// The message as a frame carries it.
+    /// Encodes the message as the payload of a frame.
     package func encoded() -> [UInt8] {
         var writer = FrameWriter()
         switch self {
@@ -115,7 +115,7 @@ extension Contacts {
 }
 
 extension SnapshotHeader {
-    /// The header as it is sent ahead of the file.
+    /// Encodes the header that precedes the file.
     package func encoded() -> [UInt8] {
         var writer = FrameWriter()
         writer.put(shard.rawValue)
@@ -146,7 +146,7 @@ extension Announcement {
             writer.put(lead.group.number)
             writer.put(lead.term)
             writer.put(lead.jobs)
-            // No group has entries before anything is committed in it: 0 stands for none.
+            // A confirmed index is never 0, so 0 encodes `nil`.
             writer.put(lead.confirmed?.index ?? 0)
             writer.put(lead.confirmed?.at.milliseconds ?? 0)
             writer.putCounted(lead.ready.encoded())

@@ -1,21 +1,20 @@
 import Checks
 import HashRing
 
-/// When the leases of one shard pass their deadlines and grace periods, for the node that leads it.
+/// The leader's timers for the deadlines and grace periods of one shard's leases.
 ///
-/// The shard says of each lease how much time it had left when an entry was applied; from then on the monotonic clock
-/// counts. So a wall clock that is set forward takes nothing from anybody, and one that is set back keeps nothing locked.
-/// A new leader learns of every live lease with the first entry that it commits (``AppliedBatch/leases``), and of every
-/// change afterwards: there is nothing to look for.
+/// The shard reports a lease's remaining time when an entry is applied. From then on the monotonic clock is used, so a
+/// wall clock jump neither shortens nor extends a lease. A new leader receives all live leases with its first command
+/// (``AppliedBatch/leases``) and every change after that, so it never has to search for them.
 struct LeaseClock: Sendable {
     private struct Live: Sendable {
         let deadline: Timestamp
-        /// When it passes the deadline by the monotonic clock.
+        /// The deadline on the monotonic clock.
         let lapse: Duration
         let grace: Duration
         /// Whether the shard has counted it dead at this deadline.
         let isDead: Bool
-        /// When it is looked at next: the time of its one entry in the queue.
+        /// The time of the lease's only valid queue entry.
         var due: Duration
 
         init(deadline: Timestamp, lapse: Duration, grace: Duration, isDead: Bool) {
@@ -34,14 +33,14 @@ struct LeaseClock: Sendable {
         let due: Duration
     }
 
-    /// Which leases are due, and for what.
+    /// The leases that passed their deadline or their grace period.
     struct Due: Sendable {
         var lapsed: [LeaseDeadline] = []
         var released: [LeaseDeadline] = []
     }
 
     private var live: [LeaseID: Live] = [:]
-    /// An entry counts only if its lease is due at just that time; any other is left over and means nothing.
+    /// An entry is valid only if its time equals its lease's `due`. Other entries are outdated and ignored.
     private var queue = DeadlineQueue<Entry>()
     /// The time for which a timer is set.
     var timer: Duration?
@@ -55,13 +54,13 @@ struct LeaseClock: Sendable {
             return
         }
         let known = live[change.lease]
-        // A deadline that is known stays where it is, whatever the wall clock has done since.
+        // An unchanged deadline keeps its monotonic time, even if the wall clock has jumped.
         let lapse = known?.deadline == term.deadline ? known?.lapse : nil
         var lease = Live(
             deadline: term.deadline, lapse: lapse ?? now.monotonic + Self.remaining(of: term, at: now.wall),
             grace: term.deadline.duration(to: term.graceEnd), isDead: term.isDead)
         if let known, known.due <= lease.due {
-            // The entry that there is comes too early, finds nothing to do, and is put back: renewals cost none.
+            // Keep the existing entry. It fires early and is requeued, so renewals add no entries.
             lease.due = known.due
         } else {
             queue.add(Entry(lease: change.lease, due: lease.due), due: lease.due)
@@ -75,15 +74,15 @@ struct LeaseClock: Sendable {
         return known.deadline < term.deadline
     }
 
-    /// How long it is to a deadline that was just heard of: by the shard's time, which may differ from this node's clock by as
-    /// much as two clocks may, and by any more only if one of them was wrong.
+    /// The time left until a new deadline. The offset between the shard's time and this node's clock is clamped to the
+    /// allowed skew, because a larger offset means that one of them is wrong.
     private static func remaining(of term: AppliedBatch.LeaseTerm, at wall: Timestamp) -> Duration {
         let ahead = min(max(.zero - Limits.clockDistance, wall.duration(to: term.time)), Limits.clockDistance)
         return ahead + term.time.duration(to: term.deadline)
     }
 
-    /// Takes the leases that are due. Each is looked at again a little later, unless the shard has said by then what became
-    /// of it: what was proposed may be lost.
+    /// Returns the leases that are due. The proposal may be lost, so each lease is returned again after a delay unless
+    /// the shard has reported a change.
     mutating func takeDue(now: Duration) -> Due {
         var found = Due()
         while found.lapsed.count + found.released.count < Limits.leasesPerExpiry, let entry = queue.takeDue(at: now) {

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 extension NodeState {
-    /// A shard that this node leads says what became of leases.
+    /// Updates the lease timers of a shard that this node leads.
     mutating func noteLeases(_ changes: [AppliedBatch.LeaseChange], of shard: ShardID) {
         guard !changes.isEmpty else { return }
         for var change in changes {
@@ -19,9 +19,9 @@ extension NodeState {
         timers.add(.expiry(shard), due: due)
     }
 
-    /// Has the shard count leases dead that passed their deadlines, and end those that passed their grace periods.
+    /// Proposes `lapse` for leases past their deadline and `release` for leases past their grace period.
     mutating func expire(_ shard: ShardID) {
-        // A timer that an earlier one has replaced means nothing: set anew each time, such timers would only ever become more.
+        // Ignore a timer that was replaced by an earlier one. Rescheduling it would make timers pile up.
         guard let timer = leases[shard.index].timer, timer <= now.monotonic else { return }
         leases[shard.index].timer = nil
         guard groups[shard.index + 1].isInOffice else { return }

@@ -1,9 +1,9 @@
 import Consensus
 
-/// A few random words of the caller's, so that conversations need not pass a source of randomness along.
+/// A small pool of random words, so that operations do not need a generator parameter.
 ///
-/// What one event decides needs a handful of words: a permutation takes one seed, an invite two words. Draws of
-/// commands, which lease ids come from, are taken from the caller's source itself.
+/// One event needs only a few words: one for a permutation, two for an invite. The seeds of commands, from which lease
+/// ids are derived, come directly from the caller's generator.
 struct Entropy: Sendable {
     /// Words that one event may use.
     static let words = 16

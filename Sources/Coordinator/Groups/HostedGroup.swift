@@ -3,21 +3,20 @@ import Consensus
 import DequeModule
 import HashRing
 
-/// A Raft group of the cluster and this node's replica of it, if it holds one, with what waits for it: proposals for
-/// their outcomes, reads for their index. Only ``isAlone`` asks how many voters there are.
+/// A Raft group, this node's replica of it if there is one, and its pending proposals and reads. Only ``isAlone``
+/// depends on the number of voters.
 struct HostedGroup: Sendable {
     let key: GroupKey
     /// This node's replica; `nil` where it holds none.
     var raft: RaftGroup?
     /// The generation of the shard's file.
     var generation: UInt64 = 0
-    /// Files that were to be opened and are not yet: until then, what is heard of the shard is said of another file.
+    /// The number of pending `openShard` effects. While it is positive, inputs about the shard refer to an older file.
     var opening = 0
-    /// A snapshot that is on its way to the disk.
+    /// A snapshot that is being written to disk.
     var installing: Installing?
-    /// The last digest of the contents that a command took here.
+    /// The result of the last `digest` command on this replica.
     var digest: NodeReport.Digest?
-    /// How far this node has come in leading the group.
     var standing = Standing.following
 
     /// Commands that the next ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
@@ -26,33 +25,33 @@ struct HostedGroup: Sendable {
     var proposed = Deque<Awaited>()
     /// Committed and handed to the applier, in order of the log.
     var applying = Deque<Awaited>()
-    /// Queries that wait for the next flush to ask consensus for an index.
+    /// Queries for which the next flush requests a read index.
     var unread: [Question] = []
-    /// Batches of queries that wait for their index, or for everything up to it to be handed to the applier.
+    /// Batches of queries that wait for their read index, or for the entries up to it to reach the applier.
     var reading: [Reading] = []
-    /// Up to where entries were handed to be applied.
+    /// The last index passed to the applier.
     var handedOut: LogIndex
-    /// Whether this group is on the list of those to be looked after.
+    /// Whether the group is in `NodeState.touched`.
     var isTouched = false
-    /// When its leader, another node, was last asked something, and whether a timer is set for looking at that one.
+    /// When a request was last sent to the group's remote leader, and whether a timer monitors that leader.
     var asked = Duration.zero
     var isWatched = false
-    /// The deadline of consensus for which a timer is set.
+    /// The Raft deadline for which a timer is set.
     var timer: Duration?
-    /// The read that rides on the last heartbeats of a leader here, and when it was asked.
+    /// The pending ReadIndex request that was sent with this leader's last heartbeat, and its start time.
     var confirming: (id: ReadID, asked: Moment)?
-    /// How far the group was known to have come when such a read was last answered.
+    /// The result of the last such request.
     var confirmed: Announcement.Confirmation?
     /// Up to when this replica is known to be complete.
     var safeTime = SafeTime()
 
-    /// One way of a leader into office and out of it.
+    /// The stages of this node's leadership of the group.
     enum Standing: Hashable, Sendable {
-        /// Another leads, or nobody.
+        /// This node is not the leader.
         case following
         /// Elected; the first entry of its own term is not applied yet.
         case elected
-        /// Taking up what the predecessors left: the registry's configuration, then open work.
+        /// Applying the registry's configuration and resuming the work of previous leaders.
         case recovering(Office)
         case serving(Office)
 
@@ -64,7 +63,7 @@ struct HostedGroup: Sendable {
         }
     }
 
-    /// In which term this node leads, and since when by its monotonic clock.
+    /// The term of this node's leadership and its start on the monotonic clock.
     struct Office: Hashable, Sendable {
         var term: Term
         var since: Duration
@@ -88,7 +87,7 @@ struct HostedGroup: Sendable {
     struct Question: Sendable {
         enum Body: Sendable {
             case shard(Query)
-            /// Whether the shard would refuse the command, which is proposed if not.
+            /// An admission check. The command is proposed if it passes.
             case admission(of: Command)
             case registry
         }
@@ -98,12 +97,12 @@ struct HostedGroup: Sendable {
 
     struct Reading: Sendable {
         var id: ReadID
-        /// `nil` until consensus has said it.
+        /// The read index; `nil` until Raft has confirmed it.
         var index: LogIndex?
         var questions: [Question]
     }
 
-    /// A snapshot that consensus has taken and the disk has not.
+    /// A snapshot that Raft has accepted and that is not durable yet.
     struct Installing: Sendable {
         var persist: PersistID
         var generation: UInt64
@@ -112,7 +111,7 @@ struct HostedGroup: Sendable {
         var through: LogIndex
     }
 
-    /// A group of which this node holds nothing.
+    /// A group without a replica on this node.
     init(_ key: GroupKey) {
         self.key = key
         handedOut = .zero
@@ -130,12 +129,12 @@ struct HostedGroup: Sendable {
     /// Proposals whose outcome is not known yet.
     var inFlight: Int { unproposed.count + proposed.count + applying.count }
     var leads: Bool { raft?.isLeader ?? false }
-    /// Whether no other node's vote is ever needed.
+    /// Whether this node is the only voter.
     var isAlone: Bool {
         guard let raft else { return false }
         let configuration = raft.status.configuration
         return !configuration.isJoint && configuration.voters == [raft.id]
     }
-    /// Whether this node leads the group and may be asked.
+    /// Whether this node is the established leader and accepts commands and queries.
     var isInOffice: Bool { standing.office != nil }
 }

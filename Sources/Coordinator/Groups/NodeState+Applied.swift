@@ -3,8 +3,7 @@ import Consensus
 import HashRing
 
 extension NodeState {
-    /// A shard has applied a batch: outcomes go to whoever proposed, and what the batch says of the shard to the parts
-    /// that act on it.
+    /// Handles an applied batch: delivers outcomes to their operations and updates the leader's state.
     mutating func take(_ batch: AppliedBatch, of shard: ShardID) {
         guard let position = position(of: shard), groups[position].raft != nil, groups[position].opening == 0 else {
             return
@@ -33,7 +32,7 @@ extension NodeState {
         if groups[position].standing.office != nil { lookAfter(shard) }
     }
 
-    /// Whether peers should hear at once: something can be had where there was nothing, or jobs began or ended.
+    /// Whether to announce immediately: an empty lane has work, or jobs started or ended.
     private func isNews(_ summary: ShardSummary, after before: ShardSummary?) -> Bool {
         guard let before, summary.jobs == before.jobs else { return true }
         return summary.ready.contains { ready in
@@ -54,7 +53,7 @@ extension NodeState {
         }
     }
 
-    /// A part of the disk's work is done.
+    /// Handles the writes that have become durable.
     mutating func take(durable ticket: PersistTicket) {
         while let write = persists.takeDurable(through: ticket) {
             switch write {
@@ -70,12 +69,12 @@ extension NodeState {
         }
     }
 
-    /// The shard's file holds everything up to `index` whatever happens: the log before it may go.
+    /// Compacts the log after the shard's file has become durable up to `index`.
     mutating func take(checkpoint index: LogIndex, of shard: ShardID) {
         guard let position = position(of: shard), let status = groups[position].raft?.status,
             groups[position].installing == nil, groups[position].opening == 0
         else { return }
-        // A follower that is a little behind gets what it lacks from the log rather than a whole snapshot.
+        // Keep some entries, so that a slightly lagging follower does not need a snapshot.
         let slowest = status.followers.filter(\.isActive).map(\.match).min() ?? status.applied
         let kept = LogIndex(status.applied.rawValue - min(status.applied.rawValue, Limits.entriesKeptForFollowers))
         let through = min(index, status.applied, max(slowest, kept))

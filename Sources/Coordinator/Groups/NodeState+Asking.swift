@@ -2,10 +2,10 @@ import Checks
 import Consensus
 import HashRing
 
-// What conversations ask of shards and of the registry. The answer, or the loss, comes as an event.
+// Commands and queries from operations to shards and the registry. Each result or failure arrives as an event.
 
 extension NodeState {
-    /// Where the group of `shard` stands in `groups`, if there is such a shard.
+    /// The index of the shard's group in `groups`; `nil` if there is no such shard.
     func position(of shard: ShardID) -> Int? {
         shard.index < shards.count ? shard.index + 1 : nil
     }
@@ -20,18 +20,18 @@ extension NodeState {
     func home(of client: ClientID) -> ShardID { identity.placement(.client(client)) }
     func shard(of user: ScreenName) -> ShardID { identity.placement(.user(user)) }
 
-    /// Whether this node leads the shard, be it still taking up what was open.
+    /// Whether this node leads the shard, even if it is still recovering.
     func leads(_ shard: ShardID) -> Bool {
         guard let position = position(of: shard) else { return false }
         return groups[position].standing.office != nil
     }
 
-    /// Has `command` committed and applied by `shard`; the outcome comes to the present conversation under `step`.
+    /// Proposes `command` to `shard`. The current operation receives the outcome under `step`.
     mutating func propose(_ command: Command, to shard: ShardID, step: Int) {
         propose(command, to: shard, ticket: Ticket(conversation: current, step: step))
     }
 
-    /// Has `command` committed for nobody in particular.
+    /// Proposes `command` without waiting for its outcome.
     mutating func propose(_ command: Command, to shard: ShardID) { propose(command, to: shard, ticket: nil) }
 
     mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket?, admits: Bool = false) {
@@ -46,7 +46,7 @@ extension NodeState {
         touch(position)
     }
 
-    /// Asks `shard`, linearizably unless the present conversation's caller takes less; the answer comes to that conversation
+    /// Queries `shard`, linearizably unless the request allows stale reads. The current operation receives the result
     /// under `step`.
     mutating func ask(_ query: Query, of shard: ShardID, step: Int) {
         ask(query, of: shard, ticket: Ticket(conversation: current, step: step))
@@ -63,7 +63,7 @@ extension NodeState {
         touch(position)
     }
 
-    /// Has `command` committed and applied by the registry.
+    /// Proposes `command` to the registry.
     mutating func propose(_ command: RegistryCommand, step: Int) {
         propose(command, ticket: Ticket(conversation: current, step: step))
     }
@@ -74,7 +74,7 @@ extension NodeState {
         touch(0)
     }
 
-    /// Waits until `registry` holds everything that was committed before now; for a stale read it will do as it is.
+    /// Waits until `registry` includes everything committed so far. A stale read uses the local copy without waiting.
     mutating func refreshRegistry(step: Int) {
         if readsStale, staleness(of: 0) != nil {
             noteRegistryRead()
@@ -96,8 +96,8 @@ extension NodeState {
         touched.append(position)
     }
 
-    /// A command that was not proposed goes to whoever leads the group now. One that nobody waits for is left: a new
-    /// leader does of itself what there is to do.
+    /// Forwards an unproposed command to the current leader. A command without a ticket is dropped, because a new
+    /// leader does the background work itself.
     mutating func sendOn(_ proposal: HostedGroup.Proposal, at position: Int) {
         guard let ticket = proposal.ticket else { return }
         guard !ticket.isPassedOn else { return lose(proposal, .noLeader) }
@@ -109,7 +109,7 @@ extension NodeState {
         }
     }
 
-    /// A question that was not answered goes to whoever leads the group now.
+    /// Forwards an unanswered query to the current leader.
     mutating func sendOn(_ question: HostedGroup.Question, at position: Int) {
         guard !question.ticket.isPassedOn else { return lose(question, .noLeader) }
         switch (question.body, groups[position].key) {
@@ -128,7 +128,7 @@ extension NodeState {
         call(.registry(entry: entry), position: 0, ticket: ticket)
     }
 
-    /// Tells whoever asked that its question or command is lost.
+    /// Reports a failed proposal to its operation.
     mutating func lose(_ proposal: HostedGroup.Proposal, _ loss: Loss) {
         guard let ticket = proposal.ticket else { return }
         lose(ticket, in: proposal.body, loss)

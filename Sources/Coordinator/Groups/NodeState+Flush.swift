@@ -3,7 +3,7 @@ import Consensus
 import HashRing
 
 extension NodeState {
-    /// Lets consensus work: proposes what has gathered, asks for reads, and turns what consensus wants into effects.
+    /// Passes queued proposals and reads to Raft and turns Raft's output into effects.
     mutating func flush(using random: inout some RandomNumberGenerator) {
         while !touched.isEmpty {
             var positions: [Int] = []
@@ -24,7 +24,7 @@ extension NodeState {
 
     private mutating func proposeGathered(at position: Int, using random: inout some RandomNumberGenerator) {
         guard !groups[position].unproposed.isEmpty, let status = groups[position].raft?.status,
-            // While leadership is handed over nothing is proposed: it waits for who leads afterwards.
+            // During a leadership transfer, proposals wait for the next leader.
             status.transferee == nil
         else { return }
         var gathered: [HostedGroup.Proposal] = []
@@ -80,7 +80,7 @@ extension NodeState {
         }
     }
 
-    /// Does everything that consensus wants done for a group.
+    /// Processes all pending Raft output of a group.
     mutating func carryReady(of position: Int) {
         while let ready = groups[position].raft?.takeReady() { carry(ready, of: position) }
     }
@@ -115,7 +115,8 @@ extension NodeState {
         }
     }
 
-    /// What stands at an index now is final: a proposal of another term that waited for it will never be.
+    /// Matches committed entries to proposals. If another term's entry took a proposal's index, that proposal has
+    /// failed.
     private mutating func settleProposals(with committed: [Entry], at position: Int) {
         for entry in committed {
             while let first = groups[position].proposed.first, first.index <= entry.index {
@@ -153,18 +154,18 @@ extension NodeState {
         }
     }
 
-    /// Has the shard's own store answer, after everything that was handed to it before.
+    /// Queries the local replica, after all entries that were already passed to it.
     mutating func put(_ query: Query, to shard: ShardID, ticket: Ticket, admitting command: Command? = nil) {
         let id = nextQuery()
         queries[id] = AskedQuery(ticket: ticket, shard: shard, admitting: command)
         effects.append(.query(id, shard, query, at: now.wall))
     }
 
-    /// One timer a group, set only when it would come too late: a follower's deadline moves with every heartbeat, and the
-    /// timer that comes early finds nothing to do and is set anew.
+    /// Sets the group's timer unless an earlier one is set. A follower's deadline moves with every heartbeat, so it is
+    /// cheaper to let the timer fire early and set it again.
     private mutating func setTimer(of position: Int) {
         guard let raft = groups[position].raft, var due = raft.nextDeadline else { return }
-        // Leaders of one node speak in the same turn, so that their heartbeats share a message.
+        // Align the timers of all leaders on this node, so that their heartbeats share a message.
         if raft.isLeader { due = due.rounded(upTo: Limits.heartbeatGrid) }
         if let timer = groups[position].timer, timer <= due { return }
         groups[position].timer = due
@@ -183,7 +184,6 @@ extension Duration {
 }
 
 extension CommittedEntry {
-    /// An entry as the applier takes it.
     fileprivate init(_ entry: Entry) {
         var command: [UInt8]?
         if case .command(let bytes) = entry.payload { command = bytes }

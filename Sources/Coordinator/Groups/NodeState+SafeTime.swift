@@ -2,19 +2,18 @@ import Checks
 import Consensus
 import HashRing
 
-// How old what a replica here holds may be.
+// Staleness bounds for local replicas.
 //
-// A leader finds out with its heartbeats, by the same round that lets it read: what a quorum answers shows that it led when
-// the heartbeat left, so nothing was committed beyond its commit index then (ReadIndex). That costs no message. It tells the
-// index and the time with its announcements, and whoever has applied that much is as fresh as that.
+// A leader attaches a ReadIndex request to its heartbeats, which costs no extra message. A quorum's answer proves that
+// it was the leader when the heartbeat was sent, so nothing was committed beyond its commit index then. It announces
+// that index and time. A replica that has applied the index is up to date as of that time.
 //
-// Neither a deposed leader nor a message that was long on its way nor a process that stood still makes a replica look
-// fresher than it is: a leader that is not one any more gets no quorum, and what is told carries its own time. What is
-// assumed is that clocks are right: a leader whose clock is off by more than `clockSkew` tells nothing, and two clocks that
-// are as wrong as is allowed are twice that apart.
+// A deposed leader gets no quorum, and each confirmation carries its own time. So old leaders, delayed messages and
+// paused processes cannot make a replica look fresher than it is. The bound relies on clocks: a leader whose skew
+// exceeds `clockSkew` announces no confirmation, and two accepted clocks differ by at most twice that.
 
 extension NodeState {
-    /// A heartbeat of a group that is led here is about to leave, if one is due: it asks as well whether this node still leads.
+    /// Attaches a ReadIndex request to the leader's heartbeat, if one is due.
     mutating func confirmOffice(at position: Int) {
         guard groups[position].isInOffice, groups[position].confirming == nil, let raft = groups[position].raft,
             let due = raft.nextDeadline, due <= now.monotonic
@@ -24,7 +23,7 @@ extension NodeState {
         groups[position].confirming = (id, now)
     }
 
-    /// What came of that; `false` for any other read.
+    /// Handles the result of that request. Returns `false` for any other read.
     mutating func takeConfirmation(_ read: ReadState, at position: Int) -> Bool {
         guard let (id, asked) = groups[position].confirming, id == read.id else { return false }
         groups[position].confirming = nil
@@ -35,10 +34,10 @@ extension NodeState {
         return true
     }
 
-    /// A leader says how far its group had come, and when. `told` is what its clock shows now.
+    /// Handles a leader's confirmation. `told` is the leader's wall time in the announcement.
     mutating func learn(_ confirmed: Announcement.Confirmation, told: Timestamp, at position: Int) {
         guard groups[position].raft != nil else { return }
-        // This node's clock may be the one that is behind: the later of what it shows and what its peers make of it counts.
+        // This node's clock may be slow, so use the latest of the leader's, the local and the corrected time.
         let present = max(told, clocks.wall, now.wall)
         let age = Duration.milliseconds(max(0, present.milliseconds - confirmed.at.milliseconds))
         groups[position].safeTime.learn(
@@ -47,12 +46,10 @@ extension NodeState {
             handedOut: groups[position].handedOut)
     }
 
-    /// How much of what was acknowledged last may be missing from this node's replica; `nil` where there is none that could be
-    /// asked: none at all, or one that is being opened or has never had anything. So it is where this node alone decides: there
-    /// a linearizable read needs nobody.
+    /// The maximum staleness of the local replica. Returns `nil` if the replica is missing, being opened or empty. Also
+    /// returns `nil` if this node is the only voter, because a linearizable read is then local.
     ///
-    /// Without any word since the node started it goes by the last entry that is applied, which nothing that came after it is
-    /// older than.
+    /// Without a confirmation since startup, the time of the last applied entry is used. No later entry is older.
     func staleness(of position: Int) -> Duration? {
         guard groups[position].raft != nil, groups[position].opening == 0, groups[position].installing == nil,
             !groups[position].isAlone

@@ -1,11 +1,11 @@
 import Consensus
 import HashRing
 
-// Whoever waits for nodes that are not heard is told within a second: long before links are given up or leaders make way.
+// Fails requests that depend on silent nodes within a second, long before links time out or leaders step down.
 
 extension NodeState {
-    /// A leader that hears no quorum can commit nothing: what waits for it is told so. It goes on leading until consensus says
-    /// otherwise, since the others may be heard again in a moment.
+    /// Fails the pending work of a leader that has lost contact with its quorum. It stays leader until Raft decides
+    /// otherwise, because contact may return soon.
     mutating func noteSilence(at position: Int) {
         guard isSilent(position), groups[position].leads else { return }
         loseProposed(at: position)
@@ -18,13 +18,13 @@ extension NodeState {
         for question in questions { lose(question, .noLeader) }
     }
 
-    /// Whether those who must be heard for the group to be of use have been silent for too long.
+    /// Whether the group's leader, or for a leader its quorum, has been silent for too long.
     func isSilent(_ position: Int) -> Bool {
         guard let silence = groups[position].raft?.silence(now: now.monotonic) else { return false }
         return silence > Limits.silence
     }
 
-    /// Something is asked of the group's leader, which is another node: for a while it is watched whether that is heard.
+    /// Monitors the group's remote leader for a while after a request was sent to it.
     mutating func watchLeader(of position: Int) {
         guard groups[position].raft != nil else { return }
         groups[position].asked = now.monotonic
@@ -33,7 +33,7 @@ extension NodeState {
         timers.add(.watch(groups[position].key), due: now.monotonic + Limits.silenceGrain)
     }
 
-    /// Looks whether the leader that was asked is still heard. If not, nobody knows what becomes of what it was asked.
+    /// Checks the monitored leader. If it is silent, the calls sent to it fail.
     mutating func lookAtLeader(of key: GroupKey) {
         guard let position = position(of: key) else { return }
         groups[position].isWatched = false

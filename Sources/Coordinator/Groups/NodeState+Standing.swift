@@ -4,7 +4,7 @@ import DequeModule
 import HashRing
 
 extension NodeState {
-    /// Follows what consensus says of leadership: into office, and out of it.
+    /// Updates the group's leader state from its Raft role.
     mutating func watchStanding(of position: Int) {
         guard let status = groups[position].raft?.status else {
             if groups[position].standing != .following { stepDown(at: position) }
@@ -18,7 +18,7 @@ extension NodeState {
         }
         guard leads else { return }
         if groups[position].standing == .following {
-            // What it proposed in an earlier term stands in the way of the indices to come.
+            // Proposals from an earlier term would conflict with the indexes of new ones.
             loseProposed(at: position)
             groups[position].standing = .elected
         }
@@ -45,9 +45,8 @@ extension NodeState {
         tookOffice(at: position, term: term)
     }
 
-    /// Another leads from now on. What was not proposed has not happened, and questions change nothing: both go where the
-    /// group is led now. What was proposed may still be committed by the next leader: this replica sees it when it is, and
-    /// waits for that for a moment.
+    /// Handles the loss of leadership. Queries and unproposed commands are safe to forward to the new leader. Proposed
+    /// commands may still be committed by it, so this replica waits briefly for their outcome.
     mutating func stepDown(at position: Int) {
         let term = groups[position].standing.office?.term
         groups[position].standing = .following
@@ -63,7 +62,8 @@ extension NodeState {
         if case .shard(let shard) = key { forgetOffice(of: shard) }
     }
 
-    /// Who makes way because no quorum is heard will not see soon what becomes of what it proposed.
+    /// Limits the wait for proposed commands. A leader that stepped down for lack of a quorum will not learn their
+    /// outcome soon, so it fails them at once.
     private mutating func noteEndOfOffice(at position: Int, of term: Term?) {
         guard !groups[position].proposed.isEmpty else { return }
         if let raft = groups[position].raft, raft.status.term == term {
@@ -73,20 +73,20 @@ extension NodeState {
         }
     }
 
-    /// The fate of what this node proposed as a leader is not known in time.
+    /// Fails a former leader's proposals whose outcome did not arrive in time.
     mutating func giveUpProposed(of key: GroupKey) {
         guard let position = position(of: key), groups[position].standing == .following else { return }
         loseProposed(at: position)
     }
 
-    /// Nothing here will say what becomes of what was proposed.
+    /// Fails all uncommitted proposals with an unknown outcome.
     mutating func loseProposed(at position: Int) {
         let key = groups[position].key
         for awaited in groups[position].proposed { lose(awaited, of: key, .deposed) }
         groups[position].proposed = []
     }
 
-    /// Nothing here will say what has become of what was proposed or committed: the replica, or its file, is another now.
+    /// Fails all proposed and committed commands with an unknown outcome, because the replica or its file was replaced.
     mutating func loseAwaited(at position: Int) {
         let key = groups[position].key
         for awaited in groups[position].applying { lose(awaited, of: key, .deposed) }
@@ -94,7 +94,7 @@ extension NodeState {
         loseProposed(at: position)
     }
 
-    /// What only the leader of a shard keeps about it.
+    /// Clears the state that only the shard's leader keeps.
     private mutating func forgetOffice(of shard: ShardID) {
         leases[shard.index] = LeaseClock()
         callers[shard.index] = KnownCallers()
@@ -104,13 +104,13 @@ extension NodeState {
         sources.end(shard)
     }
 
-    /// Whether the shard or registry is still led in that term: what a recovery asks before its next step.
+    /// Whether this node still leads the group in `term`. Recovery checks this before each step.
     func isInOffice(_ key: GroupKey, term: Term) -> Bool {
         guard let position = position(of: key) else { return false }
         return groups[position].standing.office?.term == term
     }
 
-    /// From here on requests are served.
+    /// Ends recovery and starts serving requests.
     mutating func serve(_ key: GroupKey) {
         guard let position = position(of: key), case .recovering(let office) = groups[position].standing else { return }
         groups[position].standing = .serving(office)

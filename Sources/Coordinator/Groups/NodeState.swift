@@ -3,27 +3,27 @@ import Consensus
 import DequeModule
 import HashRing
 
-/// A query on its way: who asked, and whom.
+/// A pending query to a local shard.
 struct AskedQuery: Sendable {
     let ticket: Ticket
     let shard: ShardID
-    /// The command that is proposed if the shard has nothing against it.
+    /// The command to propose if this admission check passes.
     var admitting: Command?
 }
 
-/// The parts of a node that conversations work with. Each part knows its own matter only; what needs two of them is
-/// an extension here, in the folder of the concept.
+/// The state of a node that operations work with. Its parts are independent of each other. Logic that needs several
+/// parts is an extension in the folder of its concept.
 struct NodeState: Sendable {
     let identity: NodeIdentity
-    /// None, but in tests.
+    /// Empty except in tests.
     let faults: PlantedFaults
     let shards: [ShardID]
-    /// Group 0 first, then one a shard, in order, held here or not: the position of a shard's group is its index + 1.
+    /// All groups, with or without a local replica. Group 0 is first, so a shard's position is its index + 1.
     var groups: [HostedGroup]
-    /// What this node goes by.
+    /// The registry that this node acts on.
     var registry = Registry()
-    /// Group 0's state as this node's replica has applied it. Older than `registry` only while a newcomer catches up with
-    /// the image that it was given when it joined.
+    /// Group 0's state as this node's replica has applied it. Older than `registry` only while a newcomer catches up
+    /// with the image that it was given when it joined.
     var replicated = Registry()
     var registryImage = LogIndex.zero
     var summaries: [ShardSummary?]
@@ -47,7 +47,7 @@ struct NodeState: Sendable {
     var clocks: Clocks
     var gossip: Gossip
     var snapshots = SnapshotQueue()
-    /// What came with a snapshot, while consensus decides whether to take it.
+    /// The payload of a received snapshot, while Raft decides whether to accept it.
     var received: ReceivedFile?
     var receivedRegistry: Registry?
     var ring = RingTarget()
@@ -56,33 +56,33 @@ struct NodeState: Sendable {
 
     var persists = PersistQueue()
     var timers = DeadlineQueue<TimedWork>()
-    /// Events on their way to conversations.
+    /// Events queued for operations.
     var events = Deque<(ConversationID, Event)>()
-    /// Conversations that begin after the present one has had its turn.
+    /// New operations, which are registered after the current event.
     var beginning: [(ConversationID, any Conversation)] = []
     var queries: [QueryID: AskedQuery] = [:]
     var effects: [Effect] = []
 
     var now: Moment
-    /// Random words for what is decided in this turn; filled from the caller's source before each event.
+    /// Random words for operations. Refilled before each event.
     var entropy = Entropy()
-    /// Whose turn it is.
+    /// The operation that is running.
     var current = ConversationID(rawValue: 0)
-    /// Groups that have something for consensus to do, in the order in which they got it.
+    /// The groups that need a flush, in order.
     var touched: [Int] = []
     /// Recoveries of shards that wait for the founding.
     var awaitingRegistry: [ConversationID] = []
-    /// Requests whose group has a leader by now.
+    /// Parked requests whose group now has a leader.
     var released: [ParkedRequests.Parked] = []
     var ending = Ending.none
-    /// Whether nothing new is begun any more.
+    /// Whether new requests are refused.
     var isDraining: Bool { ending == .draining }
 
     private var lastConversation: UInt64 = 0
     private var lastQuery: UInt64 = 0
     private var lastRead: UInt64 = 0
 
-    /// A node as it was found on disk; nothing is led yet.
+    /// Creates the state from disk. The node leads no group yet.
     init(_ restored: RestoredNode, faults: PlantedFaults, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
         identity = restored.identity
         self.faults = faults
@@ -127,7 +127,7 @@ struct NodeState: Sendable {
         return ReadID(lastRead)
     }
 
-    /// Starts a conversation as soon as the present event is dealt with.
+    /// Starts an operation after the current event.
     @discardableResult
     mutating func start(_ conversation: any Conversation) -> ConversationID {
         let id = nextConversation()
@@ -136,7 +136,7 @@ struct NodeState: Sendable {
         return id
     }
 
-    /// Wakes the present conversation at that time.
+    /// Sends ``Event/due`` to the current operation at `due`.
     mutating func wake(at due: Duration) { timers.add(.conversation(current), due: due) }
 
     mutating func raise(_ alarm: Alarm) { effects.append(.alarm(alarm)) }

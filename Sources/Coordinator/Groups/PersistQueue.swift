@@ -1,16 +1,16 @@
 import Consensus
 import DequeModule
 
-/// Persist effects that are not durable yet, in the order in which they become so.
+/// Persist effects that are not durable yet, in order.
 struct PersistQueue: Sendable {
     enum Write: Sendable {
-        /// A part of a replica's log. A replica that came after it numbers its own from the beginning.
+        /// A log write. It names the replica because a later replica restarts the persist ids.
         case log(GroupKey, ReplicaID, PersistID)
-        /// A replica's log goes, and after it the shard's file.
+        /// The deletion of a replica's log. The shard's file is deleted afterwards.
         case removal(GroupKey)
         /// The registry's image up to this index.
         case image(LogIndex)
-        /// Nobody waits for it.
+        /// A write that needs no follow-up.
         case other
     }
 
@@ -24,7 +24,7 @@ struct PersistQueue: Sendable {
         return ticket
     }
 
-    /// The oldest write that is durable once `ticket` is, and not taken yet.
+    /// Removes and returns the oldest write up to `ticket`.
     mutating func takeDurable(through ticket: PersistTicket) -> Write? {
         guard let first = waiting.first, first.ticket <= ticket else { return nil }
         return waiting.removeFirst().write

@@ -1,10 +1,10 @@
 import Consensus
 
-/// Up to which moment a replica is known to be complete: whatever was acknowledged before is among what was handed to its
-/// shard (the *safe time* of Spanner; Corbett and others, OSDI 2012, section 4.1.3).
+/// The time up to which a replica is known to be complete: every write acknowledged earlier has been passed to its
+/// applier. This is Spanner's *safe time* (Corbett et al., OSDI 2012, section 4.1.3).
 ///
-/// It is told of indices: at some moment nothing was committed beyond this one. That goes for every replica and for ever,
-/// whoever leads by now, so neither terms nor leaders matter here.
+/// Its inputs state that nothing was committed beyond an index at a certain time. Such a fact stays true for every
+/// replica, so terms and leaders do not matter here.
 package struct SafeTime: Sendable {
     /// At `moment` nothing was committed beyond `index`.
     package struct Word: Sendable {
@@ -12,7 +12,6 @@ package struct SafeTime: Sendable {
         /// By this node's monotonic clock.
         package var moment: Duration
 
-        /// Puts one together.
         package init(index: LogIndex, moment: Duration) {
             self.index = index
             self.moment = moment
@@ -20,14 +19,13 @@ package struct SafeTime: Sendable {
     }
 
     private var reached: Duration?
-    /// What this replica still has to reach. The oldest is kept until it has: under load there is always a newer one that it
-    /// has not.
+    /// The oldest confirmation that this replica has not reached. It is not replaced by newer ones, because under load
+    /// the replica would never reach the newest.
     private var awaited: Word?
 
-    /// For a replica that has not heard of any moment.
     package init() {}
 
-    /// The moment, for a replica that has handed out entries up to there; `nil` as long as it has not heard of any.
+    /// The safe time when entries up to `handedOut` were passed to the applier; `nil` if it is not known yet.
     package func moment(handedOut: LogIndex) -> Duration? {
         guard let awaited, awaited.index <= handedOut else { return reached }
         return max(awaited.moment, reached ?? awaited.moment)

@@ -1,24 +1,24 @@
 import HashRing
 import Membership
 
-/// This node's part in the membership protocol: who is alive, and where.
+/// This node's state in the membership protocol: the liveness and addresses of members.
 struct Gossip: Sendable {
     var membership: Membership
-    /// When the next tick is due for which a timer is set.
+    /// The time for which a timer is set.
     var timer: Duration?
-    /// The version that every member must hold before the next step with the keys, and since when this node waits for that.
+    /// The registry version that all members need before the next key rotation step, and when the wait began.
     var awaitedVersion: (version: UInt64, since: Duration)?
     /// Since when members are dead.
     var deadSince: [NodeID: Duration] = [:]
 
-    /// How a member is by what this node has heard.
+    /// A member's liveness according to gossip.
     enum Health: Hashable, Sendable { case alive, suspect, dead }
 
     init(_ identity: NodeIdentity, seed: UInt64, now: Duration) {
-        // An address that cannot be one is refused before a node starts; it is never dialled.
+        // Invalid addresses are rejected before startup, so the fallback is never dialled.
         let address = PeerAddress(text: identity.peer) ?? .unreachable
-        // Each start begins above all that the one before can have said, its good-bye included: so a node that comes back at
-        // another address is believed at once, by who cannot reach it to ask.
+        // Each start uses a higher incarnation than all messages of the previous run, including its departure. So peers
+        // accept a new address at once, even if they cannot reach the old one.
         let incarnation = (try? Incarnation(identity.starts << Self.incarnationBits)) ?? .first
         guard let own = try? MemberRecord(id: MemberID(identity.node), address: address, incarnation: incarnation)
         else {
@@ -37,7 +37,7 @@ struct Gossip: Sendable {
         return member.record.address
     }
 
-    /// Rises with each address that a node has said to be at; 0 for one that was never heard of.
+    /// A node's incarnation, which increases with each new address; 0 for an unknown node.
     func incarnation(of node: NodeID) -> UInt64 {
         membership.member(MemberID(node))?.record.incarnation.rawValue ?? 0
     }
@@ -64,7 +64,7 @@ extension MemberID {
 }
 
 extension PeerAddress {
-    /// Nobody is there (RFC 5737 keeps the network for documentation).
+    /// An address without a host, from the documentation range of RFC 5737.
     static let unreachable: PeerAddress = {
         guard let address = try? PeerAddress(host: "192.0.2.0", port: 9) else {
             preconditionFailure("nine bytes make a host")

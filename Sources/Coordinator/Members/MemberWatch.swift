@@ -2,15 +2,16 @@ import Checks
 import Consensus
 import HashRing
 
-// What the registry's leader does for the members: newcomers that are caught up become active, who is dead for too long
-// is marked lost and taken back when it returns, and who is leaving goes once it holds nothing.
+// The registry leader's supervision of members. Joining members become active when they have caught up. Members that
+// are dead for too long become lost, and active again when they return. Leaving members are removed when they hold no
+// replica.
 
 extension NodeState {
     mutating func watchMembers() {
         timers.add(.memberWatch, due: now.monotonic + Limits.memberWatchInterval)
         guard case .serving = groups[0].standing else { return }
-        // One after the other: each authority comes from the one before. Of two that came from the same one, the second would lead
-        // clients back to what the first was to end.
+        // Remove one member at a time, because each authority is cross-signed by the previous one. A second successor
+        // of the same authority could restore trust that the first was meant to end.
         let gone = registry.members.first(where: isGone)
         if let gone { start(MemberRemoval(member: gone)) }
         for member in registry.members {
@@ -38,19 +39,19 @@ extension NodeState {
         }
     }
 
-    /// Whether a member that is leaving holds nothing any more.
+    /// Whether a leaving member has no replica left.
     private func isGone(_ member: Registry.Member) -> Bool {
         member.isLeaving && !registry.holdsAnything(member.node, faults)
     }
 
-    /// Whether the newcomer's copy of the registry keeps up.
+    /// Whether the node's replica of the registry has caught up.
     private func isCaughtUp(_ node: NodeID) -> Bool {
         guard let replica = registry.replica(of: .registry, on: node), let raft = groups[0].raft else { return false }
         return raft.status.followers.first { $0.id == replica }?.isCaughtUp ?? false
     }
 
-    /// Gossip says when a member dies. Of one that it has never heard of it says nothing: such a one is dead since this leader
-    /// first looked.
+    /// Updates `deadSince`. Gossip reports no death for a member that it has never seen, so that member counts as dead
+    /// from this leader's first check.
     private mutating func noteHealth(of node: NodeID) {
         if health(of: node) != .dead {
             gossip.deadSince[node] = nil
@@ -64,7 +65,7 @@ extension NodeState {
         return now.monotonic - since >= .seconds(registry.settings.replaceAfterSeconds)
     }
 
-    /// Never more than a minority is given up.
+    /// Only a minority of the members may be marked lost.
     private var mayLoseOneMore: Bool {
         let counted = registry.members.filter { $0.state == .active || $0.state == .lost }
         return counted.count { $0.state == .lost } + 1 <= (counted.count - 1) / 2
@@ -74,7 +75,7 @@ extension NodeState {
         if let moved = unreportedMove { propose(.putMember(moved), ticket: nil) }
     }
 
-    /// This node as the registry should know it, unless it does: after a start under another address, for example.
+    /// This node's member record if the registry's copy is outdated, for example after a start at a new address.
     var unreportedMove: Registry.Member? {
         guard let known = registry.member(identity.node) else { return nil }
         let own = registry.updated(known, by: Registry.Member(identity))
@@ -82,7 +83,7 @@ extension NodeState {
     }
 }
 
-/// A node that was started under another address says so to the registry's leader.
+/// Reports this node's changed addresses to the registry.
 struct AddressReport: Conversation {
     var delivery: DeliveryOutcome { .unknown }
 
@@ -101,8 +102,7 @@ struct AddressReport: Conversation {
     }
 }
 
-/// A member goes for good, and the cluster's keys change: gossip is sealed with one that it does not know, and the authority
-/// whose key it has gives way to a new one.
+/// Removes a member permanently, and rotates the gossip key and the authority because the member knows their keys.
 struct MemberRemoval: Conversation {
     let member: Registry.Member
 

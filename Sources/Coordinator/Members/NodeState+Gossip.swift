@@ -14,15 +14,14 @@ extension NodeState {
     }
 
     mutating func tickGossip() {
-        // A timer that an earlier one has replaced means nothing.
+        // Ignore a timer that was replaced by an earlier one.
         guard let timer = gossip.timer, timer <= now.monotonic else { return }
         gossip.timer = nil
         guard registry.members.count > 1 else { return }
         carryOut(gossip.membership.tick(now: now.monotonic))
     }
 
-    /// A new link: whoever is there is asked what it knows, so that a node which came back under another address is
-    /// known there at once.
+    /// Starts a push-pull exchange on a new link, so that a changed address is known at once.
     mutating func gossipConnected(to node: NodeID) {
         guard let address = peers.dialed[node]?.address else { return }
         guard let effects = try? gossip.membership.join(through: [address], now: now.monotonic) else { return }
@@ -77,8 +76,8 @@ extension NodeState {
         }
     }
 
-    /// How a member is: a link that answers outweighs what gossip has not heard yet, and one that is down raises a doubt some
-    /// seconds before gossip does.
+    /// A member's health from gossip and link state. A working link overrides `dead`. A broken link gives `suspect` a
+    /// few seconds before gossip does.
     func health(of node: NodeID) -> ClusterView.Health {
         if node == identity.node { return .alive }
         return switch gossip.health(of: node) {

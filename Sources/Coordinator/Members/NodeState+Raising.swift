@@ -1,10 +1,10 @@
 import HashRing
 
-// What holds for all members once all of them are ready for it, as the registry's leader finds.
+// Cluster-wide changes that the registry's leader makes once all members are ready.
 
 extension NodeState {
-    /// A new key seals gossip once every member that lives can open it, or has had its time. Once all of these seal with it, the
-    /// key before opens nothing any more: a node that was removed still has that one.
+    /// Advances a gossip key rotation when all live members are ready or the timeout has passed. First the new key is
+    /// used for encryption. Then the old key, which a removed node still has, is dropped.
     mutating func promoteGossipKey() {
         guard let (number, version) = registry.secrets.gossipStep else { return gossip.awaitedVersion = nil }
         let since = gossip.awaitedVersion.flatMap { $0.version == version ? $0.since : nil } ?? now.monotonic
@@ -17,8 +17,8 @@ extension NodeState {
         propose(.promoteGossipKey(number), ticket: nil)
     }
 
-    /// Commands of a new version are proposed once every member's program applies them, the ones that are down included: they
-    /// will have to apply them when they come back.
+    /// Raises the state version when all members support it. This includes members that are down, because they must
+    /// apply the new commands when they return.
     mutating func raiseStateVersion() {
         let common = registry.commonStateVersion
         if common > registry.stateVersion { propose(.raiseStateVersion(common), ticket: nil) }
@@ -29,7 +29,7 @@ extension Registry {
     /// The version of commands that every member's program applies.
     var commonStateVersion: UInt32 { members.map(\.stateVersion).min() ?? stateVersion }
 
-    /// Never down: what was proposed at a version must be understood for ever.
+    /// The version never decreases, because logged commands must stay readable.
     mutating func raiseStateVersion(to wanted: UInt32) -> RegistryOutcome {
         if wanted > stateVersion, wanted <= commonStateVersion {
             if stateVersion < StateVersion.bluesky { addBlueskyService() }

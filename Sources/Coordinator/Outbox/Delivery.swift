@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// Carries one pair's events to their target, a batch at a time, until none is left.
+/// Delivers one pair's events in batches until none is left.
 struct Delivery: Conversation {
     let pair: OutboxPair
     private var through: UInt64 = 0
@@ -26,8 +26,7 @@ struct Delivery: Conversation {
         }
     }
 
-    /// A target without a leader or that took nothing, or a source that lost its own leader: later, from what the
-    /// outbox holds then.
+    /// Schedules a retry after a shard had no leader or the target accepted no event.
     private func rest(in node: inout NodeState) -> Progress {
         _ = node.outboxes.update(pair) { $0.isDelivering = false }
         node.timers.add(.delivery(pair), due: node.now.monotonic + Limits.deliveryRetry)
@@ -50,7 +49,7 @@ struct Delivery: Conversation {
 
     private mutating func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeState) -> Progress {
         guard !events.isEmpty else {
-            // The outbox is shorter than it was known to be: everything was acknowledged before.
+            // The outbox is empty, so all events were already acknowledged.
             if let last = node.outboxes.channel(pair)?.last { node.noteDelivered(pair, through: last) }
             return deliverNext(in: &node)
         }

@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// Waits until everything proposed to a home so far is applied there: a command that changes nothing, behind all others.
+/// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.
 struct HomeBarrier: Conversation {
     let home: ShardID
     let waiter: ConversationID
@@ -14,7 +14,7 @@ struct HomeBarrier: Conversation {
             node.propose(.touch([]), to: home, step: 0)
             return .goesOn
         case .outcome:
-            // Lost or applied: whoever waits asks the home next and learns what became of it.
+            // Continue even after a failure. The waiter's next request to the shard will report it.
             node.finishDrain(of: waiter)
             return .finished
         default: return .goesOn

@@ -2,10 +2,10 @@ import Checks
 import HashRing
 
 extension NodeState {
-    /// Events that a batch put into the outbox of a shard: their delivery begins.
+    /// Starts delivering the events that a batch emitted.
     ///
-    /// A leader that is still taking over keeps them for later: the answer that names what is undelivered may come after a
-    /// batch that was applied when it had been given, and would be the last word on the shard's outbox.
+    /// A recovering leader records them for later. Its `openWork` result may predate this batch, so they would
+    /// otherwise be missed.
     mutating func noteEmitted(_ emitted: [AppliedBatch.EmittedEvent], by source: ShardID) {
         guard let position = position(of: source) else { return }
         for event in emitted {
@@ -16,7 +16,7 @@ extension NodeState {
         }
     }
 
-    /// Takes up what a shard's state names as undelivered, and what it has emitted since.
+    /// Resumes the delivery of a shard's stored events and of those emitted since.
     mutating func resumeOutbox(of source: ShardID, heads: [OutboxHead]) {
         for head in heads { outboxes.resume(head, of: source) }
         for pair in outboxes.pairs(of: source) { deliver(pair) }
@@ -29,7 +29,7 @@ extension NodeState {
         start(Delivery(pair: pair))
     }
 
-    /// The target has taken everything up to `through`.
+    /// Records that the target has applied all events up to `through`.
     mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
         var drained: [ConversationID] = []
         var waitsForCompany = false
@@ -52,7 +52,7 @@ extension NodeState {
         if waitsForCompany { timers.add(.acknowledgement(pair), due: now.monotonic + Limits.acknowledgementDelay) }
     }
 
-    /// Tells the source what its target has taken, so that it may forget it.
+    /// Tells the source shard which events were delivered, so that it can delete them.
     mutating func acknowledge(_ pair: OutboxPair) {
         var through: UInt64?
         _ = outboxes.update(pair) { channel in
@@ -64,9 +64,9 @@ extension NodeState {
         if let through { propose(.outboxDelivered(target: pair.target, through: through), to: pair.source) }
     }
 
-    /// Lets the present conversation wait until everything emitted so far for `target`, by shards that are led anywhere, is
-    /// delivered; the event comes at once when nothing is open. Nodes that do not answer are not waited for long: what
-    /// their shards have not told is told when they are back. A stale read does not wait for it.
+    /// Sends ``Event/drained`` to the current operation when all shards have delivered their pending events to
+    /// `target`. Unresponsive nodes are skipped after a short timeout and deliver when they return. A stale read does
+    /// not wait.
     mutating func drain(toward target: ShardID) {
         guard !readsStale else { return events.append((current, .drained)) }
         let open = drainLocal(toward: target) + drainRemote(toward: target)
@@ -106,7 +106,7 @@ extension NodeState {
         }
         sendSettlements(of: target)
         if let position = position(of: target), groups[position].inFlight > 0 {
-            // What the home itself has under way counts too: grants that it is only now told of, above all.
+            // Also wait for the home shard's own proposals, especially `granted` commands.
             start(HomeBarrier(home: target, waiter: current))
             open += 1
         }

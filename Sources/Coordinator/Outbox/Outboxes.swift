@@ -2,28 +2,28 @@ import Checks
 import DequeModule
 import HashRing
 
-/// From which shard to which: events go in order within a pair.
+/// The source and target of a channel. Events are ordered within a pair.
 struct OutboxPair: Hashable, Sendable {
     let source: ShardID
     let target: ShardID
 }
 
-/// The outboxes of the shards that this node leads, as far as they are not delivered and acknowledged.
+/// The unacknowledged events of the shards that this node leads.
 struct Outboxes: Sendable {
-    /// One pair's events. Numbers rise without gaps; everything below `next` is taken by the target.
+    /// The delivery state of one pair. Event numbers have no gaps.
     struct Channel: Sendable {
-        /// The first that the target has not confirmed.
+        /// The first event that the target has not confirmed.
         var next: UInt64
-        /// The last that was emitted.
+        /// The last emitted event.
         var last: UInt64
-        /// Up to where the source knows that its events were taken.
+        /// The last event acknowledged to the source shard.
         var acknowledged: UInt64
-        /// Events from `next` on, as far as they are kept; what is missing is read from the outbox.
+        /// A cache of the events from `next` on. Missing events are read from the outbox table.
         var kept = Deque<OutboxEvent>()
         /// A delivery is under way.
         var isDelivering = false
         var acknowledgementDue = false
-        /// Who waits until everything up to a number is delivered.
+        /// The operations that wait for delivery up to a number.
         var drains: [(through: UInt64, conversation: ConversationID)] = []
 
         var isIdle: Bool { next > last && acknowledged >= last && drains.isEmpty && !isDelivering }
@@ -32,7 +32,7 @@ struct Outboxes: Sendable {
     private(set) var channels: [OutboxPair: Channel] = [:]
     /// The sources that have undelivered events for a target, in order.
     private(set) var sources: [ShardID: [ShardID]] = [:]
-    /// Channels that each draining conversation still waits for.
+    /// The number of channels, calls and barriers that each draining operation still waits for.
     var draining: [ConversationID: Int] = [:]
 
     func channel(_ pair: OutboxPair) -> Channel? { channels[pair] }
@@ -50,7 +50,7 @@ struct Outboxes: Sendable {
         return value
     }
 
-    /// Takes over the undelivered events that a shard's state names; what was emitted since then is known here already.
+    /// Merges a shard's stored undelivered range with the events already recorded here.
     mutating func resume(_ head: OutboxHead, of source: ShardID) {
         let pair = OutboxPair(source: source, target: head.target)
         guard head.first <= head.last else { return }
@@ -62,7 +62,7 @@ struct Outboxes: Sendable {
         }
     }
 
-    /// The target lacks what was believed to be delivered: from there on everything is read from the outbox again.
+    /// Restarts delivery at `first`, because the target lacks events. They are read from the outbox table again.
     mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
         _ = update(pair) { channel in
             guard first < channel.next else { return }
@@ -79,7 +79,7 @@ struct Outboxes: Sendable {
         }
         _ = update(pair) { channel in
             guard number > channel.last else { return }
-            // What lies between is in the outbox.
+            // Any skipped events are in the outbox table.
             channel.last = number
             let isContiguous = channel.next + UInt64(channel.kept.count) == number
             if isContiguous, channel.kept.count < Limits.eventsKept { channel.kept.append(event) }

@@ -1,20 +1,20 @@
 import Checks
 import HashRing
 
-/// This node's wall clock beside those of its peers.
+/// Compares this node's wall clock with the clocks of its peers.
 ///
-/// Stamps only ever move a shard's time forward, so a single one from a clock that is far ahead would hold up every deadline
-/// after it: the time that everything goes by is this clock put right by the peers' median. A jump of the own clock is seen
-/// at once, since the monotonic clock does not jump with it.
+/// A shard's time never goes back, so one stamp from a fast clock would delay all later deadlines. A skewed clock is
+/// therefore corrected by the peers' median. A jump of the local clock is detected at once by comparing it with the
+/// monotonic clock.
 struct Clocks: Sendable {
     private var reading: Moment
     /// How far each peer's clock is ahead of this node's, in milliseconds.
     private var ahead: [NodeID: Int64] = [:]
-    /// Peers whose clocks were found wrong by this one and the others.
+    /// The peers whose clocks are skewed.
     private var skewed: Set<NodeID> = []
-    /// The peers agreed when one of them was last heard, and this node's clock has not jumped since.
+    /// Whether the local clock agreed with the peers at the last announcement and has not jumped since.
     private var isConfirmed = false
-    /// Goes by this clock alone: never, but for a planted fault.
+    /// Disables skew detection. Set only by a planted fault.
     private let trustsItself: Bool
 
     init(_ reading: Moment, trustsItself: Bool = false) {
@@ -22,12 +22,13 @@ struct Clocks: Sendable {
         self.trustsItself = trustsItself
     }
 
-    /// What the clock shows, right or wrong: what peers are told.
+    /// The uncorrected wall time, which is sent to peers.
     var wall: Timestamp { reading.wall }
 
-    /// How far the clock is from the median of all that are known, its own included; positive: ahead. Of two clocks nobody can
-    /// say which is wrong: then the one that has just come, has just jumped, or was found wrong while there were more is put
-    /// right by the other. Two that drift apart while there are no others both go on.
+    /// The local clock's offset from the median of all known clocks, in milliseconds; positive if it is ahead.
+    ///
+    /// Two clocks have no majority. Then a clock is corrected by the other if it has just started, has jumped, or was
+    /// already skewed. Two clocks that slowly drift apart are both accepted.
     var ownOffset: Int64 {
         if ahead.isEmpty || ahead.count == 1 && isConfirmed { return 0 }
         if let only = ahead.values.first, ahead.count == 1 { return -only }
@@ -35,13 +36,13 @@ struct Clocks: Sendable {
         return -all[(all.count - 1) / 2]
     }
 
-    /// Whether it is too far from the others' for this node to lead.
+    /// Whether this node's clock skew is too large for it to lead.
     var isSkewed: Bool { abs(ownOffset) > Limits.clockSkew && !trustsItself }
 
-    /// Whether a peer's clock is too far from the others' for that node to lead, as far as can be said here.
+    /// Whether a peer's clock skew, as seen from here, is too large for it to lead.
     func isSkewed(_ node: NodeID) -> Bool { skewed.contains(node) && !trustsItself }
 
-    /// The time that everything goes by.
+    /// The time that the coordinator uses.
     var corrected: Moment {
         guard isSkewed else { return reading }
         return Moment(
@@ -57,11 +58,11 @@ struct Clocks: Sendable {
         isConfirmed = false
     }
 
-    /// A peer says what its clock shows.
+    /// Records a peer's wall time.
     mutating func note(_ node: NodeID, wall: Timestamp) {
         let difference = wall.milliseconds - reading.wall.milliseconds
         let before = ahead.updateValue(difference, forKey: node)
-        // Whom several contradict is not believed again because most of them are gone.
+        // A clock rejected by several peers stays rejected after most of those peers leave.
         isConfirmed = abs(ownOffset) <= Limits.clockSkew
         if abs(difference + ownOffset) <= Limits.clockSkew {
             skewed.remove(node)

@@ -2,43 +2,37 @@ import Consensus
 import HashRing
 import Membership
 
-/// Another node as its links go by it: where it is, and the key that it must show.
+/// A peer's address and the key that it must present.
 public struct KnownPeer: Hashable, Sendable {
-    /// Where it is dialled.
     public var address: PeerAddress
     /// SHA-256 of its public key.
     public var key: [UInt8]
 
-    /// A place with the key of whoever is there.
     public init(address: PeerAddress, key: [UInt8]) {
         self.address = address
         self.key = key
     }
 }
 
-/// Where the members of a registry are found. A member tells it first on every link, for nodes whose own registry is older.
+/// The members' addresses and keys. Sent first on every link, for nodes with an outdated registry.
 ///
-/// It is a hint and holds nothing secret. Such a node lets these members in, and takes from them what concerns the registry's
-/// own log. Members, keys, operators and settings count only as its replica of the registry has applied them.
+/// It is only a hint and contains no secrets. The receiver accepts links from these nodes, but only to replicate the
+/// registry. Members, keys, operators and settings come only from its own replica of the registry.
 public struct Contacts: Hashable, Sendable {
-    /// One member.
     public struct Contact: Hashable, Sendable {
-        /// Who.
         public var node: NodeID
-        /// Where, and by which key it is known.
         public var peer: KnownPeer
-        /// Its replica of the registry, to which answers go.
+        /// The member's replica of the registry, for addressing Raft replies.
         public var replica: ReplicaID?
     }
 
     /// The registry's version.
     public var version: UInt64
-    /// Every member.
     public var members: [Contact]
 }
 
 extension Registry {
-    /// Where its members are found.
+    /// The addresses and keys of all members.
     package var contacts: Contacts {
         Contacts(
             version: version,
@@ -52,12 +46,12 @@ extension Registry {
 }
 
 extension NodeState {
-    /// A node that was away may know few of those who are here now.
+    /// Sends the contacts, because a node that was away may know few of the current members.
     mutating func tellContacts(to node: NodeID) {
         if registry.version > 0 { post(.contacts(registry.contacts), to: node) }
     }
 
-    /// `teller` has a newer registry than this node. It must be a member by this node's own.
+    /// Accepts contacts from a newer registry. `teller` must be a member in this node's registry.
     mutating func learn(_ contacts: Contacts, from teller: NodeID) {
         guard contacts.version > registry.version, registry.member(teller) != nil,
             contacts.members.count <= Limits.members,
@@ -67,7 +61,7 @@ extension NodeState {
         updatePeers()
     }
 
-    /// Forgets what the registry knows better by now, and what was said by nodes that are members no more.
+    /// Drops contacts that are no newer than the registry or came from former members.
     mutating func forgetContacts() {
         let kept = peers.contacts.filter { registry.member($0.key) != nil && $0.value.version > registry.version }
         guard kept.count < peers.contacts.count else { return }
@@ -75,14 +69,14 @@ extension NodeState {
         updatePeers()
     }
 
-    /// Somebody answered at `address` with the key of a member that is looked for elsewhere: there it is now.
+    /// Records that a disconnected member proved its key at `address`.
     mutating func found(_ node: NodeID, at address: PeerAddress) {
         guard registry.member(node) != nil, !peers.isConnected(node) else { return }
         peers.found[node] = PeerStates.Found(address: address, incarnation: gossip.incarnation(of: node))
         updatePeers()
     }
 
-    /// Links to every other member, at the newest address that is known, and to those that members have named.
+    /// Updates the set of links: all other members at their newest known addresses, and the nodes from contacts.
     mutating func updatePeers() {
         var known: [NodeID: KnownPeer] = [:]
         for teller in peers.contacts.keys.sorted() {
@@ -97,7 +91,7 @@ extension NodeState {
         effects.append(.peers(known))
     }
 
-    /// What a member has said of itself counts more than the registry, and where it was found more than what it said before.
+    /// A member's best known address. Gossip overrides the registry, and a discovered address overrides older gossip.
     private func address(of member: Registry.Member) -> PeerAddress? {
         if let found = peers.found[member.node], found.incarnation >= gossip.incarnation(of: member.node) {
             return found.address
@@ -105,14 +99,14 @@ extension NodeState {
         return gossip.address(of: member.node) ?? PeerAddress(text: member.peer)
     }
 
-    /// The node that holds a replica. One of the registry may be known from a hint only.
+    /// The node that holds a replica. Replicas of the registry are also looked up in the contacts.
     func node(of replica: ReplicaID, in key: GroupKey) -> NodeID? {
         if let node = registry.node(of: replica, in: key) { return node }
         guard key == .registry else { return nil }
         return peers.contacts.values.lazy.flatMap(\.members).first { $0.replica == replica }?.node
     }
 
-    /// Whether a message of that replica may come from the node: it holds it, or nobody is known to.
+    /// Whether `node` may send messages for the replica: it is the holder, or the holder is unknown.
     func speaks(_ node: NodeID, for replica: ReplicaID, in key: GroupKey) -> Bool {
         self.node(of: replica, in: key).map { $0 == node } ?? true
     }

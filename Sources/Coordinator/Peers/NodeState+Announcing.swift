@@ -2,10 +2,10 @@ import Checks
 import Consensus
 import HashRing
 
-// Who leads what, and what can be had there: told to every peer once a second, and at once when it matters.
+// Announcements of leaderships and available work. Sent to all peers about once a second and after important changes.
 
 extension NodeState {
-    /// Sets the clocks of what recurs.
+    /// Starts the periodic timers.
     mutating func startClocks() {
         timers.add(.announcement, due: now.monotonic + Limits.announcementInterval)
         timers.add(.memberWatch, due: now.monotonic + Limits.memberWatchInterval)
@@ -13,7 +13,7 @@ extension NodeState {
         start(AddressReport())
     }
 
-    /// Everything that is led here, to everyone; once a second.
+    /// Sends the periodic announcement of all leaderships to all peers.
     mutating func announceAll() {
         timers.add(.announcement, due: now.monotonic + Limits.announcementInterval)
         watchClock()
@@ -26,7 +26,7 @@ extension NodeState {
         post(.leading(Announcement(wall: clocks.wall, leads: groups.indices.compactMap(lead))), to: node)
     }
 
-    /// One group's, to everyone, at once.
+    /// Announces one group to all peers immediately.
     mutating func announce(_ position: Int) {
         guard let lead = lead(position), !peers.connected.isEmpty else { return }
         let announcement = Announcement(wall: clocks.wall, leads: [lead])
@@ -41,7 +41,7 @@ extension NodeState {
             jobs: summary?.jobs ?? false, confirmed: isClockSkewed ? nil : groups[position].confirmed)
     }
 
-    /// This node leads a group from now on.
+    /// Updates the routes after this node has become the group's leader.
     mutating func tookOffice(at position: Int, term: Term) {
         _ = routes.note(identity.node, term: term.rawValue, of: position)
         abandonCalls(to: position, butNotAt: identity.node)
@@ -62,35 +62,35 @@ extension NodeState {
         }
     }
 
-    /// A remote shard's jobs have ended, or gone on.
+    /// Wakes the operations that wait for a remote shard's jobs, if those have ended.
     private mutating func noteJobs(_ jobs: Bool, of shard: ShardID) {
         if !jobs { finishJobs(of: shard) }
     }
 
     // MARK: The clock
 
-    /// The clocks were read: once for each turn.
+    /// Records the clock reading of this turn.
     mutating func read(_ moment: Moment) {
         clocks.read(moment)
         now = clocks.corrected
     }
 
-    /// Whether this node's clock is too far from the others' for it to lead.
+    /// Whether this node's clock skew is too large for it to lead.
     var isClockSkewed: Bool { clocks.isSkewed }
 
-    /// Whether a node, this or another, leads nothing because its clock is wrong.
+    /// Whether clock skew prevents a node, this one or a peer, from leading.
     func isClockSkewed(at node: NodeID) -> Bool {
         node == identity.node ? clocks.isSkewed : clocks.isSkewed(node)
     }
 
-    /// A node that cannot trust its clock says so and leads nothing.
+    /// Raises an alarm and gives up leadership if the local clock is skewed.
     private mutating func watchClock() {
         guard isClockSkewed else { return }
         raise(.clockSkewed(milliseconds: Int(clocks.ownOffset)))
         _ = handLeadershipOver()
     }
 
-    /// Hands every leadership to another voter that is well; returns whether some are still here that could go.
+    /// Starts a transfer of every leadership that has a healthy successor. Returns whether there was any.
     mutating func handLeadershipOver() -> Bool {
         var waits = false
         for position in groups.indices where groups[position].leads {
@@ -102,8 +102,8 @@ extension NodeState {
         return waits
     }
 
-    /// The voter that has most of the log, of those that answer and whose clocks are right. A node that stops takes one with a
-    /// wrong clock where there is no other: of its own accord that one would not ask to lead.
+    /// The most up-to-date reachable voter with a correct clock. At shutdown a voter with a skewed clock is the
+    /// fallback, because it would not campaign by itself.
     private func successor(at position: Int) -> ReplicaID? {
         guard let raft = groups[position].raft else { return nil }
         let status = raft.status

@@ -5,13 +5,13 @@ import HashRing
 extension NodeState {
     // MARK: Sending
 
-    /// Has a message leave with the others of this turn.
+    /// Queues a message for the end of this turn.
     mutating func post(_ message: PeerMessage, to node: NodeID) {
         guard peers.isConnected(node) else { return }
         peers.outgoing[node, default: []].append(message)
     }
 
-    /// Consensus' messages of one group: all that one turn has for a node leave as one.
+    /// Queues a group's Raft messages. All Raft messages of a turn for one node are sent as one batch.
     mutating func post(_ messages: [Consensus.Message], of key: GroupKey) {
         for message in messages {
             guard let node = node(of: message.to, in: key), node != identity.node,
@@ -21,7 +21,7 @@ extension NodeState {
         }
     }
 
-    /// The end of a turn: whatever was posted leaves, in the order of receivers.
+    /// Sends the queued messages at the end of a turn, ordered by receiver.
     mutating func sendPosted() {
         guard !peers.outgoing.isEmpty || !peers.consensus.isEmpty else { return }
         var outgoing: [NodeID: [PeerMessage]] = [:]
@@ -47,7 +47,7 @@ extension NodeState {
         }
     }
 
-    /// A member that this node's registry does not know yet: it may bring the registry up to date, and nothing else.
+    /// Handles a message from a node that is known only from contacts. It may only replicate the registry.
     private mutating func takeFromContact(_ message: PeerMessage, _ node: NodeID) {
         guard peers.dialed[node] != nil else { return }
         switch message {
@@ -58,9 +58,9 @@ extension NodeState {
         }
     }
 
-    /// A message to a replica that is not here, or not any more, is dropped: it never creates one.
+    /// Passes a Raft message to its replica. A message for an unknown replica is dropped and never creates one.
     private mutating func receive(_ message: GroupMessage, from node: NodeID) {
-        // A snapshot comes with what is in it, never alone.
+        // A snapshot message is valid only together with its data.
         if case .snapshot = message.message.body { return }
         guard let position = position(of: message.group), let raft = groups[position].raft,
             raft.id == message.message.to, raft.forgotten == nil,
@@ -87,8 +87,8 @@ extension NodeState {
         return registry.replica(of: groups[position].key, on: node) != nil
     }
 
-    /// Who led there is gone, as far as this node can tell: its followers ask to succeed it without waiting for the
-    /// timeout; others simply do not go there any more.
+    /// Handles a broken link. Routes to the node are dropped, and its followers campaign without waiting for the
+    /// election timeout.
     mutating func disconnected(from node: NodeID) {
         peers.disconnect(node)
         clocks.forget(node)
@@ -104,7 +104,7 @@ extension NodeState {
         }
     }
 
-    /// The replicas that are left ask one after the other, so that they do not split the vote.
+    /// Schedules a campaign. Voters use different delays to avoid a split vote.
     private mutating func planSuccession(at position: Int) {
         guard let raft = groups[position].raft, !raft.isLeader else { return }
         let voters = raft.status.configuration.voters
@@ -116,18 +116,18 @@ extension NodeState {
             due: now.monotonic + Limits.successionDelay + Limits.successionStep * turn)
     }
 
-    /// Asks to lead, if there is still nobody who does.
+    /// Campaigns if the group still has no leader.
     mutating func succeed(_ key: GroupKey) {
         guard let position = position(of: key), let raft = groups[position].raft, raft.leaderID == nil,
             raft.status.role == .follower, !isClockSkewed
         else { return }
         groups[position].raft?.campaign(now: now.monotonic)
         touch(position)
-        // Who refused may have noticed a moment later than this node.
+        // Retry, because a voter may refuse until it has noticed the broken link too.
         timers.add(.succession(key), due: now.monotonic + Limits.successionRetry)
     }
 
-    /// Time for consensus. A node whose clock cannot be trusted does not campaign.
+    /// Ticks a Raft group. A node with a skewed clock does not campaign.
     mutating func tick(_ position: Int) {
         guard let raft = groups[position].raft else { return }
         if isClockSkewed, !raft.isLeader, !groups[position].isAlone {

@@ -2,19 +2,19 @@ import Checks
 import HashRing
 import Membership
 
-/// The other nodes, as this node's links and their announcements show them.
+/// The state of this node's links to its peers.
 struct PeerStates: Sendable {
-    /// Those that a link leads to.
+    /// The peers with a working link.
     private(set) var connected: Set<NodeID> = []
-    /// To whom links are kept, and who is let in.
+    /// The peers that this node dials and accepts.
     var dialed: [NodeID: KnownPeer] = [:]
-    /// Members of newer registries than this node's, by who named them.
+    /// Contacts from newer registries, by sender.
     var contacts: [NodeID: Contacts] = [:]
-    /// Where members were found that were looked for elsewhere.
+    /// Members that were discovered at new addresses.
     var found: [NodeID: Found] = [:]
 
-    /// An address that was answered with a member's key, and the last incarnation that had been heard of it then: what the
-    /// member says of itself later is newer.
+    /// An address at which a member proved its key, and its incarnation at that time. Gossip with a higher incarnation
+    /// overrides it.
     struct Found: Hashable, Sendable {
         var address: PeerAddress
         var incarnation: UInt64
@@ -22,12 +22,12 @@ struct PeerStates: Sendable {
 
     /// Messages of this turn, by receiver.
     var outgoing: [NodeID: [PeerMessage]] = [:]
-    /// Consensus' messages of this turn, by receiver.
+    /// Raft messages of this turn, by receiver.
     var consensus: [NodeID: [GroupMessage]] = [:]
 
     func isConnected(_ node: NodeID) -> Bool { connected.contains(node) }
 
-    /// The nodes that a link leads to, in order.
+    /// The connected peers, sorted.
     var nodes: [NodeID] { connected.sorted() }
 
     mutating func connect(_ node: NodeID) { connected.insert(node) }

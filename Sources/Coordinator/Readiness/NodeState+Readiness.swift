@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 extension NodeState {
-    /// Takes over a shard's readiness and wakes as many waiting requests as there is more for.
+    /// Updates a shard's readiness and wakes one long poll per new bucket.
     mutating func noteReadiness(_ ready: [ShardSummary.Readiness], of shard: ShardID) {
         for (service, more) in readiness.note(ready, of: shard) {
             readiness.beginRound(of: service)
@@ -10,7 +10,7 @@ extension NodeState {
         }
     }
 
-    /// Somebody was woken and could not use what there is: the next may.
+    /// Wakes the next long poll, after a woken one could not use the available work.
     mutating func passOn(_ service: ServiceName) { wakeWaiting(for: service, count: 1) }
 
     private mutating func wakeWaiting(for service: ServiceName, count: Int) {
@@ -25,7 +25,7 @@ extension NodeState {
     }
 }
 
-/// A lane of a shard that had nothing for this request, whatever its hints say.
+/// A shard's lane in which a request found no bucket, regardless of the hints.
 struct Barren: Hashable, Sendable {
     let shard: ShardID
     let lane: Lane

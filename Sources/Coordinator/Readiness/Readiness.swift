@@ -2,10 +2,10 @@ import Checks
 import DequeModule
 import HashRing
 
-/// What shards can grant, as far as this node was told, and who waits for it.
+/// Hints about the grantable work of each shard, and the long polls that wait for work.
 ///
-/// Hints only spare commits: a wrong one makes an ask come back empty or a client come again, never more. Of
-/// shards that are led here they are exact as of the last batch applied, of others as of their leader's last announcement.
+/// Hints only save commits. A wrong hint causes at most an empty ask or a client retry. They come from the last applied
+/// batch for shards led here, and from the leader's last announcement for others.
 struct Readiness: Sendable {
     /// Buckets by shard, of one service.
     private struct Hints: Sendable {
@@ -21,7 +21,7 @@ struct Readiness: Sendable {
     private var hints: [ServiceName: Hints] = [:]
     private var last: [[ShardSummary.Readiness]]
     private(set) var waiting: [ServiceName: Waiters] = [:]
-    /// Lease requests that wait, all services together.
+    /// The number of long polls over all services.
     private(set) var waiters = 0
 
     init(shards: Int) {
@@ -29,7 +29,7 @@ struct Readiness: Sendable {
         last = Array(repeating: [], count: shards)
     }
 
-    /// Takes over what a shard says of itself; returns the services of which it now has more, with how much more.
+    /// Stores a shard's readiness. Returns the services whose bucket count increased, with the increase.
     mutating func note(_ ready: [ShardSummary.Readiness], of shard: ShardID) -> [(service: ServiceName, more: Int)] {
         let before = last[shard.index]
         guard ready != before else { return [] }
@@ -74,7 +74,7 @@ struct Readiness: Sendable {
         return true
     }
 
-    /// Returns whether it still waited, and had not just been woken.
+    /// Removes a long poll. Returns `false` if it had already been woken.
     mutating func stopWaiting(_ conversation: ConversationID, for service: ServiceName) -> Bool {
         guard let position = waiting[service]?.queue.firstIndex(where: { $0.conversation == conversation }) else {
             return false
@@ -84,12 +84,12 @@ struct Readiness: Sendable {
         return true
     }
 
-    /// The rise of readiness that a service is at; who has tried in it is not woken for it again.
+    /// The service's readiness round, which increases when work is added. A request is woken at most once per round.
     func round(of service: ServiceName) -> UInt64 { waiting[service]?.round ?? 0 }
 
     mutating func beginRound(of service: ServiceName) { waiting[service, default: Waiters()].round += 1 }
 
-    /// The next `count` that wait and have not tried in this round, oldest first.
+    /// Removes and returns up to `count` long polls that have not tried in this round, oldest first.
     mutating func takeWaiting(for service: ServiceName, count: Int) -> [ConversationID] {
         guard var waiters = waiting[service], !waiters.queue.isEmpty else { return [] }
         var taken: [ConversationID] = []
@@ -102,7 +102,7 @@ struct Readiness: Sendable {
         return taken
     }
 
-    /// Those who wait for one service, in order of the rounds in which they last tried.
+    /// The long polls of one service, ordered by the round of their last attempt.
     struct Waiters: Sendable {
         var queue = Deque<(conversation: ConversationID, tried: UInt64)>()
         var round: UInt64 = 1

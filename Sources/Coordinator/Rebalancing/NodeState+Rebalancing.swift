@@ -2,7 +2,7 @@ import Checks
 import Consensus
 import HashRing
 
-// The leader of a group compares where its replicas are with where the ring wants them, and makes one change at a time.
+// Each leader compares its group's replicas with the ring's placement and makes one change at a time.
 
 extension NodeState {
     mutating func scheduleRebalancing(of position: Int, soon: Bool = false) {
@@ -23,7 +23,7 @@ extension NodeState {
         scheduleRebalancing(of: position, soon: step != .rest)
     }
 
-    /// What comes next for a group that is led here.
+    /// The next step for a group that this node leads.
     func nextStep(at position: Int) -> RebalancingStep {
         guard let status = groups[position].raft?.status, status.isEstablished, registry.shardCount > 0 else {
             return .wait(on: nil)
@@ -57,7 +57,7 @@ extension NodeState {
         return plan
     }
 
-    /// Shards led here that have a learner on its way to a vote.
+    /// The number of shards led here in which a future voter is catching up.
     private var copiesUnderWay: Int {
         groups.indices.dropFirst().count { position in
             guard groups[position].isInOffice, let raft = groups[position].raft else { return false }
@@ -87,7 +87,7 @@ extension NodeState {
         }
     }
 
-    /// What consensus refuses now is tried again with the next turn.
+    /// Proposes a configuration change. If Raft refuses it, the next step tries again.
     private mutating func change(_ change: ConfigurationChange, at position: Int) {
         try? groups[position].raft?.changeConfiguration(change, now: now.monotonic)
         touch(position)
@@ -99,7 +99,7 @@ extension NodeState {
     }
 }
 
-/// One change of the registry's list of replicas on a group's behalf.
+/// Adds or removes one of a group's replicas in the registry.
 struct ReplicaRegistration: Conversation {
     let position: Int
     let command: RegistryCommand

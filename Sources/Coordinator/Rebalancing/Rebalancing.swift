@@ -1,11 +1,11 @@
 import Consensus
 import HashRing
 
-/// What the leader of a group is at in moving its replicas.
+/// The rebalancing state of a group's leader.
 struct Rebalancing: Sendable {
     /// A timer is set for this time.
     var timer: Duration?
-    /// A registry command of it is under way.
+    /// Whether a registry command is in flight.
     var isAsking = false
     /// When leadership was last handed over from here, so that it is not tried again at once.
     var lastTransfer: Duration?
@@ -13,16 +13,16 @@ struct Rebalancing: Sendable {
 
 /// One step from a group's configuration toward its target.
 enum RebalancingStep: Hashable, Sendable {
-    /// The registry is to give the node a replica.
+    /// Register a new replica on the node.
     case register(NodeID)
-    /// A replica that the registry knows begins to learn.
+    /// Add a registered replica as a learner.
     case addLearner(ReplicaID)
     /// Voters change, in one joint change.
     case change([ConfigurationChange.Step])
-    /// A replica that is in no configuration goes from the registry.
+    /// Remove a replica that has left the configuration from the registry.
     case unregister(ReplicaID)
     case transfer(to: ReplicaID)
-    /// Something must happen elsewhere first: a learner catches up, a node comes back.
+    /// Wait, for example for a learner to catch up or a node to return.
     case wait(on: NodeID?)
     case rest
 }

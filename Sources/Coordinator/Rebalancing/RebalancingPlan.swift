@@ -1,7 +1,7 @@
 import Consensus
 import HashRing
 
-/// What a leader sees when it compares its group with the target: everything that the next step depends on.
+/// All inputs from which a leader computes the next rebalancing step.
 struct RebalancingPlan: Sendable {
     var target: GroupTarget
     /// Which node holds which replica, by the registry.
@@ -12,17 +12,17 @@ struct RebalancingPlan: Sendable {
     var own: NodeID
     /// Nodes that can be reached and are not about to stop, this one included.
     var reachable: Set<NodeID>
-    /// Nodes that are to hold nothing: draining or leaving.
+    /// Nodes that are draining or leaving.
     var leaving: Set<NodeID>
-    /// Members that are dead, for now or for good.
+    /// Members that are currently dead.
     var dead: Set<NodeID>
-    /// Nodes whose clocks were found wrong: they would hand leadership back at once.
+    /// Nodes with skewed clocks. They would give leadership back at once.
     var skewed: Set<NodeID>
     /// Whether one more copy may be begun.
     var mayCopy: Bool
     /// Whether leadership may be handed over now.
     var mayTransfer: Bool
-    /// Whether a learner must have caught up before it is given a vote: always, but for a planted fault.
+    /// Whether a learner must catch up before promotion. Only a planted fault clears it.
     var awaitsLearners = true
 
     /// The next step. One at a time: what follows depends on how this one ends.
@@ -38,7 +38,7 @@ struct RebalancingPlan: Sendable {
     private func node(of replica: ReplicaID) -> NodeID? { holders.first { $0.id == replica }?.node }
     private func follower(_ id: ReplicaID) -> FollowerStatus? { followers.first { $0.id == id } }
 
-    /// A node that should hold the group and does not: only one that answers is given a replica.
+    /// Adds a missing replica on a reachable target node.
     private var nextCopy: RebalancingStep? {
         for node in target.nodes where reachable.contains(node) {
             guard let replica = replica(on: node) else {
@@ -50,8 +50,8 @@ struct RebalancingPlan: Sendable {
         return nil
     }
 
-    /// The voters as they should be, as far as nodes can be reached. Where there are too few, those that vote now go on:
-    /// a failure never lowers their number. A learner that cannot be reached keeps nobody else from voting.
+    /// The target voters, limited to reachable nodes and current voters. Other current voters fill any gap, so a
+    /// failure never reduces their number. An unreachable learner does not block the promotion of others.
     private var wantedVoters: [ReplicaID] {
         var wanted = target.voters.compactMap { node -> ReplicaID? in
             guard let replica = replica(on: node), configuration.contains(replica) else { return nil }
@@ -65,8 +65,8 @@ struct RebalancingPlan: Sendable {
         return wanted.sorted()
     }
 
-    /// Whether so many voters are a majority of those that the group should have. Then a leaving node does not stand in for a
-    /// dead one: its removal would wait until that one is back.
+    /// Whether `voters` are a majority of the target count. A leaving node then need not replace a dead one, which
+    /// would block its removal until that node returns.
     private func isMajority(_ voters: [ReplicaID]) -> Bool { voters.count > target.voterCount / 2 }
 
     /// Whether a node that is not dead is still to become a voter.
@@ -76,7 +76,7 @@ struct RebalancingPlan: Sendable {
 
     private func isLeaving(_ replica: ReplicaID) -> Bool { node(of: replica).map(leaving.contains) ?? false }
 
-    /// Who stays while there are too few: first those that are well, last those that are to go.
+    /// The order in which spare voters are kept: reachable nodes first, leaving nodes last.
     private func priority(_ replica: ReplicaID) -> (Int, ReplicaID) {
         guard let node = node(of: replica) else { return (3, replica) }
         if leaving.contains(node) { return (2, replica) }
@@ -92,7 +92,7 @@ struct RebalancingPlan: Sendable {
         guard ready.count == joining.count else {
             return .wait(on: joining.first { !ready.contains($0) }.flatMap(node(of:)))
         }
-        // A majority of the voters to come must answer: otherwise the change itself would stop the group.
+        // A majority of the new voters must be active, or the change would stall the group.
         let well = wanted.count { id in node(of: id) == own || follower(id)?.isActive == true || !awaitsLearners }
         guard well > wanted.count / 2 else { return .wait(on: nil) }
         var steps = joining.map { ConfigurationChange.Step.promote($0) }
@@ -103,7 +103,7 @@ struct RebalancingPlan: Sendable {
         return .change(steps.sorted { $0.replica < $1.replica })
     }
 
-    /// Learners that nobody wants, and replicas that the registry still lists.
+    /// Removes a learner that is not in the target, or an unused replica from the registry.
     private var nextRemoval: RebalancingStep? {
         for replica in configuration.learners {
             guard let node = node(of: replica), target.nodes.contains(node) else { return .change([.remove(replica)]) }

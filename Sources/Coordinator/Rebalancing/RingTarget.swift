@@ -1,22 +1,23 @@
 import HashRing
 
-/// Where the ring wants every shard, computed anew when the members change.
+/// The target placement of every group. Recomputed when the members change.
 struct RingTarget: Sendable {
     private var ring: HashRing?
     /// The registry's version at which the members last changed.
     private(set) var version: UInt64 = 0
-    /// Voters that a shard is to have: the largest odd number not above factor and members.
+    /// The target number of voters per shard: the largest odd number not above the replication factor and the member
+    /// count.
     private(set) var voterCount = 1
     /// The voters of group 0, oldest members first, and everyone else.
     private(set) var registryVoters: [NodeID] = []
     private(set) var registryLearners: [NodeID] = []
     private var pins: [Registry.Pin] = []
 
-    /// Voters of group 0 at most: with more a change of the registry waits for more disks and survives no more than two
-    /// losses at a time in practice.
+    /// The maximum number of voters in group 0. Five survive two simultaneous failures. More would only slow down
+    /// commits.
     static let registryVoterLimit = 5
 
-    /// `isIgnored`: never, but for a planted fault.
+    /// Rebuilds the ring from the registry. Only a planted fault passes `isIgnored`.
     mutating func update(_ registry: Registry, leavingOut isIgnored: ((NodeID) -> Bool)? = nil) {
         version = registry.version
         pins = registry.pins
@@ -36,8 +37,8 @@ struct RingTarget: Sendable {
         updateCopies(registry)
     }
 
-    /// Who is to have a copy of the registry without a vote: everyone, and who is leaving until it holds nothing else. A node
-    /// without a copy would not learn where the shards that it still leads are to go.
+    /// Makes all other members learners of the registry. A leaving member stays one until it holds no shard, because it
+    /// must learn where to move the shards that it leads.
     mutating func updateCopies(_ registry: Registry) {
         let holding = Set(registry.replicas.lazy.filter { $0.group != .registry }.map(\.node))
         registryLearners = registry.members
@@ -75,16 +76,16 @@ struct RingTarget: Sendable {
 struct GroupTarget: Hashable, Sendable {
     var voters: [NodeID]
     var learners: [NodeID]
-    /// Voters that there must be, though there are not so many nodes now.
+    /// The required number of voters, even if fewer nodes are available.
     var voterCount: Int
-    /// Who should lead; `nil`: anyone.
+    /// The preferred leader, if any.
     var leader: NodeID?
 
     var nodes: [NodeID] { voters + learners }
 }
 
 extension GroupTarget {
-    /// An operator wants the group led there.
+    /// Makes `node` a voter and the preferred leader, at an operator's request.
     mutating func prefer(_ node: NodeID) {
         leader = node
         guard !voters.contains(node) else { return }

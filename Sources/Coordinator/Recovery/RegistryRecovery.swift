@@ -2,8 +2,8 @@ import Checks
 import Consensus
 import HashRing
 
-/// What the leader of group 0 does first: the founding's registry if there is none yet, this node's own addresses if
-/// they changed.
+/// The first steps of a new leader of group 0: it commits the founding registry if there is none, or its own addresses
+/// if they changed.
 struct RegistryRecovery: Conversation {
     let term: Term
 
@@ -16,7 +16,7 @@ struct RegistryRecovery: Conversation {
             if node.registry.version == 0 {
                 node.propose(.found(.founding(node.identity, at: node.now.wall)), step: 0)
             } else if node.registry.shardCount == 0 {
-                // A folder from before there were clusters.
+                // A data folder from a version without clusters has no layout.
                 node.propose(.layOut(Layout(node.identity)), step: 0)
             } else if let moved = node.unreportedMove {
                 node.propose(.putMember(moved), step: 0)

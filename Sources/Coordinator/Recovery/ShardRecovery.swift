@@ -2,9 +2,8 @@ import Checks
 import Consensus
 import HashRing
 
-/// What a shard's new leader does before it serves: hands the shard the registry's services and settings, which is answered
-/// with all live leases as well, so that they end in time; then takes up what its predecessors left open. Undecided slots are
-/// fenced and settled, ending clients driven on, jobs stepped, outboxes delivered.
+/// The steps of a shard's new leader before it serves. It proposes the registry's configuration, which also reports all
+/// live leases for the expiry timers. Then it resumes undecided slots, unregistrations, jobs and outbox deliveries.
 struct ShardRecovery: Conversation {
     let shard: ShardID
     let term: Term

@@ -1,20 +1,19 @@
 import Consensus
 import HashRing
 
-/// What only members may know: it lives in the registry and reaches a node over the authenticated join link only.
+/// The secrets shared by members. They are stored in the registry and sent only over authenticated links.
 ///
-/// The keys for placement and tombstones are made once, at founding, and never rotate; the one for gossip does.
+/// The placement and tombstone keys are created at founding and never change. The gossip key and the authority rotate.
 public struct ClusterSecrets: Hashable, Sendable {
-    /// One key that gossip is sealed with.
+    /// An encryption key for gossip.
     public struct GossipKey: Hashable, Sendable {
         /// Rises with every rotation.
         public var number: UInt32
         /// 32 bytes.
         public var bytes: [UInt8]
-        /// The registry's version when it came: who holds that version has the key.
+        /// The registry version that added the key.
         public var since: UInt64
 
-        /// Puts one together.
         public init(number: UInt32, bytes: [UInt8], since: UInt64 = 0) {
             self.number = number
             self.bytes = bytes
@@ -22,17 +21,16 @@ public struct ClusterSecrets: Hashable, Sendable {
         }
     }
 
-    /// The cluster's next authority, all of it DER.
+    /// A new certificate authority. All fields are DER.
     public struct Authority: Hashable, Sendable {
-        /// Its certificate, signed by itself.
+        /// Its self-signed certificate.
         public var certificate: [UInt8]
         /// Its private key.
         public var key: [UInt8]
-        /// Its certificate signed by the present authority, for clients that know only that one. Empty: they are not to
-        /// believe the next one.
+        /// Its certificate signed by the current authority, for clients that trust only that one. Empty if the current
+        /// authority is compromised.
         public var crossCertificate: [UInt8]
 
-        /// An authority with its key.
         public init(certificate: [UInt8], key: [UInt8], crossCertificate: [UInt8]) {
             self.certificate = certificate
             self.key = key
@@ -44,41 +42,41 @@ public struct ClusterSecrets: Hashable, Sendable {
     public var authorityCertificate: [UInt8] = []
     /// Its private key, DER.
     public var authorityKey: [UInt8] = []
-    /// Certificates that lead from the present authority back to earlier ones, newest first, DER. Each is valid for a day.
+    /// Certificates that lead from the present authority back to earlier ones, newest first, DER. Each is valid for a
+    /// day.
     public var crossCertificates: [[UInt8]] = []
-    /// Places keys on shards.
+    /// The key that maps users, clients and networks to shards.
     public var placement: [UInt8] = []
-    /// Hashes the names of deleted users.
+    /// The key for hashing the names of deleted users.
     public var tombstone: [UInt8] = []
-    /// In order of their numbers; all of them open.
+    /// The keys accepted for decryption, sorted by number.
     public var gossip: [GossipKey] = []
-    /// The number of the one that seals; 0: the last.
+    /// The number of the key used for encryption; 0 means the last key.
     var sealing: UInt32 = 0
-    /// The registry's version from which on it seals: a member that holds that version seals with no older one.
+    /// The registry version that set `sealing`. A member with that version no longer encrypts with an older key.
     var sealingSince: UInt64 = 0
 
-    /// None yet.
     public init() {}
 
-    /// The key that gossip is sealed with.
+    /// The key used to encrypt gossip.
     public var sealingKey: GossipKey? { gossip.first { $0.number == sealing } ?? gossip.last }
 
-    /// A key that opens and does not seal yet.
+    /// A new key that is accepted for decryption but not yet used for encryption.
     var pendingKey: GossipKey? {
         guard let last = gossip.last, last.number != sealingKey?.number else { return nil }
         return last
     }
 
-    /// What the next step with the keys waits for: that every member holds this version. Then the pending key may seal, or the
-    /// one that seals is the only one that opens. `nil`: there is nothing to do.
+    /// The key to promote next, and the registry version that every member needs first. `nil` if no rotation is in
+    /// progress.
     var gossipStep: (number: UInt32, version: UInt64)? {
         if let pending = pendingKey { return (pending.number, pending.since) }
         guard let sealing = sealingKey, gossip.contains(where: { $0.number < sealing.number }) else { return nil }
         return (sealing.number, sealingSince)
     }
 
-    /// A new key, which opens from now on. It seals only when it is promoted: who had it at once and sealed with it would not
-    /// be heard by those who get it a moment later. One that was to be promoted and has not been gives way to it.
+    /// Adds a key for decryption, replacing any pending key. It encrypts only after promotion, because members that
+    /// receive it later could not read the datagrams.
     mutating func installGossip(_ key: [UInt8], at version: UInt64) {
         let number = (gossip.last?.number ?? 0) + 1
         if let pending = pendingKey { gossip.removeAll { $0.number == pending.number } }
@@ -87,8 +85,8 @@ public struct ClusterSecrets: Hashable, Sendable {
         if gossip.count > Limits.gossipKeys { gossip.removeFirst(gossip.count - Limits.gossipKeys) }
     }
 
-    /// The key seals from now on, and the one before still opens: there are members that have not heard yet. Promoted once
-    /// more, it is the only one that opens. Returns whether that changes anything.
+    /// Advances a rotation. The first promotion starts encrypting with the key and keeps the previous one for lagging
+    /// members. The second drops the previous key. Returns whether anything changed.
     mutating func promoteGossip(_ number: UInt32, at version: UInt64) -> Bool {
         if pendingKey?.number == number {
             gossip.removeAll { $0.number < sealing }
@@ -101,7 +99,7 @@ public struct ClusterSecrets: Hashable, Sendable {
         return true
     }
 
-    /// The next authority takes over. Who is to believe it for the sake of the one before finds the way in `crossCertificates`.
+    /// Installs the next authority. `crossCertificates` link it to earlier ones for clients that still trust those.
     mutating func install(_ next: Authority) {
         authorityCertificate = next.certificate
         authorityKey = next.key
@@ -111,17 +109,16 @@ public struct ClusterSecrets: Hashable, Sendable {
     }
 }
 
-/// How a cluster begins: how many shards there are, who holds them all, and the secrets.
+/// The initial layout of a cluster: the shards, the founding node that holds them, and the secrets.
 public struct Layout: Hashable, Sendable {
     /// The only replica of every group at the founding.
     public static let firstReplica = ReplicaID(1)
 
     /// Shards of the cluster.
     public var shardCount: Int
-    /// Replicas that a shard is to have.
+    /// The target number of replicas per shard.
     public var replicationFactor: Int
     /// The founding node.
     public var node: NodeID
-    /// What only members may know.
     public var secrets: ClusterSecrets
 }

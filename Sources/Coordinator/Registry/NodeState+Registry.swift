@@ -3,12 +3,12 @@ import Consensus
 import HashRing
 
 extension NodeState {
-    /// Applies committed entries of group 0 at once: its state is small and lives here.
+    /// Applies committed entries of group 0 synchronously. Its state is small and in memory.
     mutating func applyRegistry(_ entries: [Entry]) {
         let before = replicated
         for entry in entries {
             guard case .command(let bytes) = entry.payload else { continue }
-            // An entry that this node cannot read must not be skipped: it would hold another registry than the rest.
+            // Skipping an unreadable entry would make this registry diverge from the others.
             guard let command = try? RegistryEntry(encoded: bytes) else {
                 preconditionFailure("entry \(entry.index) of the registry is of a later version than this program")
             }
@@ -26,8 +26,8 @@ extension NodeState {
         adoptReplicated()
     }
 
-    /// Goes by what the replica of group 0 has applied. A newcomer goes by the registry that it was given until its replica has
-    /// come as far.
+    /// Adopts the state of the local replica of group 0. A new member keeps its join image until the replica has caught
+    /// up.
     mutating func adoptReplicated() {
         guard replicated.version >= registry.version else { return }
         let before = registry
@@ -56,7 +56,7 @@ extension NodeState {
         }
     }
 
-    /// Writes the registry whole, so that its log needs no replay before this and can be compacted.
+    /// Persists the whole registry, so that its log up to `index` needs no replay and can be compacted.
     private mutating func keepImage(through index: LogIndex) {
         guard let bytes = try? replicated.image() else {
             preconditionFailure("a registry always has an image")
@@ -67,7 +67,7 @@ extension NodeState {
         effects.append(.persist(persists.issue(.image(index)), write))
     }
 
-    /// The image is durable: its log is not needed any more, but for a few entries that a follower may lack.
+    /// Compacts the registry's log after its image is durable. A few entries are kept for lagging followers.
     mutating func compactRegistry(through index: LogIndex) {
         registryImage = index
         guard index.rawValue > Limits.registryEntriesKept else { return }

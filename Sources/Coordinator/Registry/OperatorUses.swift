@@ -1,19 +1,19 @@
 import Checks
 
-/// When operators called this node. It knows of every call; the registry hears of one an hour for each operator, so that using
-/// a token writes next to nothing.
+/// The last use of each operator on this node. The registry is updated at most once an hour per operator, so using a
+/// token causes almost no writes.
 struct OperatorUses: Sendable {
     private struct Use {
         var at: Timestamp
-        /// When the registry was last told, by the monotonic clock.
+        /// When a use was last reported to the registry, on the monotonic clock.
         var reported: Duration?
     }
 
     private var uses: [SecretHash: Use] = [:]
 
-    /// Notes a use now. Returns whether the registry should hear of it.
+    /// Records a use. Returns whether to report it to the registry.
     mutating func note(_ caller: Registry.Operator, at now: Moment) -> Bool {
-        // Of those that were revoked some may be left; the memory then starts anew.
+        // Entries of revoked operators accumulate, so clear the table when it grows too large.
         if uses.count > 2 * Limits.operators { uses = [:] }
         var use = uses[caller.secret] ?? Use(at: now.wall)
         use.at = now.wall
@@ -25,7 +25,7 @@ struct OperatorUses: Sendable {
         return !isTold && !isKnown
     }
 
-    /// The registry did not hear of it: the next use is told again.
+    /// Records that a report failed, so that the next use is reported again.
     mutating func forgetReport(of secret: SecretHash) { uses[secret]?.reported = nil }
 
     /// The last use that the registry or this node knows of.
@@ -35,10 +35,10 @@ struct OperatorUses: Sendable {
 }
 
 extension Registry {
-    /// The operators as they are shown, in order of their names.
+    /// The operators as the API shows them, sorted by name.
     package var operatorRecords: [OperatorRecord] { operatorRecords(OperatorUses()) }
 
-    /// The same with what a node knows of their calls.
+    /// The same, including uses known only to this node.
     func operatorRecords(_ uses: OperatorUses) -> [OperatorRecord] {
         operators.map { found in
             OperatorRecord(
@@ -49,7 +49,7 @@ extension Registry {
 }
 
 extension NodeState {
-    /// Whether the operator is known under that secret; if so, this counts as a use.
+    /// Authenticates an operator and records the use.
     mutating func admits(operator name: String, _ secret: SecretHash) -> Bool {
         guard let caller = registry.operator(name, secret) else { return false }
         if operatorUses.note(caller, at: now) { start(OperatorUseReport(caller: caller)) }
@@ -57,7 +57,7 @@ extension NodeState {
     }
 }
 
-/// Tells the registry that an operator has called. Nobody waits for it.
+/// Reports an operator's use to the registry in the background.
 private struct OperatorUseReport: Conversation {
     let caller: Registry.Operator
 

@@ -27,7 +27,7 @@ extension Registry {
 }
 
 extension Registry.Member {
-    /// This node as a member that takes shards.
+    /// This node as an active member.
     init(_ identity: NodeIdentity) {
         self.init(
             node: identity.node, key: identity.key, name: identity.name, http: identity.http, peer: identity.peer,
@@ -37,7 +37,7 @@ extension Registry.Member {
 }
 
 extension Layout {
-    /// Everything on the founding node.
+    /// A layout with all replicas on the founding node.
     init(_ identity: NodeIdentity) {
         self.init(
             shardCount: identity.shardCount, replicationFactor: identity.replicationFactor, node: identity.node,

@@ -12,7 +12,7 @@ extension Registry {
         try self.init(WireRegistryState(bytes: bytes))
     }
 
-    /// The image: what a node keeps, and what a new member is sent.
+    /// Encodes the registry for storage or for a new member.
     func image() throws(WireError) -> [UInt8] { try wire.bytes() }
 
     init(_ wire: WireRegistryState) throws(WireError) {
@@ -27,7 +27,7 @@ extension Registry {
         revokedOperators = try mapAll(wire.revokedOperators) { wire throws(WireError) in try Operator(wire) }
         invites = wire.invites.map(Invite.init)
         time = Timestamp(milliseconds: wire.time)
-        // Before its layout was committed it has none.
+        // The shard count is 0 until the layout is committed.
         guard let shards = UInt16(exactly: wire.shardCount), shards == 0 || ShardID.valid.contains(shards) else {
             throw WireError("a number of shards")
         }
@@ -72,7 +72,7 @@ extension Registry {
     }
 }
 
-/// `map` for closed sets of errors.
+/// `map` with typed throws.
 func mapAll<Element, Mapped>(
     _ elements: [Element], _ transform: (Element) throws(WireError) -> Mapped
 ) throws(WireError) -> [Mapped] {

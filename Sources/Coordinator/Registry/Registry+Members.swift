@@ -2,20 +2,19 @@ import Checks
 import HashRing
 
 extension Registry {
-    /// A right to bring a node in; only the digest of its secret is kept.
+    /// A token that lets nodes join. Only the digest of its secret is stored.
     public struct JoinToken: Hashable, Sendable {
         /// SHA-256 of the secret.
         public var digest: [UInt8]
-        /// Nodes that may use it.
+        /// The number of nodes that may use it.
         public var uses: Int
-        /// From when on it is void.
         public var expiresAt: Timestamp
         /// Nodes that have used it, in order: a use that is repeated counts once.
         public var nodes: [NodeID]
     }
 
-    /// Takes a node in that shows a valid token. A member that shows one, and the key that it joined with, gets its new
-    /// addresses written down: it comes back, or the answer to its first request was lost.
+    /// Adds a node that presents a valid token. For an existing member with a valid token and its original key, updates
+    /// the addresses instead. That happens when a member returns or its first answer was lost.
     mutating func join(_ newcomer: Member, with digest: [UInt8]) -> RegistryOutcome {
         guard let position = joinTokens.firstIndex(where: { $0.digest == digest && $0.expiresAt > time }),
             joinTokens[position].nodes.contains(newcomer.node)
@@ -51,15 +50,15 @@ extension Registry {
         changed(configuration: false)
     }
 
-    /// What a member says of itself: its addresses, zone, weight and name. A node that is no member stays none.
+    /// Updates a member's addresses, zone, weight and name. Never adds a member.
     mutating func move(_ member: Member) -> RegistryOutcome {
         guard let known = self.member(member.node) else { return .refused(.unknownMember) }
         guard known.key == member.key else { return .refused(.otherKey) }
         return put(updated(known, by: member))
     }
 
-    /// A member with what it says of itself now. Its standing is the cluster's to say, and a name that is none, or another's, is
-    /// passed over.
+    /// Merges a member's own description into its record. A member cannot change its state, and an invalid or taken
+    /// name is ignored.
     func updated(_ known: Member, by own: Member) -> Member {
         var member = own.standing(as: known)
         let isTaken = members.contains { $0.node != known.node && $0.name == own.name }
@@ -79,7 +78,7 @@ extension Registry {
         return .done
     }
 
-    /// Changes a member's standing. Who is leaving does not become active again.
+    /// Changes a member's state. A leaving member never becomes active again.
     mutating func setState(
         _ node: NodeID, _ state: ClusterView.MemberState, leaving: Bool, isCompromised: Bool
     ) -> RegistryOutcome {
@@ -100,7 +99,8 @@ extension Registry {
         return put(member)
     }
 
-    /// Whether a member may be emptied: while another one is, the nodes that are left must be enough for every replica.
+    /// Whether a member may be drained. While another one is draining, enough active nodes must remain for all
+    /// replicas.
     private func mayAlsoGo(_ member: Member) -> Bool {
         let others = members.filter { $0.node != member.node }
         guard member.state == .active, others.contains(where: { $0.state == .draining || $0.isLeaving }) else {
@@ -109,10 +109,10 @@ extension Registry {
         return others.count { $0.state == .active && !$0.isLeaving } >= replicationFactor
     }
 
-    /// Ends a membership: possible only once no group has a replica there.
+    /// Removes a member that holds no replica.
     ///
-    /// The node still has the keys that it had, so that all of them change with the same entry. Join tokens end, too: whoever
-    /// holds the authority's old key could pass for the cluster toward the newcomers that they were made for.
+    /// The node keeps its copy of the keys, so the same entry rotates the gossip key and the authority. It also revokes
+    /// all join tokens: with the old authority's key, an attacker could impersonate the cluster to their holders.
     mutating func remove(
         _ node: NodeID, gossipKey: [UInt8], authority: ClusterSecrets.Authority, _ faults: PlantedFaults
     ) -> RegistryOutcome {
@@ -131,7 +131,7 @@ extension Registry {
         return .done
     }
 
-    /// Whether a group has a replica there.
+    /// Whether the node holds any replica.
     func holdsAnything(_ node: NodeID, _ faults: PlantedFaults) -> Bool {
         let countsRegistry = !faults.contains(.drainForgetsRegistry)
         return replicas.contains { $0.node == node && ($0.group != .registry || countsRegistry) }
@@ -162,7 +162,7 @@ extension Registry.Member {
     /// Bytes of a key's fingerprint.
     package static let keyBytes = 32
 
-    /// Whether a member may be called so: names go into paths, headers, tables and terminals as they are.
+    /// Whether `text` is a valid member name. Names appear unescaped in paths, headers, tables and terminals.
     package static func isName(_ text: String) -> Bool {
         func isWord(_ byte: UInt8) -> Bool {
             (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
@@ -174,10 +174,10 @@ extension Registry.Member {
         }
     }
 
-    /// Characters of a name: for people, in tables and on a console's line.
+    /// The maximum length of a name, so that it fits in tables and on a terminal line.
     package static let longestName = 64
 
-    /// These addresses with the other's standing in the cluster.
+    /// This record with the cluster-controlled fields of `other`.
     fileprivate func standing(as other: Registry.Member) -> Registry.Member {
         var member = self
         member.state = other.state

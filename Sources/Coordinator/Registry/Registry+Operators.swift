@@ -2,15 +2,14 @@ import Checks
 import HashRing
 import Wire
 
-/// A change of who may run the cluster. It holds no secret, only a hash: it can be kept until there is somebody to commit it.
+/// A change to the set of operators. It contains only a hash of the secret, so it can be stored until it is committed.
 public enum OperatorChange: Hashable, Sendable {
     case create(name: String, SecretHash)
-    /// With a hash: only the operator that has this secret; `nil`: whoever has the name.
+    /// Revokes the named operator. With a hash, only if it has that secret.
     case revoke(name: String, SecretHash?)
 }
 
 extension OperatorChange: CustomStringConvertible {
-    /// For a log.
     public var description: String {
         switch self {
         case .create(let name, _): "operator \(name) is made"
@@ -19,7 +18,7 @@ extension OperatorChange: CustomStringConvertible {
     }
 }
 
-/// Operators: who may call the operators' endpoints. The registry alone knows them; a node goes by its own replica of it.
+/// Operators are stored only in the registry. Each node authenticates them against its own replica.
 extension Registry {
     /// Someone who runs the cluster, or a program that does.
     public struct Operator: Hashable, Sendable {
@@ -27,11 +26,10 @@ extension Registry {
         public var name: String
         /// SHA-256 of the secret.
         public var secret: SecretHash
-        /// When it was made.
         public var createdAt: Timestamp
-        /// Up to an hour too early; `nil`: never.
+        /// May be up to an hour out of date. `nil` if the token was never used.
         public var lastUsedAt: Timestamp?
-        /// The founding node, if its data folder holds this operator's token: the two go together.
+        /// The founding node, if its data folder holds this operator's token. Removing that node revokes the operator.
         public var node: NodeID?
 
         /// An operator that has not called yet.
@@ -44,7 +42,7 @@ extension Registry {
             self.node = node
         }
 
-        /// Whether an operator may be called so: the name goes into tokens and paths as it is.
+        /// Whether `text` is a valid operator name. Names appear unescaped in tokens and paths.
         public static func isName(_ text: some StringProtocol) -> Bool {
             let isWord = { (byte: UInt8) in byte &- UInt8(ascii: "0") < 10 || byte &- UInt8(ascii: "a") < 26 }
             guard let first = text.utf8.first, isWord(first), text.utf8.count <= 32 else { return false }
@@ -61,7 +59,7 @@ extension Registry {
         return found
     }
 
-    /// What a change comes to: for a node that is stopped, and has only its copy of the registry.
+    /// Tries a change on a stopped node's copy of the registry. Returns the refusal, if any.
     package mutating func preview(_ change: OperatorChange, at moment: Timestamp) -> Refusal? {
         time = max(time, moment)
         if case .refused(let refusal) = self.change(change) { return refusal.refusal }
@@ -93,7 +91,7 @@ extension Registry {
         return .done
     }
 
-    /// Revoked twice is revoked. The last one stays, and one that goes with its node does not count.
+    /// Revokes an operator; idempotent. At least one operator must remain that is not tied to a leaving node.
     private mutating func revokeOperator(_ name: String, _ secret: SecretHash?) -> RegistryOutcome {
         guard operators.contains(where: { $0.name == name && (secret == nil || $0.secret == secret) }) else {
             return revokedOperators.contains { $0.name == name } ? .done : .refused(.unknownOperator)
@@ -107,7 +105,7 @@ extension Registry {
         return .done
     }
 
-    /// The node is removed, and with its folder goes the token in it.
+    /// Revokes the operators whose tokens are in a removed node's folder.
     mutating func revokeOperators(of node: NodeID) { drop { $0.node == node } }
 
     private mutating func drop(where goes: (Operator) -> Bool) {

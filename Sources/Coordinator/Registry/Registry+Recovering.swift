@@ -3,11 +3,10 @@ import Consensus
 import HashRing
 import Wire
 
-/// What is done to a registry while no node runs: a backup keeps it, a restore makes it a new cluster's, and a recovery
-/// brings a replica up to the end of its log.
+/// Registry functions for backup, restore and offline recovery.
 extension Registry {
-    /// The image as a backup keeps it: with the two keys that the shards' contents depend on, without those that make a node a
-    /// member. A restored cluster has an authority and gossip keys of its own.
+    /// The image for a backup. It keeps the two keys that the shards' contents depend on and omits all other secrets
+    /// and the operators. A restored cluster has its own authority and gossip keys.
     package func imageForBackup() throws(WireError) -> [UInt8] {
         var copy = self
         copy.secrets = ClusterSecrets()
@@ -18,12 +17,11 @@ extension Registry {
         return try copy.image()
     }
 
-    /// The image as `node.db` keeps it.
+    /// The image stored in `node.db`.
     package func imageForLog() throws(WireError) -> [UInt8] { try image() }
 
-    /// The registry of a new cluster that goes on with this one's services, settings and shards: `founder` is its only member
-    /// and holds everything, and `founding` is its only operator. Tokens to join and nodes that were removed belong to the old
-    /// cluster.
+    /// The registry of a restored cluster with the same services, settings and shards. `founder` is its only member and
+    /// holds all replicas. `founding` is its only operator. Join tokens and removed nodes are not carried over.
     package func founded(
         as cluster: String, by founder: Member, operator founding: Operator, secrets: ClusterSecrets
     ) -> Registry {
@@ -45,9 +43,9 @@ extension Registry {
         return registry
     }
 
-    /// Applies the commands of entries that its log holds beyond it.
+    /// Applies the log entries that follow the image.
     ///
-    /// - Throws: ``WireError`` for an entry of a later version; this registry is then of no use.
+    /// - Throws: ``WireError`` for an entry of a later version. The registry is then unusable.
     package mutating func replay(_ commands: [[UInt8]]) throws(WireError) {
         for command in commands {
             let entry = try RegistryEntry(encoded: command)
@@ -60,13 +58,13 @@ extension Registry {
 }
 
 extension Registry.Member {
-    /// A member that takes shards, as a restore writes it: where it is reached it says itself when it starts.
+    /// An active member for a restored cluster. It updates its addresses when it starts.
     package init(restored node: NodeID, key: [UInt8], name: String, http: String, peer: String) {
         self.init(node: node, key: key, name: name, http: http, peer: peer, zone: "", weight: 1, state: .active)
     }
 }
 
 extension Coordinator {
-    /// Whether this node leads the shard and has taken up what was left: then its file has everything that was acknowledged.
+    /// Whether this node leads the shard and has finished recovery. Its file then has every acknowledged write.
     package func serves(_ shard: ShardID) -> Bool { node.servesHere(shard) }
 }

@@ -3,17 +3,13 @@ import Consensus
 import HashRing
 
 extension Registry {
-    /// One replica of a group, and the node that holds it. Ids are given once, so that a node which lost its disk never
-    /// votes again under the old one.
+    /// A replica of a group and its node. Ids are never reused, so a node that lost its disk cannot vote under its old
+    /// id.
     public struct Replica: Hashable, Sendable {
-        /// Of which group.
         public var group: GroupKey
-        /// Its id.
         public var id: ReplicaID
-        /// Who holds it.
         public var node: NodeID
 
-        /// Puts one together.
         public init(group: GroupKey, id: ReplicaID, node: NodeID) {
             self.group = group
             self.id = id
@@ -21,11 +17,9 @@ extension Registry {
         }
     }
 
-    /// A shard that an operator wants led by a node.
+    /// An operator's choice of a shard's leader.
     public struct Pin: Hashable, Sendable {
-        /// Which shard.
         public var shard: ShardID
-        /// By whom.
         public var node: NodeID
     }
 
@@ -88,7 +82,7 @@ extension Registry {
         replicas.insert(replica, at: replicas.partitioningIndex { $0.group > group })
     }
 
-    /// Has the shard led by the node, until the node does not take shards any more or another is named.
+    /// Pins the shard's leadership to the node, until the node is no longer active or another pin replaces this one.
     mutating func pin(_ shard: ShardID, to node: NodeID) -> RegistryOutcome {
         guard let member = member(node), member.state == .active, !member.isLeaving else {
             return .refused(.unknownMember)
@@ -109,7 +103,8 @@ extension Registry {
 }
 
 extension Array {
-    /// The first position whose element satisfies `belongs`, where those that do follow those that do not. O(log n).
+    /// The index of the first element that satisfies `belongs`. The array must be partitioned with those elements last.
+    /// O(log n).
     func partitioningIndex(where belongs: (Element) -> Bool) -> Int {
         var low = startIndex
         var high = endIndex

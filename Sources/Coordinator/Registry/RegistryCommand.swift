@@ -13,27 +13,27 @@ enum RegistryCommand: Hashable, Sendable {
     case createInvite(digest: [UInt8], uses: Int, expiresAt: Timestamp)
     /// Counts a use of the invite by the client, once.
     case useInvite(digest: [UInt8], ClientID)
-    /// What a member says of itself, its addresses above all.
+    /// Updates a member's own description, such as its addresses.
     case putMember(Registry.Member)
-    /// Changes the settings named; two at once lose nothing.
+    /// Changes only the named settings, so concurrent changes do not overwrite each other.
     case patchSettings(SettingsChange)
-    /// How the cluster begins; a no-op once it has.
+    /// Sets the initial layout; a no-op if there is one.
     case layOut(Layout)
-    /// A node comes, with the digest of a join token.
+    /// Adds a node, authorized by the digest of a join token.
     case join(Registry.Member, digest: [UInt8])
     case setMemberState(NodeID, ClusterView.MemberState, leaving: Bool, isCompromised: Bool = false)
-    /// A node goes for good; from then on gossip is sealed with another key, and another authority certifies.
+    /// Removes a node permanently and rotates the gossip key and the authority.
     case removeMember(NodeID, gossipKey: [UInt8], authority: ClusterSecrets.Authority)
-    /// A node is to hold a replica of the group.
+    /// Assigns a new replica of the group to a node.
     case addReplica(GroupKey, NodeID)
-    /// A replica is in no configuration any more: whoever holds it drops it.
+    /// Removes a replica that has left the configuration. Its node then deletes it.
     case removeReplica(GroupKey, ReplicaID)
     case createJoinToken(Registry.JoinToken)
-    /// An operator wants the shard led by the node.
+    /// Pins the shard's leadership to the node.
     case pin(ShardID, NodeID)
-    /// A new key, which opens gossip from now on.
+    /// Adds a gossip key, at first only for decryption.
     case rotateGossipKey([UInt8])
-    /// Every live member has the key of that number: it seals from now on.
+    /// Advances the rotation to this key, which all live members now have.
     case promoteGossipKey(UInt32)
     /// Every member can apply commands of that version: they may be proposed from now on.
     case raiseStateVersion(UInt32)
@@ -43,8 +43,8 @@ enum RegistryCommand: Hashable, Sendable {
 }
 
 extension RegistryCommand {
-    /// Whether another member may have it committed: what a node is and where it is only that node itself says, and how the
-    /// cluster begins nobody says twice.
+    /// Whether `peer` may submit this command. A member may update only its own record, and founding commands never
+    /// come from peers.
     func mayCome(from peer: NodeID) -> Bool {
         switch self {
         case .found, .layOut: false
@@ -57,13 +57,13 @@ extension RegistryCommand {
     }
 }
 
-/// What a registry command came to.
+/// The result of a registry command.
 public enum RegistryOutcome: Hashable, Sendable {
     /// Done, or a no-op that needs no answer of its own.
     case done
     case service(Service, created: Bool)
     case refused(RegistryRefusal)
-    /// A read: the registry as of now has been applied.
+    /// The result of a read: the local registry is up to date.
     case current
 }
 
@@ -90,7 +90,7 @@ public enum RegistryRefusal: String, Error, Hashable, Sendable {
     case tooManyJoinTokens
     case unknownMember
     case lastMember
-    /// Another node is being emptied, and those that are left are too few for the replicas of both.
+    /// Another node is draining, and too few nodes would remain for the replicas.
     case nowhereToGo
     /// The node holds replicas.
     case stillHolding
@@ -99,10 +99,10 @@ public enum RegistryRefusal: String, Error, Hashable, Sendable {
     case revokedOperator
     case tooManyOperators
     case lastOperator
-    /// The node that is to go is the founding one, and its operator is the only one.
+    /// Removing the founding node would revoke the only operator.
     case onlyItsOperator
 
-    /// What a caller is told.
+    /// The refusal returned to the caller.
     var refusal: Refusal {
         switch self {
         case .unknownService: .notFound("no such service")

@@ -3,7 +3,7 @@ import Consensus
 import HashRing
 import Wire
 
-// Commands about members, replicas and keys as the log holds them.
+// Protobuf conversion of the commands about members, replicas and keys.
 
 extension RegistryCommand {
     static func membership(_ wire: WireRegistryEntry.OneOf_Command) throws(WireError) -> RegistryCommand {

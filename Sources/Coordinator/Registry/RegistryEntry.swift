@@ -1,7 +1,7 @@
 import Checks
 import Wire
 
-/// One entry of group 0's log: the proposer's clock, and what is to be done.
+/// One entry of group 0's log: a command and the proposer's time.
 struct RegistryEntry: Hashable, Sendable {
     var stamp: Timestamp
     var command: RegistryCommand
@@ -23,7 +23,7 @@ struct RegistryEntry: Hashable, Sendable {
         command = try RegistryCommand(body)
     }
 
-    /// The entry as the log holds it.
+    /// Encodes the entry for the log.
     func encoded() throws(WireError) -> [UInt8] {
         var wire = WireRegistryEntry()
         wire.format = Self.format

@@ -1,7 +1,7 @@
 import Checks
 import Wire
 
-/// The settings of the cluster that a call names; `nil` leaves one as it is.
+/// A partial update of the cluster's settings. `nil` leaves a setting unchanged.
 public struct SettingsChange: Hashable, Sendable {
     /// Who may register.
     public var enrollment: ClusterSettings.Enrollment?
@@ -19,12 +19,11 @@ public struct SettingsChange: Hashable, Sendable {
     public var malfunctionEnabled: Bool?
     /// The share of ended buckets that may have died, in thousandths.
     public var deadShareThousandths: Int?
-    /// Ended buckets before the share says anything.
+    /// The number of ended buckets required before the dead share is evaluated.
     public var minimumBuckets: Int?
-    /// How many times its cap a client may be refused in a window.
+    /// The allowed number of refusals for a full usage window, per window, as a multiple of the client's cap.
     public var windowFactor: Int?
 
-    /// Nothing changes.
     public init() {}
 }
 

@@ -3,7 +3,7 @@ import Consensus
 import HashRing
 import Membership
 
-// What a change of the registry means for this node: which replicas it holds, whom it keeps links to.
+// Updates this node's replicas and links after a change of the registry.
 
 extension NodeState {
     mutating func followRegistry(since before: Registry) {
@@ -37,7 +37,7 @@ extension NodeState {
         awaitingVersion.removeAll { $0.version <= version }
     }
 
-    /// This node's copy of the registry does not get there: the change is done, but not here.
+    /// Fails calls whose change was committed but did not reach this node's copy of the registry in time.
     mutating func giveUpAwaitedVersions() {
         let time = now.monotonic
         for awaited in awaitingVersion where awaited.due <= time {
@@ -48,14 +48,14 @@ extension NodeState {
 
     // MARK: Replicas
 
-    /// Makes the replicas that the registry gives this node, and drops those that it took away.
+    /// Creates and drops local replicas to match the registry.
     mutating func reconcileReplicas() {
         for position in groups.indices {
             let key = groups[position].key
             let wanted = registry.replica(of: key, on: identity.node)
             guard wanted != groups[position].raft?.id else { continue }
             if groups[position].raft != nil {
-                // The registry of a node that was just founded comes with its first entry.
+                // A newly founded registry lists no replicas until its layout is applied.
                 guard !registry.replicas(of: key).isEmpty else { continue }
                 drop(position)
             }
@@ -96,8 +96,8 @@ extension NodeState {
         if case .shard(let shard) = key { summaries[shard.index] = nil }
     }
 
-    /// The log is gone for good, so the file may go: a log must never be found without the file that it goes on from. Where a
-    /// new replica has begun meanwhile, the old file is closed and goes with the next start.
+    /// Deletes the shard's file after the deletion of its log is durable. A log must never exist without its file. If a
+    /// new replica was created meanwhile, the old file is already closed and is deleted at the next start.
     mutating func finishDrop(of key: GroupKey) {
         guard case .shard(let shard) = key, let position = position(of: key), groups[position].raft == nil else {
             return
@@ -110,7 +110,7 @@ extension NodeState {
         effects.append(.openShard(shard, generation: generation))
     }
 
-    /// Where a replica's random waits come from: different for each.
+    /// The seed for a replica's randomized timeouts, different for each replica.
     private func entropySeed(_ replica: ReplicaID) -> UInt64 {
         replica.rawValue &* 0x9E37_79B9_7F4A_7C15 ^ UInt64(truncatingIfNeeded: identity.node.rawValue)
     }

@@ -5,7 +5,7 @@ import HashRing
 extension NodeState {
     // MARK: Sending
 
-    /// A follower lacks what was compacted here.
+    /// Starts a snapshot for a follower that needs compacted entries.
     mutating func wantSnapshot(_ request: SnapshotRequest, at position: Int) {
         guard let node = registry.node(of: request.to, in: groups[position].key), peers.isConnected(node) else {
             return snapshotEnded(to: request.to, through: nil, at: position)
@@ -18,7 +18,7 @@ extension NodeState {
         }
     }
 
-    /// The registry is small: it travels with the message.
+    /// Sends the registry's snapshot. It is small enough to fit in the message.
     private mutating func sendRegistry(to replica: ReplicaID, at node: NodeID) {
         guard let raft = groups[0].raft, let snapshot = raft.snapshot(at: raft.status.applied),
             let image = try? replicated.image()
@@ -40,7 +40,7 @@ extension NodeState {
         }
     }
 
-    /// The file is there: with what consensus has to say about it, it may leave.
+    /// Sends a finished snapshot file with its Raft metadata.
     mutating func tookSnapshot(_ id: TransferID, index: LogIndex?) {
         guard let transfer = snapshots.current, transfer.id == id else { return }
         guard let index, let raft = groups[transfer.position].raft, raft.isLeader,
@@ -75,7 +75,7 @@ extension NodeState {
 
     // MARK: Receiving
 
-    /// A shard's file has come. Consensus decides whether it is wanted; then the disk takes it in one step.
+    /// Handles a received snapshot file. If Raft accepts it, it is installed atomically; otherwise it is discarded.
     mutating func receivedSnapshot(_ header: SnapshotHeader, at path: String, from node: NodeID) {
         guard let position = position(of: header.shard), let raft = groups[position].raft,
             raft.id == header.message.to, groups[position].installing == nil, registry.member(node) != nil,
@@ -103,9 +103,9 @@ extension NodeState {
         receivedRegistry = nil
     }
 
-    /// Consensus takes a snapshot: the log goes, and the state comes from the file or the image that arrived with it.
+    /// Installs a snapshot that Raft accepted. The log is discarded, and the received file or image becomes the state.
     mutating func install(_ snapshot: Snapshot, _ id: PersistID, into write: inout GroupWrite, at position: Int) {
-        // What the snapshot holds is not seen applied here.
+        // Entries covered by the snapshot are never applied here, so their outcomes are unknown.
         loseAwaited(at: position)
         var installation = GroupWrite.Installation(snapshot: snapshot, generation: 0, path: nil)
         if position == 0 {
@@ -128,7 +128,7 @@ extension NodeState {
         groups[position].handedOut = snapshot.mark.index
     }
 
-    /// The snapshot is on disk.
+    /// Completes an installation after the snapshot has become durable.
     mutating func finishInstallation(at position: Int, through id: PersistID) {
         guard let installing = groups[position].installing, installing.persist <= id else { return }
         groups[position].installing = nil
@@ -142,7 +142,7 @@ extension NodeState {
         }
     }
 
-    /// The shard's file is open: empty, or what was installed.
+    /// Handles an opened shard file, either empty or from a snapshot.
     mutating func opened(_ shard: ShardID, _ summary: ShardSummary) {
         guard let position = position(of: shard) else { return }
         groups[position].opening -= 1
@@ -153,7 +153,7 @@ extension NodeState {
     }
 }
 
-/// A file that came with a snapshot, while consensus decides.
+/// A received snapshot file that Raft has not accepted yet.
 struct ReceivedFile: Sendable {
     let position: Int
     let path: String

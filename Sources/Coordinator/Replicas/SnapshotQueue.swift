@@ -1,14 +1,14 @@
 import Consensus
 import HashRing
 
-/// Snapshots on their way out: one at a time, so that what a node sends for others does not stand in its own way.
+/// Outgoing snapshots. They are sent one at a time, so that they do not slow down the node's other work.
 struct SnapshotQueue: Sendable {
     struct Transfer: Sendable {
         let id: TransferID
         let position: Int
         let replica: ReplicaID
         let node: NodeID
-        /// What it holds, once it is taken.
+        /// The snapshot's index, once it is taken.
         var index: LogIndex?
     }
 
@@ -26,7 +26,7 @@ struct SnapshotQueue: Sendable {
             Transfer(id: TransferID(rawValue: lastID), position: position, replica: replica, node: node, index: nil))
     }
 
-    /// The next one to be taken, if none is under way.
+    /// Starts the next transfer if none is in progress.
     mutating func begin() -> Transfer? {
         guard current == nil, !waiting.isEmpty else { return nil }
         current = waiting.removeFirst()
@@ -41,7 +41,7 @@ struct SnapshotQueue: Sendable {
         return transfer
     }
 
-    /// Those that are meant for a node that cannot be reached.
+    /// Removes and returns the queued transfers to an unreachable node.
     mutating func removeWaiting(for node: NodeID) -> [Transfer] {
         let removed = waiting.filter { $0.node == node }
         waiting.removeAll { $0.node == node }

@@ -1,26 +1,26 @@
 import Checks
 import HashRing
 
-// Which commands a leader writes to its log. What a client sends is refused without being written when the shard would
-// refuse it anyway: otherwise anybody could fill every replica's disk (I11). Apply checks the same again, since a shard
-// may change between the question and the entry.
+// Admission control. A leader does not log a client's command that the shard would refuse, because anybody could
+// otherwise fill every replica's disk (I11). Apply repeats the check, because the shard may change in between.
 
-/// Callers whose commands a leader proposes without asking its shard: clients at their home, holders at their lease's
-/// shard.
+/// A leader's credential cache: clients at their home shard, and lease holders at the lease's shard. Their commands are
+/// proposed without an admission query.
 ///
-/// It follows what the shard applies, so it is right up to the last batch. Who is not in it is asked about. An honest
-/// client is asked about once in an office, and one that registers or is granted a lease in this office never.
+/// The cache is updated from each applied batch. An honest client needs one query per leadership, or none if it
+/// registered or got its lease under this leader.
 ///
-/// Commands that change nothing are not written. After a lease request in vain the client's home is asked before the next one. The
-/// holder of a lease may report one row for each user that it was given; before more is written, the shard says what of it
-/// would change anything. That is bounded, too: many copies of one report that come at once would all change something.
+/// The cache also keeps useless commands out of the log. After a lease request that opened no slot, the client's next
+/// request is checked. A holder may report one row per leased user. Further reports are previewed, and only rows that
+/// change something are logged. Those are limited too, because concurrent copies of a report would all pass the
+/// preview.
 struct KnownCallers: Sendable {
     private struct Holder: Sendable {
         var client: ClientID
         var secret: SecretHash
-        /// Users that it was given.
+        /// The number of leased users.
         var users: Int
-        /// Rows that were written for it.
+        /// The number of report rows logged for the lease.
         var rows = 0
     }
 
@@ -37,15 +37,15 @@ struct KnownCallers: Sendable {
         }
     }
 
-    /// The home would take the reserve: whoever sent it is who it says.
+    /// Caches the credentials of a reservation that passed its check.
     mutating func noteAdmitted(_ reservation: Reservation) { note(reservation.client, reservation.secret) }
 
-    /// The shard has said what a report comes to. Returns whether that may be written.
+    /// Counts the rows of a previewed report. Returns whether they may be logged.
     mutating func admits(_ preview: ReportPreview, of report: Command) -> Bool {
         guard preview.changesAnything, case .report(let lease, let client, let secret, _, _) = report else {
             return true
         }
-        // A lease that is not known was granted before this node took office.
+        // An unknown lease was granted under an earlier leader or was evicted.
         var holder =
             holders[lease]
             ?? Holder(client: client, secret: secret, users: preview.rows.count + preview.receipt.remaining)
@@ -55,12 +55,12 @@ struct KnownCallers: Sendable {
         return true
     }
 
-    /// The command is written without a question.
+    /// Counts the rows of a report that is logged without a preview.
     mutating func noteWritten(_ command: Command) {
         if case .report(let lease, _, _, let rows, _) = command { holders[lease]?.rows += rows.count }
     }
 
-    /// Whether the shard need not be asked.
+    /// Whether the admission query can be skipped.
     func covers(_ check: Query) -> Bool {
         if case .mayLease(let reservation) = check {
             return clients[reservation.client]?.matches(reservation.secret) ?? false
@@ -80,7 +80,7 @@ struct KnownCallers: Sendable {
         holders[lease].flatMap { $0.client == client && $0.secret.matches(secret) ? $0 : nil }
     }
 
-    /// When there is no room, it begins anew: that costs a question for each caller.
+    /// A full cache is cleared. That costs one query per caller.
     private mutating func note(_ client: ClientID, _ secret: SecretHash) {
         if clients.count >= Limits.knownCallers { clients = [:] }
         clients[client] = secret
@@ -93,8 +93,8 @@ struct KnownCallers: Sendable {
 }
 
 extension Command {
-    /// What its shard is asked before it is written to the log; `nil` for what only nodes and operators send, and for
-    /// ``beginUnregister(_:by:generation:)``: who sends that has asked before.
+    /// The admission query for this command. `nil` for commands of nodes and operators, and for
+    /// ``beginUnregister(_:by:generation:)``, which its operation has already checked.
     var check: Query? {
         switch self {
         case .register(let client, let registration): .mayRegister(client, registration)
@@ -113,11 +113,11 @@ extension Command {
 }
 
 extension NodeState {
-    /// Proposes the first command of a request, unless the shard has more to do than it should or would refuse the
-    /// command. Either comes as the command's outcome, and nothing was written then.
+    /// Proposes the first command of a request, unless the shard is overloaded or would refuse it. In both cases
+    /// nothing is logged and the operation receives the failure as the outcome.
     ///
-    /// A report that the shard had to be asked about is not proposed. The conversation gets the answer, a ``ReportPreview``, and
-    /// proposes what is to be written.
+    /// A report that needs a preview is not proposed. The operation receives the ``ReportPreview`` and proposes the
+    /// rows that must be written.
     mutating func admit(_ command: Command, to shard: ShardID, step: Int) {
         admit(command, to: shard, ticket: Ticket(conversation: current, step: step))
     }
@@ -138,13 +138,13 @@ extension NodeState {
         }
     }
 
-    /// Has the shard check a command that waits to be proposed.
+    /// Runs the admission query of a command.
     mutating func check(_ command: Command, at shard: ShardID, ticket: Ticket) {
         guard let check = command.check else { return propose(command, to: shard, ticket: ticket) }
         put(check, to: shard, ticket: ticket, admitting: command)
     }
 
-    /// What the shard has said of a command that waits to be proposed; `nil` on a fault of the store.
+    /// Handles the result of an admission query; `nil` if the store failed.
     mutating func take(_ result: QueryResult?, admitting command: Command, of asked: AskedQuery) {
         let (shard, ticket) = (asked.shard, asked.ticket)
         guard let result else {
@@ -153,7 +153,7 @@ extension NodeState {
         if case .refused(let refusal) = result {
             return events.append((ticket.conversation, .outcome(ticket.step, .success(.refused(refusal)))))
         }
-        // Callers are noted while this is taken in, so that a batch that comes after it counts after it.
+        // Update the cache here and not in the operation, so that changes from later batches override this result.
         if case .mayReport(let preview) = result {
             let mayBeWritten = !leads(shard) || callers[shard.index].admits(preview, of: command)
             return events.append(
@@ -167,8 +167,8 @@ extension NodeState {
         propose(command, to: shard, ticket: ticket)
     }
 
-    /// Proposes what a stranger sends to the registry, unless the registry as it is known here refuses it: then that is the
-    /// outcome, and nothing was written. Who calls this has had it brought up to date (``refreshRegistry(step:)``).
+    /// Proposes an unauthenticated caller's registry command, unless a dry run on the local registry refuses it. A
+    /// refusal is not logged. Call ``refreshRegistry(step:)`` first.
     mutating func admit(_ command: RegistryCommand, step: Int) {
         var trial = registry
         let outcome = trial.apply(command, at: now.wall, faults: faults)

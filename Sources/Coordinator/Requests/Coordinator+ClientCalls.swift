@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 extension Coordinator {
-    /// Begins a call that clients make; `false` for one of the operators'.
+    /// Starts a client's call. Returns `false` for an operator's call.
     mutating func beginClientCall(_ id: RequestID, _ request: Request) -> Bool {
         switch request {
         case .lease(let caller, let order):

@@ -52,7 +52,7 @@ extension Coordinator {
         start(id, JoinTokenCreation(request: id, uses: uses, expiresAt: node.now.wall.adding(seconds: seconds)))
     }
 
-    /// One command to one shard that is answered with nothing but that it is done.
+    /// Starts an operator's command to one shard that is answered with `done`.
     private mutating func command(_ id: RequestID, _ caller: Caller, _ command: Command, _ shard: ShardID) {
         guard isOperator(id, caller) else { return }
         start(

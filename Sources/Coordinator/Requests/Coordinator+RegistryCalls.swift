@@ -57,8 +57,8 @@ extension Coordinator {
         start(id, RegistryCall(request: id, command: .putService(name, change), answer: .done))
     }
 
-    /// A lease that is longer than it may ever become could not be renewed once. Judged by what this node knows of the
-    /// service: two changes at once may still come to it, and then a lease is granted for as long as it may be.
+    /// Refuses `leaseSeconds` above `maxLeaseSeconds`, because such a lease could never be renewed. The check uses the
+    /// local registry, so concurrent changes can bypass it. Leases are then granted for `maxLeaseSeconds`.
     private func contradiction(in change: ServiceChange, of name: ServiceName) -> Refusal? {
         let named = Set(change.settings.map(\.name))
         guard named.contains(.leaseSeconds) || named.contains(.maxLeaseSeconds) else { return nil }
@@ -72,7 +72,7 @@ extension Coordinator {
                 field: "maxLeaseSeconds", detail: "It is at least leaseSeconds, which is \(settings.leaseSeconds).")
     }
 
-    /// An invite is 128 random bits; its text leaves once, with the answer, and only its digest is kept.
+    /// Creates an invite of 128 random bits. Its text is returned once, and only its digest is stored.
     private mutating func invite(_ id: RequestID, _ caller: Caller, _ uses: Int, _ seconds: Int) {
         guard isOperator(id, caller) else { return }
         guard (1...Limits.usesPerInvite).contains(uses) else {
@@ -86,7 +86,7 @@ extension Coordinator {
 }
 
 extension ServiceSettingName {
-    /// The values that a setting may take: durations at most a year, a bucket no larger than what one command touches.
+    /// The valid range of a setting. Durations are at most a year, and a bucket must fit in one command.
     package var allowed: ClosedRange<Int> {
         switch self {
         case .bucketSize: minimum...Limits.rowsPerCommand

@@ -1,10 +1,10 @@
 import Checks
 import HashRing
 
-// Who may call what, and which conversation answers it.
+// Routing and authorization of requests, and the choice of their operations.
 
 extension Coordinator {
-    /// Begins a request here, passes it on to where it belongs, or lets it wait for a leader.
+    /// Starts a request here, forwards it to its shard's leader, or parks it until there is one.
     mutating func begin(_ id: RequestID, _ request: Request, isForwarded: Bool = false) {
         if case .readiness = request { return node.effects.append(.reply(id, .success(.readiness(node.obstacles)))) }
         guard !node.isDraining, node.requests.count + node.parked.count < Limits.requestsUnderWay else {
@@ -33,7 +33,7 @@ extension Coordinator {
         node.timers.add(.parkedRequest(id, position: position), due: node.now.monotonic + Limits.leaderPatience)
     }
 
-    /// Nobody leads what the request is about, for longer than an election takes.
+    /// Refuses a parked request whose shard got no leader in time.
     mutating func giveUpParked(_ id: RequestID, at position: Int) {
         if let parked = node.parked.take(id, at: position) { refuse(parked) }
     }
@@ -44,7 +44,7 @@ extension Coordinator {
             parked.isForwarded ? .elsewhere : .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds))
     }
 
-    /// Requests whose group has a leader by now.
+    /// Starts the parked requests whose group now has a leader.
     mutating func beginReleased() {
         while !node.released.isEmpty {
             let released = node.released
@@ -92,13 +92,13 @@ extension Coordinator {
         case (.operator(let name, let secret), _):
             guard node.admits(operator: name, secret) else { return refuseAtOnce(id, .unauthenticated) }
             if role == .client { return refuseAtOnce(id, .clientsOnly) }
-            // Whom operators are told to be is what the registry says, and that is all that was read.
+            // Only the registry was read, so its staleness is that of the answer.
             let age = isStale ? node.staleness(of: 0) ?? .zero : nil
             node.effects.append(.reply(id, .success(Response.done.asOld(as: age))))
         }
     }
 
-    /// The client that calls; `nil` when it was refused already.
+    /// The calling client's unverified credentials. For other callers, refuses the request and returns `nil`.
     mutating func client(_ id: RequestID, _ caller: Caller) -> (ClientID, SecretHash)? {
         switch caller {
         case .nobody: refuseAtOnce(id, .unauthenticated)
@@ -110,7 +110,7 @@ extension Coordinator {
         return nil
     }
 
-    /// Whether an operator calls; otherwise the call is refused, a client's after its secret was checked.
+    /// Whether the caller is an operator. Otherwise refuses the request; a client is authenticated first.
     mutating func isOperator(_ id: RequestID, _ caller: Caller) -> Bool {
         switch caller {
         case .nobody: refuseAtOnce(id, .unauthenticated)

@@ -1,7 +1,7 @@
 import Checks
 
 extension Refusal {
-    /// What a caller is told when a shard refused.
+    /// Maps a shard's refusal to the one returned to the caller.
     init(_ refusal: CheckRefusal) {
         switch refusal {
         case .unauthenticated: self = .unauthenticated
@@ -23,6 +23,6 @@ extension Refusal {
         }
     }
 
-    /// For an answer that does not belong to the question.
+    /// A shard's reply has the wrong type for its command or query.
     static let strangeAnswer = Refusal.internalError("a shard answered another question")
 }

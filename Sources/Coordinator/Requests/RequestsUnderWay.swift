@@ -1,6 +1,6 @@
 import Checks
 
-/// Requests that nobody has answered yet.
+/// The unanswered requests and their operations.
 struct RequestsUnderWay: Sendable {
     private var conversations: [RequestID: ConversationID] = [:]
 
@@ -9,7 +9,7 @@ struct RequestsUnderWay: Sendable {
 
     mutating func add(_ request: RequestID, _ conversation: ConversationID) { conversations[request] = conversation }
 
-    /// Whose turn it was to answer; `nil` when it is answered already.
+    /// Removes a request and returns its operation; `nil` if it was already answered.
     mutating func remove(_ request: RequestID) -> ConversationID? { conversations.removeValue(forKey: request) }
 
     func conversation(of request: RequestID) -> ConversationID? { conversations[request] }
@@ -17,7 +17,7 @@ struct RequestsUnderWay: Sendable {
 }
 
 extension NodeState {
-    /// Answers a request, once: a second answer, or one after its time, goes nowhere.
+    /// Answers a request once. A second answer, or one after the timeout, is dropped.
     mutating func reply(_ request: RequestID, _ answer: Result<Response, Refusal>) {
         guard let conversation = requests.remove(request) else { return }
         let age = staleReads.finish(conversation)

@@ -1,8 +1,8 @@
 import Checks
 import DequeModule
 
-/// Lease requests under way: those with the same key follow one another, and all of a client hear when it is
-/// unregistered.
+/// The running lease requests. Requests with the same key run one after another. All requests of a client are notified
+/// when it is unregistered.
 struct ReservationsUnderWay: Sendable {
     struct Key: Hashable, Sendable {
         let client: ClientID
@@ -12,7 +12,7 @@ struct ReservationsUnderWay: Sendable {
     private var queues: [Key: Deque<ConversationID>] = [:]
     private var byClient: [ClientID: [ConversationID]] = [:]
 
-    /// Whether the conversation may go on at once; otherwise it hears when those before it are finished.
+    /// Adds a request and returns whether it may run now. Otherwise it is woken when its predecessors have finished.
     mutating func enter(_ conversation: ConversationID, client: ClientID, key: String?) -> Bool {
         byClient[client, default: []].append(conversation)
         guard let key else { return true }
@@ -20,7 +20,7 @@ struct ReservationsUnderWay: Sendable {
         return queues[Key(client: client, key: key)]?.count == 1
     }
 
-    /// Returns who may go on now.
+    /// Removes a request and returns the next one with the same key, if that may run now.
     mutating func leave(_ conversation: ConversationID, client: ClientID, key: String?) -> ConversationID? {
         byClient[client]?.removeAll { $0 == conversation }
         if byClient[client]?.isEmpty == true { byClient[client] = nil }

@@ -2,8 +2,8 @@ import Checks
 import HashRing
 
 extension Request {
-    /// The shard whose leader answers the request as a whole: a client's calls at its home, calls on a lease at the lease's
-    /// shard. `nil`: any node may, asking the leaders for what it needs.
+    /// The shard whose leader handles the whole request: the home shard for a client's calls, the lease's shard for
+    /// calls on a lease. `nil` if any node can handle it through remote calls.
     func seat(in node: NodeState) -> ShardID? {
         switch self {
         case .register(let client, _, _): node.home(of: client)
@@ -23,7 +23,7 @@ extension Request {
 }
 
 extension Caller {
-    /// A client's home; operators and nobody have none.
+    /// The home shard of a client; `nil` for other callers.
     fileprivate func home(in node: NodeState) -> ShardID? {
         if case .client(let client, _) = self { node.home(of: client) } else { nil }
     }

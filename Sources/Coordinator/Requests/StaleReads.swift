@@ -2,7 +2,7 @@ import Checks
 import Consensus
 import HashRing
 
-/// Conversations whose callers take an answer that is a little old, with how old what they have read so far may be.
+/// The operations that allow stale reads, each with the staleness bound of its reads so far.
 struct StaleReads: Sendable {
     private var ages: [ConversationID: Duration] = [:]
 
@@ -10,21 +10,21 @@ struct StaleReads: Sendable {
 
     func contains(_ conversation: ConversationID) -> Bool { ages[conversation] != nil }
 
-    /// A part of the answer is so old at most; the oldest part counts.
+    /// Records the staleness of one read. The maximum is kept.
     mutating func note(_ age: Duration, for conversation: ConversationID) {
         if let known = ages[conversation] { ages[conversation] = max(known, age) }
     }
 
-    /// The bound, once the conversation has its answer; `nil` for a linearizable one.
+    /// Removes an operation and returns its bound; `nil` for a linearizable operation.
     mutating func finish(_ conversation: ConversationID) -> Duration? { ages.removeValue(forKey: conversation) }
 }
 
 extension NodeState {
-    /// Whether the present conversation reads what may be old. It then changes nothing, and waits for nobody that it need not
-    /// wait for.
+    /// Whether the current operation allows stale reads. It then avoids writes and does not wait for other nodes unless
+    /// it must.
     var readsStale: Bool { staleReads.contains(current) }
 
-    /// Asks this node's own replica, without making sure that it is up to date; `false` if the question must go to the leader.
+    /// Queries the local replica for a stale read. Returns `false` if the query must go to the leader.
     mutating func askReplica(_ query: Query, of shard: ShardID, at position: Int, ticket: Ticket) -> Bool {
         guard staleReads.contains(ticket.conversation), let age = staleness(of: position) else { return false }
         staleReads.note(age, for: ticket.conversation)
@@ -32,13 +32,13 @@ extension NodeState {
         return true
     }
 
-    /// The present conversation reads the registry as this node has it.
+    /// Adds the local registry's staleness to the current operation's bound.
     mutating func noteRegistryRead() {
         if let age = staleness(of: 0) { staleReads.note(age, for: current) }
     }
 
-    /// The present conversation is the first of several, and the bound that it gives goes for all of them: counted from when it
-    /// began, what other shards are asked later is not older than what they would say now.
+    /// Adds the staleness of all local shards to the bound. An export reports the bound of its first page for all
+    /// pages. That is valid because later reads are at least as fresh.
     mutating func noteAllShards() {
         guard readsStale else { return }
         for position in groups.indices.dropFirst() {
@@ -48,7 +48,7 @@ extension NodeState {
 }
 
 extension Response {
-    /// The response as a stale read is given it; as it is where `age` is `nil`.
+    /// Wraps the response with its staleness bound, unless `age` is `nil`.
     func asOld(as age: Duration?) -> Response {
         age.map { .stale(self, seconds: $0.secondsRoundedUp) } ?? self
     }

@@ -3,7 +3,7 @@ import Consensus
 import HashRing
 
 extension ClusterView {
-    /// Puts the members' reports together; of the shards in `digested` with their contents' digests.
+    /// Combines the members' reports. Includes the digests of the shards in `digested`.
     init(_ survey: ReportSurvey, in node: NodeState, digested: Set<ShardID>) {
         let registry = node.registry
         let shards = node.shards.map { Shard($0, survey, in: node, withDigest: digested.contains($0)) }
@@ -33,7 +33,8 @@ extension ClusterView {
         return alive < max(node.ring.voterCount, shard.replicas.count { $0.role == .voter })
     }
 
-    /// Whether a group is where it should be, and led from where it should be or can be: not by a node whose clock is wrong.
+    /// Whether a group has its target replicas and leader. Any leader is accepted if the preferred one has a skewed
+    /// clock.
     static func isAtTarget(
         _ configuration: Configuration, _ key: GroupKey, leader: NodeID?, in node: NodeState
     ) -> Bool {
@@ -54,10 +55,10 @@ extension ClusterView.Shard {
         let leader = survey.leader(of: key)
         let configuration = leader?.office.configuration
         let holders = node.registry.replicas(of: key)
-        // Contents can be compared at one index only: who took its digest at another shows none.
+        // Digests are comparable only at the same index, so older ones are omitted.
         let index = withDigest ? holders.compactMap { survey.replica(of: key, on: $0.node)?.digest?.index }.max() : nil
         let replicas = holders.compactMap { holder -> ClusterView.Replica? in
-            // Without a leader nobody knows who votes; what the registry lists is shown.
+            // Without a leader the configuration is unknown. Show all replicas from the registry.
             guard configuration?.contains(holder.id) ?? true else { return nil }
             let found = survey.replica(of: key, on: holder.node)
             let digest = found?.digest.flatMap { $0.index == index ? $0.bytes : nil }
@@ -73,8 +74,8 @@ extension ClusterView.Shard {
 }
 
 extension ClusterView.Move {
-    /// What a shard is at, by its leader's configuration; `nil` when it is where it should be. What can go on comes before what
-    /// waits for a node that is not there: so a move that waits is all that is left to do.
+    /// A shard's current move, derived from its leader's configuration; `nil` if it is at its target. Steps that can
+    /// proceed are reported first, so `waiting` means that only blocked steps remain.
     fileprivate init?(_ shard: ShardID, _ leader: NodeID, _ office: NodeReport.Office, in node: NodeState) {
         let key = GroupKey.shard(shard)
         let configuration = office.configuration
@@ -108,7 +109,7 @@ extension ClusterView.Move {
         } else if target.voters.count <= node.ring.voterCount / 2,
             let lost = node.registry.members.first(where: { $0.state == .lost })
         {
-            // A leaving node keeps its vote: without it, and without those that are lost, too few would be left.
+            // A leaving node keeps its vote, because too few voters would remain without it and the lost nodes.
             self.init(to: lost.node, stage: .waiting)
         } else {
             self.init(to: nil, stage: .removing)
@@ -117,14 +118,14 @@ extension ClusterView.Move {
 }
 
 extension Coordinator {
-    /// What is said of a node that finds none of the other members.
+    /// The readiness message of a node that reaches no other member.
     package static let cutOff =
         "no other member answers where this node looks for it; if they have moved, start it with --join HOST:PORT, the "
         + "peer address of one of them"
 }
 
 extension NodeState {
-    /// Why this node cannot serve, one sentence each; empty when it can.
+    /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
     var obstacles: [String] {
         var reasons: [String] = []
         if registry.version == 0 { reasons.append("there is no registry yet") }

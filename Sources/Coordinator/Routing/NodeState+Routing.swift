@@ -3,7 +3,7 @@ import Consensus
 import HashRing
 
 extension NodeState {
-    /// Where what is asked of a group goes now.
+    /// The current destination of a group's commands and queries.
     enum Route {
         case here
         /// This node was elected and does not serve yet.
@@ -21,7 +21,7 @@ extension NodeState {
         return .unknown
     }
 
-    /// Whether the group's leader is known and reached, be it this node.
+    /// Whether the group's leader is this node or a connected peer.
     func reaches(_ position: Int) -> Bool {
         switch route(to: position) {
         case .here, .elsewhere: true
@@ -29,20 +29,20 @@ extension NodeState {
         }
     }
 
-    /// Whether what is asked of the shard will be answered, as far as is known.
+    /// Whether the shard has a reachable leader that is not known to be recovering.
     func serves(_ shard: ShardID) -> Bool {
         guard let position = position(of: shard) else { return false }
         if case .recovering = groups[position].standing { return false }
         return reaches(position)
     }
 
-    /// Whether this node itself leads the shard and has taken up what was open.
+    /// Whether this node leads the shard and has finished recovery.
     func servesHere(_ shard: ShardID) -> Bool {
         guard let position = position(of: shard), case .serving = groups[position].standing else { return false }
         return true
     }
 
-    /// A replica here follows somebody: that is where the group is led.
+    /// Updates the route from the leader that the local replica follows.
     mutating func followLeader(of position: Int, _ status: Status) {
         guard let leader = status.leader, let node = registry.node(of: leader, in: groups[position].key),
             node != identity.node, !isSilent(position)
@@ -50,14 +50,14 @@ extension NodeState {
         noteLeader(node, term: status.term.rawValue, of: position)
     }
 
-    /// Takes a hint; whatever waited for a leader goes on, and calls to the one before are lost.
+    /// Records a leader hint. If it is new, handles the calls to the old leader and resumes parked work.
     mutating func noteLeader(_ node: NodeID, term: UInt64, of position: Int) {
         guard routes.note(node, term: term, of: position) else { return }
         abandonCalls(to: position, butNotAt: node)
         releaseParked(at: position)
     }
 
-    /// Whatever waits for a leader of the group is tried again, if there is one.
+    /// Resumes the group's parked requests and calls if its leader is reachable.
     mutating func releaseParked(at position: Int) {
         guard reaches(position) else { return }
         for parked in parked.takeAll(at: position) { released.append(parked) }

@@ -1,12 +1,12 @@
 import Checks
 
-/// Requests and calls that wait for a group to have a leader, for a moment: an election takes less than that, and whoever
-/// waits longer is better told.
+/// Requests that wait briefly for a group to elect a leader. They are refused if that takes longer than a normal
+/// election.
 struct ParkedRequests: Sendable {
     struct Parked: Sendable {
         var id: RequestID
         var request: Request
-        /// Another node passed it on.
+        /// Whether another node forwarded the request.
         var isForwarded: Bool
     }
 
@@ -27,16 +27,15 @@ struct ParkedRequests: Sendable {
         return taken
     }
 
-    /// All of them.
     mutating func takeAll() -> [Parked] { requests.indices.flatMap { takeAll(at: $0) } }
 
-    /// Nobody waits for its answer any more; whether it waited.
+    /// Removes an abandoned request. Returns whether it was parked.
     mutating func drop(_ id: RequestID) -> Bool {
         guard count > 0 else { return false }
         return requests.indices.contains { take(id, at: $0) != nil }
     }
 
-    /// One that has waited long enough, if it still waits.
+    /// Removes and returns a request if it is still parked.
     mutating func take(_ id: RequestID, at position: Int) -> Parked? {
         guard let index = requests[position].firstIndex(where: { $0.id == id }) else { return nil }
         count -= 1

@@ -1,8 +1,8 @@
 import HashRing
 
-/// Who leads what, as far as this node was told. A hint: whoever is asked and does not lead says so.
+/// The last known leader of each group. These are hints: a node that is not the leader rejects the call.
 struct Routes: Sendable {
-    /// Where a group is believed to be led.
+    /// A presumed leader and its term.
     struct Hint: Hashable, Sendable {
         var node: NodeID
         var term: UInt64
@@ -12,24 +12,24 @@ struct Routes: Sendable {
 
     init(groups: Int) { hints = Array(repeating: nil, count: groups) }
 
-    /// The node that leads the group at this position, by the newest word of it.
+    /// The last known leader of the group at this position.
     func leader(of position: Int) -> NodeID? { hints[position]?.node }
 
     func hint(of position: Int) -> Hint? { hints[position] }
 
-    /// Takes a hint unless a newer one is known; returns whether it says something new.
+    /// Stores a hint unless a newer one is known. Returns whether the route changed.
     mutating func note(_ node: NodeID, term: UInt64, of position: Int) -> Bool {
         if let known = hints[position], known.term > term || known == Hint(node: node, term: term) { return false }
         hints[position] = Hint(node: node, term: term)
         return true
     }
 
-    /// That node does not lead the group, or not any more.
+    /// Drops the group's hint if it names `node`.
     mutating func forget(_ node: NodeID, of position: Int) {
         if hints[position]?.node == node { hints[position] = nil }
     }
 
-    /// That node cannot be reached.
+    /// Drops all hints that name `node`.
     mutating func forget(_ node: NodeID) {
         for position in hints.indices { forget(node, of: position) }
     }

@@ -1,17 +1,16 @@
 import Checks
 import HashRing
 
-/// What a node tells the leader that keeps a network's count.
+/// An update of a network's usage, sent to the leader that counts it.
 public struct SourceTally: Hashable, Sendable {
-    /// Which network.
     package var source: Source
-    /// Users that a client is about to be shown. They count as far as there is room.
+    /// Users about to be shown. They are counted as far as the budget allows.
     package var wanted = 0
-    /// Users that were counted beforehand and were not shown after all.
+    /// Users that were counted in advance but not shown.
     package var returned = 0
-    /// Users that were shown while nobody kept the count.
+    /// Users that were shown while the counting leader was unavailable.
     package var shown = 0
-    /// Users of whom a result came.
+    /// Users with a conclusive result.
     package var reported = 0
 
     package init(source: Source, wanted: Int = 0, returned: Int = 0, shown: Int = 0, reported: Int = 0) {
@@ -23,21 +22,21 @@ public struct SourceTally: Hashable, Sendable {
     }
 }
 
-/// What networks were shown and have reported: one count for the whole cluster.
+/// The cluster-wide counts of users shown to and reported by each network.
 ///
-/// A network belongs to a shard, as a client does. That shard's leader keeps the count in memory and says at once how many
-/// users there is room for; they count from then on, so that parallel requests cannot all have the same room. It writes the
-/// count to the shard's log a little later, for its successor. No lease waits for that write.
+/// Each network belongs to a shard, as a client does. That shard's leader keeps the count in memory and reserves room
+/// immediately, so parallel requests cannot use the same room. It writes the count to the log shortly afterwards, for
+/// the next leader. No lease waits for that write.
 struct SourceCounts: Sendable {
     /// By shard; `nil` where this node does not keep the count.
     private var counted: [[Source: SourceUse]?]
     /// Networks whose count has changed since it was written, by shard.
     private var unwritten: [Set<Source>]
-    /// What other leaders are still to be told, by shard.
+    /// Tallies queued for other leaders, by shard.
     private var untold: [[Source: SourceTally]]
-    /// Users that this node let networks see while nobody kept their count, and that no leader has counted yet.
+    /// Users that this node showed while the counting leader was unavailable, and that no leader has counted yet.
     private var uncounted: [Source: Int] = [:]
-    /// When the timer is set for.
+    /// The time for which a timer is set.
     var due: Duration?
     /// When counts were last written.
     var lastWrite = Duration.zero
@@ -48,9 +47,9 @@ struct SourceCounts: Sendable {
         untold = Array(repeating: [:], count: shards)
     }
 
-    // MARK: Keeping the count
+    // MARK: Counts kept on this node
 
-    /// This node leads the shard from now on, with what its predecessor has written.
+    /// Starts counting for a shard from the previous leader's records.
     mutating func begin(_ shard: ShardID, with records: [SourceRecord]) {
         counted[shard.index] = Dictionary(records.map { ($0.source, $0.use) }) { $1 }
     }
@@ -60,7 +59,7 @@ struct SourceCounts: Sendable {
         unwritten[shard.index] = []
     }
 
-    /// Enters a tally. Returns how many of the wanted users there is room for; `nil`: the count is not kept here.
+    /// Applies a tally. Returns how many of the wanted users fit in the budget; `nil` if the count is not kept here.
     mutating func enter(_ tally: SourceTally, at shard: ShardID, budget: Int, now: Timestamp) -> Int? {
         guard counted[shard.index] != nil else { return nil }
         var use = counted[shard.index]?.removeValue(forKey: tally.source) ?? SourceUse()
@@ -75,7 +74,7 @@ struct SourceCounts: Sendable {
         return room
     }
 
-    /// Forgets what is past, then those networks that were shown least: that gives the least away.
+    /// Evicts expired networks, then those with the fewest unreported users, which gain the least from eviction.
     private mutating func forgetSmallest(of shard: ShardID, now: Timestamp) {
         let uses = (counted[shard.index] ?? [:]).map {
             (source: $0.key, use: $0.value, unreported: $0.value.unreported)
@@ -90,16 +89,16 @@ struct SourceCounts: Sendable {
     var hasUnwritten: Bool { unwritten.contains { !$0.isEmpty } }
     func hasUnwritten(of shard: ShardID) -> Bool { !unwritten[shard.index].isEmpty }
 
-    /// What is to be written next, at most one command's worth.
+    /// Returns the changed records for one command.
     mutating func takeUnwritten(of shard: ShardID) -> [SourceRecord] {
         let taken = unwritten[shard.index].sorted().prefix(Limits.sourcesPerCommand)
         unwritten[shard.index].subtract(taken)
         return taken.map { SourceRecord(source: $0, use: counted[shard.index]?[$0] ?? SourceUse()) }
     }
 
-    // MARK: What others keep
+    // MARK: Counts kept on other nodes
 
-    /// Notes what the shard's leader is to be told.
+    /// Queues a tally for the shard's leader.
     mutating func tell(_ tally: SourceTally, to shard: ShardID) {
         guard mayTell(of: tally.source, to: shard) else { return }
         var sum = untold[shard.index][tally.source] ?? SourceTally(source: tally.source)
@@ -119,19 +118,19 @@ struct SourceCounts: Sendable {
         return taken
     }
 
-    /// How many users this node may let a network see while nobody keeps its count: a small part of the budget, so that a change
-    /// of leader stops no volunteer.
+    /// Reserves room while the counting leader is unavailable. Each node may use a small share of the budget, so a
+    /// change of leader does not stop volunteers.
     mutating func roomWithoutCount(_ wanted: Int, for source: Source, of shard: ShardID, budget: Int) -> Int {
         let shown = uncounted[source] ?? 0
         let room = max(0, min(wanted, budget / Limits.uncountedShare - shown))
-        // What no leader would ever be told of would stay uncounted for ever.
+        // Allow nothing if the tally cannot be queued, because those users would never be counted.
         guard room > 0, uncounted.count < Limits.sourcesPerShard, mayTell(of: source, to: shard) else { return 0 }
         uncounted[source] = shown + room
         tell(SourceTally(source: source, shown: room), to: shard)
         return room
     }
 
-    /// A leader has counted them.
+    /// Records that a leader has counted these tallies.
     mutating func areCounted(_ tallies: [SourceTally]) {
         for tally in tallies where tally.shown > 0 {
             let left = (uncounted[tally.source] ?? 0) - tally.shown
@@ -143,7 +142,7 @@ struct SourceCounts: Sendable {
 extension NodeState {
     private func shard(of source: Source) -> ShardID { identity.placement(.source(source)) }
 
-    /// Asks how many more users a network may be shown; those count from now on. ``Event/room(_:)`` says it.
+    /// Reserves up to `users` in a network's budget. The result arrives as ``Event/room(_:)``.
     mutating func askRoom(for users: Int, from source: Source) {
         let shard = shard(of: source)
         let tally = SourceTally(source: source, wanted: users)
@@ -154,20 +153,20 @@ extension NodeState {
         }
     }
 
-    /// Has the leader of the shard enter tallies; ``Event/room(_:)`` says that it has.
+    /// Sends tallies to the shard's leader. The result arrives as ``Event/room(_:)``.
     mutating func ask(_ tallies: [SourceTally], of shard: ShardID) {
         guard let position = position(of: shard) else { return events.append((current, .room(nil))) }
         call(.sources(shard, tallies), position: position, ticket: Ticket(conversation: current, step: 0))
     }
 
-    /// The same while nobody keeps the network's count.
+    /// Reserves room from this node's share while the counting leader is unavailable.
     mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
         scheduleSources(within: Limits.sourceDelay)
         return sources.roomWithoutCount(
             users, for: source, of: shard(of: source), budget: registry.settings.unreportedUsersPerSource)
     }
 
-    /// Notes what became of users that a network was shown.
+    /// Applies a tally here, or queues it for the counting leader.
     mutating func note(_ tally: SourceTally) {
         let shard = shard(of: tally.source)
         guard count([tally], at: shard) == nil else { return }
@@ -175,16 +174,17 @@ extension NodeState {
         scheduleSources(within: Limits.sourceDelay)
     }
 
-    /// Enters tallies where the count is kept here; returns the room for what the last of them wants.
+    /// Applies tallies if their count is kept here. Returns the room reserved for the last one.
     mutating func count(_ tallies: [SourceTally], at shard: ShardID) -> Int? {
-        // Another node may name one that there is not.
+        // A peer may name a shard that does not exist.
         guard position(of: shard) != nil else { return nil }
         var room: Int?
         for tally in tallies {
             room = sources.enter(
                 tally, at: shard, budget: registry.settings.unreportedUsersPerSource, now: now.wall)
             guard let room else { return nil }
-            // What a successor does not know of was shown for nothing; results that it does not know of cost little.
+            // Write shown users soon, because losing them lets a network exceed its budget. Losing results costs
+            // little.
             if room + tally.shown > 0 {
                 scheduleSources(within: Limits.sourceDelay)
             } else if sources.hasUnwritten(of: shard) {
@@ -201,7 +201,7 @@ extension NodeState {
         timers.add(.sources, due: due)
     }
 
-    /// Writes what has changed, and tells other leaders what they are to count.
+    /// Writes the changed counts and sends the queued tallies to other leaders.
     mutating func sendSources() {
         guard let due = sources.due, due <= now.monotonic else { return }
         sources.due = nil
@@ -212,8 +212,8 @@ extension NodeState {
         }
     }
 
-    /// Writes the counts that have changed, unless that was done a moment ago. Whoever has something to write anyway calls it,
-    /// so that they reach the disk together.
+    /// Proposes the changed counts, unless that was just done. Also called with other proposals, so that they share a
+    /// disk write.
     mutating func writeSources() {
         guard sources.hasUnwritten else { return }
         guard now.monotonic - sources.lastWrite >= Limits.settlementDelay else {
@@ -227,7 +227,7 @@ extension NodeState {
     }
 }
 
-/// Tells another leader what it is to count.
+/// Sends tallies to the leader that counts them.
 struct SourceReport: Conversation {
     let shard: ShardID
     let tallies: [SourceTally]

@@ -1,6 +1,6 @@
-/// Things that are due at a time, earliest first; equal times in the order they were added. A binary heap: O(log n).
+/// A priority queue by due time, FIFO for equal times. It is a binary heap: O(log n).
 ///
-/// An element is never taken out early: whoever takes it looks whether it still means anything.
+/// Elements cannot be cancelled. The consumer checks whether an element is still relevant.
 struct DeadlineQueue<Element: Sendable>: Sendable {
     private struct Node: Sendable {
         let due: Duration
@@ -13,7 +13,7 @@ struct DeadlineQueue<Element: Sendable>: Sendable {
     private var heap: [Node] = []
     private var added: UInt64 = 0
 
-    /// When the first is due.
+    /// The earliest due time.
     var next: Duration? { heap.first?.due }
 
     mutating func add(_ element: Element, due: Duration) {

@@ -1,51 +1,51 @@
 import HashRing
 
-/// What the coordinator does when its time comes.
+/// The coordinator's timers.
 enum TimedWork: Hashable, Sendable {
-    /// Consensus wants a tick.
+    /// Tick a Raft group.
     case group(GroupKey)
-    /// A request has had its time.
+    /// A request has timed out.
     case request(RequestID)
-    /// A conversation asked to be woken.
+    /// Wake an operation.
     case conversation(ConversationID)
-    /// Grants that wait to be settled at this home.
+    /// Send the queued `granted` commands to this home shard.
     case settlements(ShardID)
-    /// Deliveries of this pair that wait to be acknowledged.
+    /// Acknowledge this pair's delivered events.
     case acknowledgement(OutboxPair)
-    /// A delivery that failed is tried again.
+    /// Retry a failed delivery.
     case delivery(OutboxPair)
-    /// What networks were shown waits to be written and told.
+    /// Write and send network usage.
     case sources
-    /// Clients of this home that wait to be touched.
+    /// Send the queued access times to this home shard.
     case touches(ShardID)
-    /// Leases of this shard that may have come to their deadline.
+    /// Check this shard's leases for expiry.
     case expiry(ShardID)
     case purge(ShardID)
     case job(ShardID)
-    /// A call to another node has had its time.
+    /// A remote call has timed out.
     case call(CallID)
-    /// The node that led a group before has had its time to say what became of a command.
+    /// A former leader did not report a command's outcome in time.
     case abandonedCall(CallID, at: NodeID)
     /// A call has waited long enough for a leader.
     case parkedCall(CallID)
     /// A request has waited long enough for a leader.
     case parkedRequest(RequestID, position: Int)
-    /// Answers that wait for this node's copy of the registry.
+    /// The wait for this node's copy of the registry has timed out.
     case awaitedVersion
-    /// Peers are told what is led here.
+    /// Announce this node's leaderships.
     case announcement
-    /// The group's leader is gone: this node asks to succeed it.
+    /// Campaign in a group that lost its leader.
     case succession(GroupKey)
-    /// The group's replicas are compared with where they should be.
+    /// Take the group's next rebalancing step.
     case rebalancing(GroupKey)
-    /// Gossip wants a tick.
+    /// Tick the membership protocol.
     case gossip
-    /// The registry's leader looks after the members.
+    /// Check the members, if this node leads the registry.
     case memberWatch
-    /// What was proposed in an office that has ended has waited long enough for its fate.
+    /// The wait for proposals from an ended leadership has timed out.
     case fate(GroupKey)
-    /// Something was asked of the group's leader: is it still heard?
+    /// Check whether the group's remote leader is silent.
     case watch(GroupKey)
-    /// Leadership is handed over before this node stops.
+    /// Continue the leadership transfers of a shutdown.
     case handover
 }

@@ -1,14 +1,14 @@
 import Checks
 import HashRing
 
-/// Grants that their homes are to be told of, a little later and together: a granted ask is its slot's outcome whether
-/// the home has committed it or not (whoever must know asks the user shard), so this only has to happen some time.
+/// Batches `granted` commands for home shards. The delay is safe: the user shard's commit decides a grant, and
+/// operations that need the outcome ask that shard.
 struct Settlements: Sendable {
     private var waiting: [[Command]]
 
     init(shards: Int) { waiting = Array(repeating: [], count: shards) }
 
-    /// Returns how many wait now.
+    /// Queues a command and returns the queue's length.
     mutating func add(_ command: Command, at home: ShardID) -> Int {
         waiting[home.index].append(command)
         return waiting[home.index].count

@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// Clients whose calls left no other trace: told to their homes at most once a minute each, in batches.
+/// Batches last-access updates for clients whose calls wrote nothing else. At most one per client and minute.
 struct Touches: Sendable {
     private var waiting: [[ClientID]]
     private var recent: Set<ClientID> = []
@@ -9,7 +9,7 @@ struct Touches: Sendable {
 
     init(shards: Int) { waiting = Array(repeating: [], count: shards) }
 
-    /// Notes a call; returns whether it is the first that waits at its home.
+    /// Records a call. Returns whether it is the first in its home shard's queue.
     mutating func note(_ client: ClientID, at home: ShardID, now: Duration) -> Bool {
         if now - recentSince >= Limits.touchInterval || recent.count >= Limits.touchedClients {
             recent.removeAll(keepingCapacity: true)
@@ -20,7 +20,7 @@ struct Touches: Sendable {
         return waiting[home.index].count == 1
     }
 
-    /// The clients that wait at a home, at most one command's worth.
+    /// Removes and returns the queued clients for one command.
     mutating func take(at home: ShardID) -> [ClientID] {
         let taken = Array(waiting[home.index].prefix(Limits.clientsPerTouch))
         waiting[home.index].removeFirst(taken.count)
@@ -31,7 +31,8 @@ struct Touches: Sendable {
 }
 
 extension NodeState {
-    /// The client was authenticated and did something that its home would not see. A stale read leaves no trace.
+    /// Records the access of an authenticated client that its home shard would not otherwise see. Stale reads are not
+    /// recorded.
     mutating func touch(_ client: ClientID) {
         guard !readsStale else { return }
         let home = home(of: client)

@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// What the leader of a shard does for it without being asked.
+/// The state of a shard leader's background work.
 struct Upkeep: Sendable {
     /// A durable job is being stepped.
     var isStepping = false
@@ -13,7 +13,7 @@ struct Upkeep: Sendable {
 }
 
 extension NodeState {
-    /// Looks at what a shard says of itself after a batch.
+    /// Starts the jobs and purges that the shard's summary calls for.
     mutating func lookAfter(_ shard: ShardID) {
         guard let summary = summaries[shard.index] else { return }
         if summary.jobs { stepJobs(of: shard) } else { finishJobs(of: shard) }
@@ -42,7 +42,7 @@ extension NodeState {
     }
 
     mutating func purge(_ shard: ShardID) {
-        // A timer that an earlier one has replaced means nothing.
+        // Ignore a timer that was replaced by an earlier one.
         guard let timer = upkeep[shard.index].purgeTimer, timer <= now.monotonic else { return }
         upkeep[shard.index].purgeTimer = nil
         guard servesHere(shard), let due = summaries[shard.index]?.nextPurge else { return }

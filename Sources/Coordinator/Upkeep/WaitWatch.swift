@@ -2,8 +2,8 @@ import Checks
 import Consensus
 import HashRing
 
-/// Looks once a minute whether a task has waited longer than its service promises (N8), and raises an alarm for each
-/// service of which one has. Done by whoever leads the registry; reads only, so an idle cluster writes nothing.
+/// Checks once a minute for tasks that have waited longer than `maxWaitSeconds` (N8), and raises an alarm per service.
+/// Runs on the registry's leader. It only reads, so an idle cluster writes nothing.
 struct WaitWatch: Conversation {
     let term: Term
     private var totals = ShardStatistics()

@@ -1,6 +1,6 @@
 import Checks
 
-/// A client asks for its own record: authenticated, and after everything that other shards know of it is delivered.
+/// Returns a client's own record, after authenticating it and delivering pending events to its home shard.
 struct ClientCall: Conversation {
     let request: RequestID
     let client: ClientID

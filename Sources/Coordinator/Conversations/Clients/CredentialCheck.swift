@@ -1,7 +1,7 @@
 import Checks
 
-/// Authenticates a client at its home, counts a fault if there is one to count, and gives the answer that was settled
-/// beforehand: what a call that goes no further is answered, so that nothing can be probed without the secret.
+/// Authenticates a client at its home shard, optionally counts a fault, and returns a fixed answer. Calls that end
+/// early use it, so that they reveal nothing to a caller without the secret.
 struct CredentialCheck: Conversation {
     let request: RequestID
     let client: ClientID

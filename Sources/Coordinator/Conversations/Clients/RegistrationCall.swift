@@ -1,11 +1,10 @@
 import Checks
 
-/// Registers a client. While enrollment is by invite, a client that its home does not know yet needs one: the invite is
-/// used only then, and counted once a client, so that a repeated call costs nothing. One that does not exist is refused
-/// without being written to the registry's log.
+/// Registers a client. While enrollment is by invite, a new client needs an invite. An invite is counted once per
+/// client, so retries do not use it up. An invalid invite is refused without writing to the registry's log.
 ///
-/// A client that hangs up while its last registration is being ended is not registered later: it may have unregistered
-/// meanwhile.
+/// If the caller disconnects while an unregistration is in progress, the registration is dropped. The client may have
+/// asked to unregister since.
 struct RegistrationCall: Conversation {
     let request: RequestID
     let client: ClientID
@@ -37,7 +36,7 @@ struct RegistrationCall: Conversation {
             node.propose(.register(client, registration), to: node.home(of: client), step: 2)
             return .goesOn
         case .outcome(_, .success(.refused(.notFinished))):
-            // The client is just being unregistered; that comes to an end by itself.
+            // An unregistration is in progress. Retry when it has had time to finish.
             node.wake(at: node.now.monotonic + Limits.registrationRetry)
             return .goesOn
         case .abandoned: break
@@ -51,7 +50,7 @@ struct RegistrationCall: Conversation {
         case .outcome(_, .failure(let loss)), .registry(_, .failure(let loss)): node.refuse(request, loss)
         default: return .goesOn
         }
-        // Whoever was answered above is not answered again.
+        // This has no effect if the request was answered above.
         node.refuse(request, .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds))
         return .finished
     }

@@ -1,24 +1,26 @@
 import Checks
 import HashRing
 
-/// Ends a client: its home says which registration there is; then that one is `ending`, from which on it is given nothing; then
-/// every open slot's lease is cancelled at its shard and the slot closed by that committed answer; then it is finished and, not
-/// before, answered.
+/// Unregisters a client:
+/// 1. Read the current registration's generation from the home shard.
+/// 2. Mark the client as `ending`, so that it gets no more leases.
+/// 3. Cancel each open slot's lease at its shard, then close the slot.
+/// 4. Finish the unregistration, and only then answer.
 ///
-/// Meanwhile another may have ended the client, and the client may have registered again. So it ends only the registration that
-/// was there when it began, and cancels only what the home has listed for that one: a later one is none of its business.
+/// Meanwhile another operation may unregister the client, and the client may register again. So this operation ends
+/// only the generation from step 1 and cancels only the slots listed for it.
 ///
-/// Once the client is ending it goes on when nobody waits for it any more, and is taken up from its home's state under any
-/// leader. If the caller gives up before that, nothing is begun: the client may have registered again.
+/// From step 2 it continues without its caller, and any new leader resumes it. If the caller gives up earlier, nothing
+/// is started, because the client may have registered again.
 struct Unregistration: Conversation {
     private enum State: Sendable {
-        /// The home is asked which registration there is.
+        /// Reading the current generation from the home shard.
         case looking(EndingCause)
         case beginning
         case cancelling(generation: UInt64, outstanding: Int)
-        /// The home either ends the client or says what is open still.
+        /// Waiting for the home shard to finish the unregistration or list the slots that are still open.
         case finishing(generation: UInt64)
-        /// A step was lost: it goes on after a while.
+        /// A step failed. Waiting to retry.
         case resting(generation: UInt64)
     }
 
@@ -26,7 +28,7 @@ struct Unregistration: Conversation {
         static let begin = 0
         static let finish = 1
         static let closed = 2
-        /// Plus the position of the slot.
+        /// The base step number. The slot's index is added to it.
         static let cancel = 3
     }
 
@@ -40,7 +42,7 @@ struct Unregistration: Conversation {
         if case .looking = state { .notApplied } else { .unknown }
     }
 
-    /// A caller's request.
+    /// Starts an unregistration for a caller.
     init(request: RequestID, client: ClientID, cause: EndingCause) {
         self.request = request
         self.client = client
@@ -48,7 +50,7 @@ struct Unregistration: Conversation {
         slots = []
     }
 
-    /// What a predecessor began.
+    /// Resumes an unregistration that a previous leader started.
     init(resuming ending: OpenWork.Ending) {
         request = nil
         client = ending.client
@@ -162,7 +164,7 @@ struct Unregistration: Conversation {
         }
     }
 
-    /// Whoever leads the home next takes it up; as long as that is this node, it tries again.
+    /// Schedules a retry if this node still leads the home shard. Otherwise the next leader resumes the work.
     private mutating func rest(_ generation: UInt64, in node: inout NodeState) -> Progress {
         guard node.leads(home(in: node)) else {
             refuse(.unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds), in: &node)

@@ -1,15 +1,17 @@
 import Checks
 import HashRing
 
-/// The whole cluster, as its members say of themselves; with the digests of every replica's contents if asked: a command
-/// has each take it at one index, and the reports are read again until all of them are there. A digest that was not taken at
-/// that index, or for this call, is not shown. A stale read shows the digests that were taken last.
+/// Builds the cluster view from the members' reports.
+///
+/// If digests are requested, a log command makes all replicas of a shard compute one at the same index. Reports are
+/// polled until all digests are present. Digests from other indexes or calls are not shown. A stale read shows the
+/// latest existing digests.
 struct ClusterCall: Conversation {
     let request: RequestID
     let wantsDigest: Bool
     private var outstanding = 0
     private var survey = ReportSurvey()
-    /// Where each shard's digest was asked for, by the leader's own.
+    /// The leader's digest of each shard whose `digest` command succeeded.
     private var taken: [ShardID: [UInt8]] = [:]
     private var patience = Duration.zero
 
@@ -24,7 +26,7 @@ struct ClusterCall: Conversation {
         switch event {
         case .begin:
             patience = node.now.monotonic + Limits.digestPatience
-            // Known though the registry has no leader now: what is left of the cluster is still shown.
+            // Use the local registry, so that the view is available even if the registry has no leader.
             node.noteRegistryRead()
             if wantsDigest, !node.readsStale { takeDigests(in: &node) } else { return look(in: &node) }
         case .outcome(let shard, let result):

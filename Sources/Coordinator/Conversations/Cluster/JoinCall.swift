@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// A newcomer shows its token: once the registry holds it as a member, it is sent the registry.
+/// Checks a new node's join token, adds the node to the registry, and returns the registry.
 struct JoinCall: Conversation {
     let request: RequestID
     let newcomer: Newcomer
@@ -33,7 +33,7 @@ struct JoinCall: Conversation {
     }
 }
 
-/// Makes a join token. Its secret leaves once, with the answer; only its digest is kept.
+/// Creates a join token. Its secret is returned once, and only its digest is stored.
 struct JoinTokenCreation: Conversation {
     let request: RequestID
     let uses: Int

@@ -2,14 +2,14 @@ import Checks
 import Consensus
 import HashRing
 
-/// An operator drains a node or removes it. Refused when a shard would be left without a majority; otherwise it is noted in
-/// the registry, and the leaders do the rest.
+/// Drains or removes a node. Refused if a shard would have no majority. Otherwise the change is committed to the
+/// registry, and the leaders move the replicas.
 struct MemberCall: Conversation {
     let request: RequestID
     let name: String
     let isLeaving: Bool
     let isCompromised: Bool
-    /// Who has the name when the call comes: another may have it later.
+    /// The node that had the name when the call started. The name may be reused later.
     private var member: NodeID?
     private var isProposed = false
     private var survey = ReportSurvey()
@@ -72,11 +72,11 @@ struct MemberCall: Conversation {
         return .goesOn
     }
 
-    /// A shard that could not go on without the node: its data would be lost.
+    /// A shard that has no majority without the node and would lose its data.
     private func shardLost(without gone: NodeID, in node: NodeState) -> ShardID? {
         node.shards.first { shard in
             guard let office = survey.office(of: .shard(shard)) else {
-                // Nobody leads it: it has no majority now.
+                // The shard has no leader, so assume that it has no majority.
                 return node.health(of: gone) == .dead
             }
             let voters = office.configuration.voters.compactMap { node.registry.node(of: $0, in: .shard(shard)) }
@@ -87,7 +87,7 @@ struct MemberCall: Conversation {
     }
 }
 
-/// An operator wants a shard led by a node, which is given a replica first if it must.
+/// Moves a shard's leadership to a node, after adding a replica there if needed.
 struct MoveCall: Conversation {
     let request: RequestID
     let shard: ShardID

@@ -2,12 +2,12 @@ import Checks
 import Consensus
 import HashRing
 
-/// Asks every node that can be reached what it holds and leads. Who does not answer in time is left out.
+/// Collects a ``NodeReport`` from every reachable node. Nodes that do not answer in time are left out.
 struct ReportSurvey: Sendable {
     private(set) var reports: [NodeID: NodeReport] = [:]
     private var outstanding = 0
 
-    /// The step under which the answers come.
+    /// The step number of the answers.
     static let step = 1000
 
     var isFinished: Bool { outstanding == 0 && !reports.isEmpty }
@@ -31,7 +31,7 @@ struct ReportSurvey: Sendable {
         }
     }
 
-    /// What the group's leader says of it; the one of the latest term if several believe they lead.
+    /// The leader's view of the group. If several nodes claim to lead, the highest term wins.
     func office(of group: GroupKey) -> NodeReport.Office? { leader(of: group)?.office }
 
     func leader(of group: GroupKey) -> (node: NodeID, term: UInt64, office: NodeReport.Office)? {
@@ -51,7 +51,7 @@ struct ReportSurvey: Sendable {
 }
 
 extension NodeState {
-    /// What this node holds and leads.
+    /// This node's replicas and leaderships.
     var report: NodeReport {
         let replicas = groups.indices.compactMap { position -> NodeReport.Replica? in
             guard let raft = groups[position].raft else { return nil }

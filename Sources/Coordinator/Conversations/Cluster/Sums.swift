@@ -24,7 +24,7 @@ extension ShardCounts {
 }
 
 extension ShardStatistics {
-    /// Adds another shard's.
+    /// Adds the counts of another shard.
     mutating func add(_ other: ShardStatistics) {
         users += other.users
         tasks.add(other.tasks)

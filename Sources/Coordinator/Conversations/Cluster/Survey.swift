@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// The same question to every shard, and the sum of what they say.
+/// Sends the same query to every shard and sums the results.
 struct Survey: Conversation {
     enum Kind: Sendable {
         case counts(ServiceName)

@@ -1,14 +1,14 @@
 import Checks
 import HashRing
 
-/// A call on one lease, which goes to the lease's own shard: show, renew, report, give back.
+/// Shows, renews, reports on or gives back a lease, at the lease's shard.
 ///
-/// The shard knows only who holds a live lease, and under which secret. Everybody else is authenticated at home first:
-/// then a call on another client's lease, or on one that never was the caller's, is refused and counted there, and one
-/// on an ended lease of the caller's own is answered with what the shard remembers of it.
+/// That shard can authenticate only the holder of a live lease. All other callers are authenticated at their home
+/// shard. A call on another client's lease or an unknown lease is then refused and counted as a fault. A call on the
+/// caller's own ended lease is answered from the stored lease.
 ///
-/// Only what changes anything is written to a log. A report of more rows than the lease has users is looked at first, and so is
-/// one that comes again (``KnownCallers``).
+/// Only calls that change something are logged. A report is previewed first if it would exceed one row per leased user,
+/// for example because it is repeated (``KnownCallers``).
 struct LeaseCall: Conversation {
     enum Kind: Sendable {
         case show, renew, giveBack
@@ -17,13 +17,13 @@ struct LeaseCall: Conversation {
 
     private enum State: Sendable {
         case calling
-        /// The shard was asked about a report; what changes anything is being written.
+        /// The report was previewed. The rows that change something are being written.
         case writing(ReportPreview)
-        /// The lease is not the caller's, or has ended. The caller says it is somebody: is it? Then this is the answer.
+        /// The lease has ended or is not the caller's. The caller is being authenticated before it gets this answer.
         case authenticating(Result<Response, CheckRefusal>)
-        /// The lease is gone; was it ever this client's?
+        /// The lease is gone. Checking whether it ever belonged to this client.
         case remembering
-        /// A fault is counted before this is the answer.
+        /// A fault is being counted before this answer is sent.
         case counting(Result<Response, Refusal>)
     }
 
@@ -70,7 +70,7 @@ struct LeaseCall: Conversation {
             node.reply(request, answer)
             return .finished
         case (.counting(.success(let response)), .outcome(_, .failure)):
-            // The results are written, whether the faults are or not.
+            // The report succeeded even though its faults could not be counted.
             node.reply(request, response)
             return .finished
         case (_, .outcome(_, .failure(let loss))), (_, .answer(_, .failure(let loss))):
@@ -121,7 +121,7 @@ struct LeaseCall: Conversation {
 
     // MARK: Reports
 
-    /// The shard has said what a report comes to; nothing is written yet.
+    /// Handles the preview of a report. Nothing has been written yet.
     private mutating func judged(_ preview: ReportPreview, in node: inout NodeState) -> Progress {
         guard case .report(let rows, let release, _) = kind else {
             node.refuse(request, .strangeAnswer)
@@ -151,8 +151,8 @@ struct LeaseCall: Conversation {
         return reply(preview.answer(with: receipt), strangers: preview.strangers, in: &node)
     }
 
-    /// Results make room for more users in their network's budget, if they answer the question. Which rows were accepted is not
-    /// looked up: rather one too few than one too many.
+    /// Credits conclusive results to the network's budget. All inconclusive rows are assumed to be among the accepted
+    /// ones, so the credit may be too low but never too high.
     private func countResults(
         _ receipt: ReportReceipt, of rows: [ReportedResult], from source: Source, in node: inout NodeState
     ) {
@@ -160,7 +160,7 @@ struct LeaseCall: Conversation {
         if known > 0 { node.note(SourceTally(source: source, reported: known)) }
     }
 
-    /// `strangers`: rows for users that are not in the bucket, and that its shard was not told to count.
+    /// Replies with the receipt. First counts faults for rows outside the bucket that the lease's shard did not see.
     private mutating func reply(
         _ receipt: ReportReceipt, strangers: Int, in node: inout NodeState
     ) -> Progress {
@@ -171,7 +171,7 @@ struct LeaseCall: Conversation {
         return .finished
     }
 
-    // MARK: Leases that are over, or another's
+    // MARK: Ended leases and leases of other clients
 
     private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeState) -> Progress {
         switch (refusal, kind) {
@@ -212,7 +212,7 @@ struct LeaseCall: Conversation {
     ) -> Progress {
         let counted = Command.fault(client, fault, count: times, lease: lease)
         if node.readsStale {
-            // Whoever takes an old answer does not wait for a leader.
+            // A stale read does not wait for a leader.
             node.propose(counted, to: node.home(of: client))
             node.reply(request, answer)
             return .finished

@@ -24,8 +24,8 @@ extension LeaseRequest {
         return leave(with: .success(.leased(answer)), in: &node)
     }
 
-    /// The window limited the reserve by what its buckets could have cost at most. Where they cost less, a further round
-    /// may open more slots, once the home has committed what they did cost.
+    /// Starts another round if the usage window limited the reservation and the buckets were smaller than assumed. The
+    /// real sizes are proposed to the home shard first.
     private mutating func continueIfCheap(in node: inout NodeState) -> Progress {
         let saved = slots.reduce(0) { sum, slot in
             if case .granted(let lease) = slot.state { sum + slot.ask.allowance - lease.users.count } else { sum }
@@ -44,7 +44,8 @@ extension LeaseRequest {
         }
     }
 
-    /// Nothing now: waits if the caller wants to and more work could change it, otherwise says when to come again.
+    /// Handles a round without grants. A long poll waits if new work could help. Otherwise the answer has a retry
+    /// delay.
     mutating func concludeEmpty(in node: inout NodeState) -> Progress {
         if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
         if !taken.isEmpty { return handOut(in: &node) }
@@ -60,7 +61,7 @@ extension LeaseRequest {
             node.wake(at: patience)
         }
         if tried < node.readiness.round(of: order.service) {
-            // More came while it was looking.
+            // New work arrived during this attempt.
             node.passOn(order.service)
         } else if wasWoken {
             wasWoken = false

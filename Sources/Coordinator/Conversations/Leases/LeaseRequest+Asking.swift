@@ -2,16 +2,17 @@ import Checks
 import HashRing
 
 extension LeaseRequest {
-    /// One slot of the request, and where it stands.
+    /// One slot of the request and its state.
     struct Slot: Sendable {
         enum State: Sendable {
-            /// Its grant is on its way.
+            /// The grant is in flight.
             case granting
-            /// Its ask came back with neither a bucket nor the promise that it never will: it is fenced.
+            /// The grant's outcome is unknown, so the lease id is being fenced.
             case fencing
-            /// The home is naming the next shard.
+            /// The home shard is committing an ask at the next shard.
             case moving
-            /// A lease of an earlier request with the same key is looked up; `undecided`: perhaps it was never granted.
+            /// The lease of an earlier request with the same key is being read. If `undecided`, it may never have been
+            /// granted.
             case recalling(undecided: Bool)
             case granted(LeaseRecord)
             /// Without a bucket, or left to recovery.
@@ -30,7 +31,7 @@ extension LeaseRequest {
         }
     }
 
-    /// Asks the shard that the slot's ask names; the home has committed it.
+    /// Proposes the grant for an ask that the home shard has committed.
     mutating func grant(_ position: Int, in node: inout NodeState) {
         let ask = slots[position].ask
         slots[position].state = .granting
@@ -63,11 +64,11 @@ extension LeaseRequest {
             slots[position].ask = ask
             grant(position, in: &node)
         case (.moving, .success):
-            // The slot stands for another ask by now, or the client is ending: it is somebody else's.
+            // The slot has a newer ask or the client is ending. Another operation is responsible for it.
             slots[position].state = .closed
         case (.fencing, _), (.moving, .failure):
             slots[position].state = .closed
-            // Perhaps it was granted: its users count as shown.
+            // The lease may have been granted, so its users count as shown.
             room = max(0, room - slots[position].ask.allowance)
             node.start(SlotSettlement(client: client, ask: slots[position].ask))
         default: break
@@ -81,7 +82,7 @@ extension LeaseRequest {
         node.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
     }
 
-    /// The shard asked last has nothing and said so for good: the next one, or the slot's end.
+    /// After a shard has permanently refused the ask, tries the next shard or closes the slot.
     private mutating func move(_ position: Int, in node: inout NodeState) {
         let ask = slots[position].ask
         barren.insert(Barren(shard: ask.lease.shard, lane: ask.lane))
@@ -107,8 +108,8 @@ extension LeaseRequest {
 
     // MARK: Replay
 
-    /// An earlier request with this key opened these slots: its leases are shown as they were granted; what has no
-    /// outcome yet goes on from its ask.
+    /// Replays an earlier request with the same key. Granted leases are returned as granted, and undecided asks are
+    /// resumed.
     mutating func takeUp(_ replay: [ReplayedSlot], in node: inout NodeState) -> Progress {
         phase = .asking
         slots = replay.map { slot in

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 extension LeaseRequest {
-    /// One attempt: a reserve where the hints show work, otherwise only a question that commits nothing.
+    /// Starts one attempt: a reservation if the hints show work, otherwise only a read-only check.
     mutating func attempt(in node: inout NodeState) -> Progress {
         urgent = node.shuffledShards(of: order.service, lane: .urgent, without: barren)
         normal = node.shuffledShards(of: order.service, lane: .normal, without: barren)
@@ -10,7 +10,7 @@ extension LeaseRequest {
         slots = []
         countsNext = false
         isOverBudget = false
-        // The home has just given this client slots, or this node knows the client: no question is needed.
+        // No check is needed if the home shard has just opened slots for this client, or its credentials are cached.
         let isKnown =
             reserved?.slots.isEmpty == false
             || node.callers[node.home(of: client).index].covers(.mayLease(reservation))
@@ -21,15 +21,15 @@ extension LeaseRequest {
         } else if isKnown, order.count == 1 {
             count(node.registry.service(order.service)?.settings.bucketSize ?? 1, in: &node)
         } else {
-            // Counts are written to a log, so an unknown caller is authenticated before anything is counted. A request for several
-            // leases asks the home how many users it can come to, and holds no more of its network's budget.
+            // Network usage is logged, so an unknown caller is authenticated first. A request for several leases asks
+            // the home shard for its maximum size, so that it reserves no more of the budget than needed.
             countsNext = true
             check(in: &node)
         }
         return .goesOn
     }
 
-    /// Asks for room for so many users in the network's budget.
+    /// Reserves `users` in the network's budget.
     private mutating func count(_ users: Int, in node: inout NodeState) {
         phase = .counting
         countsNext = false
@@ -44,8 +44,8 @@ extension LeaseRequest {
         node.ask(.mayLease(question), of: node.home(of: client), step: Step.check)
     }
 
-    /// The client's network may be shown so many users. When there is no room the home is still asked: this may be a replay,
-    /// or refused for another reason.
+    /// Handles the room reserved in the network's budget. Without room the home shard is still queried, because the
+    /// request may be a replay or be refused for another reason.
     mutating func tookRoom(_ found: Int?, in node: inout NodeState) -> Progress {
         guard case .counting = phase else { return .goesOn }
         if isEnding || isAbandoned {
@@ -58,7 +58,7 @@ extension LeaseRequest {
         return .goesOn
     }
 
-    /// Gives back what was counted beforehand and will not be shown: all but `kept` users.
+    /// Returns reserved room to the network's budget, except for `kept` users.
     mutating func giveRoomBack(keeping kept: Int = 0, in node: inout NodeState) {
         guard room > kept else { return }
         node.note(SourceTally(source: order.source, returned: room - kept))
@@ -104,7 +104,8 @@ extension LeaseRequest {
         case .success(.mayLease(let answer)):
             reserved = answer
             if let replay = answer.replay { return takeUp(replay, in: &node) }
-            // A refusal for the window is counted, so it is committed; where nobody judges by the count it is not.
+            // A refusal for a full usage window is committed so that it is counted, but only if the malfunction rules
+            // are on.
             let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
             guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
             let home = node.home(of: client)

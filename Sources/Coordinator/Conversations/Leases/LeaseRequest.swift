@@ -1,35 +1,35 @@
 import Checks
 import HashRing
 
-/// A client asks for leases (the LeaseExchange article).
+/// A client's request for leases (see the LeaseExchange article).
 ///
-/// The home commits the reserve first; then each slot is granted at the shard it names, slots side by side, and a
-/// further shard is asked only after a committed answer that the one before has nothing and refuses the id for good.
-/// Once granted, the answer may leave: the home commits the grant a little later.
+/// The home shard commits the reservation first. Then the slots are granted in parallel, each at the shard that it
+/// names. A slot moves to another shard only after the previous one has committed a permanent refusal of the lease id.
+/// The client is answered as soon as the grants are committed; the home shard records them shortly afterwards.
 ///
 /// Nothing that the client sends influences which shards are asked, or in which order.
 struct LeaseRequest: Conversation {
     enum Phase: Sendable {
         /// Another request with the same key is under way.
         case queued
-        /// The count of the client's network is asked for room.
+        /// Reserving room in the network's budget.
         case counting
-        /// A reserve is on its way to the home.
+        /// The reservation is in flight to the home shard.
         case reserving
-        /// The hints show nothing: the home is asked what would refuse the request, and nothing is committed.
+        /// The home shard is checking the request without committing anything.
         case checking
-        /// The cap is reached by what the home counts; leases may have ended a moment ago.
+        /// The cap seems to be reached. Delivering pending events, because leases may have just ended.
         case draining
         /// Slots are being granted.
         case asking
-        /// A long poll: nothing was found, and more may come.
+        /// A long poll is waiting for work.
         case waiting
     }
 
     enum Step {
         static let reserve = 0
         static let check = 1
-        /// Plus the slot's position.
+        /// The base step number. The slot's index is added to it.
         static let slot = 2
     }
 
@@ -39,34 +39,34 @@ struct LeaseRequest: Conversation {
     let order: LeaseOrder
 
     var phase = Phase.queued
-    /// Until when a long poll waits.
+    /// The deadline of a long poll.
     var patience = Duration.zero
     var isPatienceTimed = false
     var slotsConfirmed = false
     var rounds = 0
-    /// The rise of readiness in which it last tried.
+    /// The readiness round of the last attempt.
     var tried: UInt64 = 0
     var wasWoken = false
-    /// Where this request found nothing, whatever the hints say.
+    /// The shards and lanes in which this request found no bucket, regardless of the hints.
     var barren: Set<Barren> = []
     /// The shards of each lane in this attempt's random order.
     var urgent: [ShardID] = []
     var normal: [ShardID] = []
     var reserved: ReserveAnswer?
     var slots: [Slot] = []
-    /// Users for which it asked room in the network's budget.
+    /// The number of users requested from the network's budget.
     var wanted = 0
-    /// Users that this request may still show the client's network: they count there already.
+    /// Room that is reserved in the network's budget and not used yet.
     var room = 0
-    /// The home is asked who calls, and how much it would give, before anything is counted.
+    /// Whether to reserve room in the network's budget after the current check succeeds.
     var countsNext = false
-    /// The network has seen as much as it may.
+    /// Whether the network's budget is exhausted.
     var isOverBudget = false
-    /// What this request was granted so far.
+    /// The leases granted so far.
     var taken: [LeaseRecord] = []
-    /// What the client held when the request began.
+    /// The number of leases that the client held when the request began.
     var outstanding: Int?
-    /// The client is being unregistered: whatever is granted now is not handed out.
+    /// Whether the client is being unregistered. Granted leases are then not returned to it.
     var isEnding = false
     var isAbandoned = false
 
@@ -106,7 +106,7 @@ struct LeaseRequest: Conversation {
         }
     }
 
-    /// Nothing of it is under way anywhere.
+    /// Whether the request has no command, query or call in flight.
     private var isIdle: Bool {
         switch phase {
         case .queued, .waiting: true
@@ -137,10 +137,10 @@ struct LeaseRequest: Conversation {
         return isIdle ? leave(with: .failure(.unauthenticated), in: &node) : .goesOn
     }
 
-    /// The end, with this answer; whoever waits with the same key goes on.
+    /// Replies, and wakes the next request with the same key.
     mutating func leave(with answer: Result<Response, Refusal>, in node: inout NodeState) -> Progress {
         if case .waiting = phase, !node.readiness.stopWaiting(node.current, for: order.service) {
-            // It was woken for something and leaves without having looked.
+            // This request was woken but ends without trying, so wake another one.
             node.passOn(order.service)
         }
         giveRoomBack(in: &node)

@@ -1,8 +1,8 @@
 import Checks
 import HashRing
 
-/// A client asks for its live leases: its home says which slots are open, and the leases' own shards, which alone know,
-/// what lives of them. So a grant that its home has not committed yet is there, and a lease that ended is not.
+/// Lists a client's live leases. The home shard lists the open slots, and each lease's shard says whether it is live.
+/// So the list is correct even if the home shard has not yet recorded a grant or an end.
 struct LeasesCall: Conversation {
     let request: RequestID
     let client: ClientID
@@ -56,7 +56,7 @@ struct LeasesCall: Conversation {
 }
 
 extension Array {
-    /// The elements by key, keys in order, elements of a key in their order. O(n log n).
+    /// Groups the elements by sorted key and keeps their order within a group. O(n log n).
     func grouped<Key: Hashable & Comparable>(
         by key: (Element) -> Key
     ) -> [(key: Key, elements: [Element])] {

@@ -1,8 +1,8 @@
 import Checks
 import HashRing
 
-/// Brings a slot whose last ask has no known outcome to one: the ask is fenced at its shard, and what that says (it was
-/// granted, or it never will be) is committed at the home. What a new leader does first, for every such slot.
+/// Settles a slot whose last ask has an unknown outcome. It fences the lease id at its shard and commits the result
+/// (granted, or never to be granted) at the home shard. A new leader does this for every undecided slot.
 struct SlotSettlement: Conversation {
     let client: ClientID
     let ask: SlotAsk
@@ -32,7 +32,7 @@ struct SlotSettlement: Conversation {
             node.propose(.exhausted(slot: ask.slot, lease: ask.lease), to: home, step: Step.settle)
         case .outcome(Step.settle, .success): return .finished
         case .outcome(_, .failure):
-            // Whoever leads the home next begins again; as long as that is this node, it does.
+            // Retry while this node leads the home shard. Otherwise the next leader starts again.
             guard node.leads(home) else { return .finished }
             node.wake(at: node.now.monotonic + Limits.recoveryRetry)
         default: break

@@ -1,6 +1,6 @@
 import HashRing
 
-/// Where a listing over shards goes on: opaque to callers, so it carries its version and what it lists.
+/// The position of a listing across shards. Callers treat it as opaque. It includes a version and the kind of listing.
 struct ListingCursor: Hashable, Sendable {
     enum Kind: UInt8, Sendable { case clients = 1, users, export, activity, events }
 
@@ -9,7 +9,7 @@ struct ListingCursor: Hashable, Sendable {
     var after: [UInt8]?
 
     private static let version: UInt8 = 1
-    /// Shards' own cursors are far shorter.
+    /// The maximum length in bytes. Real cursors are far shorter.
     private static let longest = 1024
 
     init(shard: ShardID, after: [UInt8]?) {
@@ -17,7 +17,7 @@ struct ListingCursor: Hashable, Sendable {
         self.after = after
     }
 
-    /// `nil` for what is no cursor of that kind of listing.
+    /// Returns `nil` if the bytes are not a cursor of this kind of listing.
     init?(_ bytes: [UInt8], of kind: Kind, shards: Int) {
         guard (5...Self.longest).contains(bytes.count), bytes[0] == Self.version, bytes[1] == kind.rawValue,
             let shard = ShardID(rawValue: UInt16(bytes[2]) << 8 | UInt16(bytes[3])), shard.index < shards

@@ -1,7 +1,6 @@
 import Checks
 
-/// Makes an invite. The text is made of the node's randomness when its turn comes, and leaves only once the registry
-/// holds its digest.
+/// Creates an invite with a random text. The text is returned only after the registry has committed its digest.
 struct InviteCreation: Conversation {
     let request: RequestID
     let uses: Int

@@ -1,12 +1,12 @@
 import Checks
 import HashRing
 
-/// A change of the registry. When it concerns services or settings, every shard is handed the new configuration before
-/// the answer leaves: from then on it holds everywhere.
+/// Changes the registry. A change of services or settings is applied by every shard before the caller is answered, so
+/// it is then in force everywhere.
 struct RegistryCall: Conversation {
     let request: RequestID
     let command: RegistryCommand
-    /// What a done command is answered with; a service answers for itself.
+    /// The response for the outcome `done`. Service commands return the service instead.
     let answer: Response
     private var outcome: Response?
     private var missing: [ShardID] = []
@@ -68,7 +68,7 @@ struct RegistryCall: Conversation {
 
     private func configured(in node: inout NodeState) -> Progress {
         guard missing.isEmpty else {
-            // A shard between two leaders: the next one configures it as well, this only waits to be sure.
+            // A shard has no leader. Its next leader configures it anyway; the retry only confirms that.
             node.wake(at: node.now.monotonic + Limits.recoveryRetry)
             return .goesOn
         }
@@ -77,7 +77,7 @@ struct RegistryCall: Conversation {
     }
 }
 
-/// What the registry holds, as of everything that was committed before the call.
+/// A linearizable read of the registry.
 struct RegistryQuery: Conversation {
     let request: RequestID
     let answer: @Sendable (Registry) -> Result<Response, Refusal>

@@ -1,8 +1,8 @@
 import Checks
 import HashRing
 
-/// Work on every user of a service: a durable job in each shard. The answer says how many users it concerned when it
-/// began, and comes when the jobs have ended or the caller's patience has; the jobs go on by themselves.
+/// Starts a durable job over all users in every shard. It answers with the number of affected users when the jobs end
+/// or ``Limits/jobWait`` has passed. The jobs continue after the answer.
 struct JobCall: Conversation {
     enum Kind: Sendable {
         case markUnmarked

@@ -2,8 +2,8 @@ import Checks
 import DequeModule
 import HashRing
 
-/// Many users in one request: split by shard into commands of bounded size, a few of each shard under way at a time,
-/// and what they come to added up. Positions in outcomes are brought back to positions in the request.
+/// Executes a request with many users. It splits the rows by shard into commands of bounded size, keeps a few in flight
+/// per shard, and sums the outcomes. Row indexes in outcomes are mapped back to the request.
 struct RowFanOut: Conversation {
     enum Kind: Sendable {
         case add([UserReference], Marking?, replacingAccounts: Bool)
@@ -45,11 +45,11 @@ struct RowFanOut: Conversation {
             }
             sendNext(to: parts[part].shard, in: &node)
         case .outcome(_, .failure(let loss)):
-            // Others may have been taken; all of it can be repeated.
+            // Other parts may have been applied. The whole request is safe to repeat.
             node.refuse(request, Loss(reason: loss.reason, outcome: .unknown))
             return .finished
         case .abandoned:
-            // The rest is not sent: what comes late would undo what its caller does next.
+            // Do not send the remaining parts: they could undo the caller's next request.
             node.refuse(request, .timeout(.unknown))
             return .finished
         default: return .goesOn
