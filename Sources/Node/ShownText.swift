@@ -1,11 +1,10 @@
 extension StringProtocol {
-    /// The text as it is shown to people: on a terminal, in a log, on a page.
+    /// Escapes untrusted text for a terminal, a log or a page.
     ///
-    /// Much of it comes from volunteers and other nodes. A control character could move the cursor, rewrite what stands above
-    /// or talk to the terminal; others are invisible, or turn the direction of what follows. They are written as JSON writes
-    /// them (`\u001b`), so that a JSON text stays the same JSON.
+    /// Control characters can move the cursor or send commands to a terminal. Other characters are invisible or change
+    /// the text direction. All are written as JSON escapes (`\u001b`), so JSON text keeps its meaning.
     ///
-    /// - Parameter keepingLines: Whether the text has lines of its own; else a line's end is written out as well.
+    /// - Parameter keepingLines: Whether to leave line feeds and tabs unescaped.
     package func shown(keepingLines: Bool = false) -> String {
         var text = ""
         text.reserveCapacity(utf8.count)
@@ -24,8 +23,8 @@ extension StringProtocol {
 }
 
 extension Unicode.Scalar {
-    /// Whether it is no character that a person sees: C0 and C1 controls, marks of direction, joiners, fillers, variation
-    /// selectors, tags, separators of lines and paragraphs.
+    /// Whether the scalar is invisible: C0 and C1 controls, direction marks, joiners, fillers, variation selectors,
+    /// tags, and line and paragraph separators.
     fileprivate var isHidden: Bool {
         switch value {
         case 0x20...0x7E: return false

@@ -3,22 +3,23 @@ import Coordinator
 import Cryptography
 import Foundation
 
-/// The cluster's own authority: P-256 (the Architecture article). The first is made at the founding, and a new one whenever a
-/// node is removed. Clients believe it; between nodes the members' own keys count.
+/// The cluster's certificate authority, with a P-256 key (see the Architecture article). It is created when the cluster
+/// is founded and replaced whenever a node is removed. Clients trust it; nodes authenticate each other by their member
+/// keys instead.
 package struct CertificateAuthority: Sendable {
     package let certificate: Certificate
     package let key: PrivateKey
 
-    /// How long an authority lasts: longer than any node, since a cluster that removes none never replaces it.
+    /// Lifetime of an authority. It is long because a cluster that removes no node never replaces its authority.
     static let lifetimeDays = 3650
-    /// How long clients that know the authority before still believe the present one.
+    /// How long clients that trust only the previous authority still accept the current one.
     static let crossLifetimeSeconds = 86_400.0
     /// Nodes' clocks may differ a little from the founder's.
     static let backdateSeconds = 3600.0
-    /// What its common name says before the cluster's id.
+    /// The prefix of the common name. The cluster id follows it.
     private static let nameHead = "dmcheck cluster "
 
-    /// A new authority, signed by itself. Each has a name of its own, so that no client takes one for another.
+    /// Creates a self-signed authority. Its subject name is unique, so that clients cannot confuse two authorities.
     package static func found(cluster: String, now: Date) throws -> CertificateAuthority {
         let key = try PrivateKey.make()
         let content = CertificateContent(
@@ -28,7 +29,7 @@ package struct CertificateAuthority: Sendable {
         return CertificateAuthority(certificate: try content.signed(by: key, of: nil), key: key)
     }
 
-    /// The authority that takes this one's place, and its certificate by this one.
+    /// Creates the next authority and a cross-certificate for it, signed by this one.
     package func successor(now: Date) throws -> (authority: CertificateAuthority, crossCertificate: Certificate) {
         let next = try Self.found(cluster: cluster, now: now)
         let content = CertificateContent(
@@ -43,15 +44,15 @@ package struct CertificateAuthority: Sendable {
         self.key = key
     }
 
-    /// The authority from the bytes that the registry keeps: both parts in DER.
+    /// Loads the authority from the DER bytes stored in the registry.
     ///
-    /// - Throws: what is wrong with the bytes, or ``CertificateMismatch`` when the key is another's.
+    /// - Throws: a decoding error, or ``CertificateMismatch`` if the key does not match the certificate.
     package init(certificateDER: [UInt8], keyDER: [UInt8]) throws {
         self.init(certificate: try Certificate(der: certificateDER), key: try PrivateKey(der: keyDER))
         guard key.publicKey == certificate.publicKey else { throw CertificateMismatch() }
     }
 
-    /// The id of its cluster, as its certificate says; empty when it says none.
+    /// The cluster id in the certificate; empty if it has none.
     package var cluster: String {
         let name = certificate.commonName
         return name.hasPrefix(Self.nameHead) ? String(name.dropFirst(Self.nameHead.count)) : ""
@@ -66,9 +67,9 @@ package struct CertificateAuthority: Sendable {
             certificate: try issue(for: nodeKey.publicKey, node: node, hosts: hosts, now: now), key: nodeKey)
     }
 
-    /// A certificate for a key that the node made itself: how a newcomer gets its first one and a member each next one.
+    /// Issues a certificate for a node's own key, when the node joins and at every renewal.
     ///
-    /// That the node holds the key is proven by each handshake that uses the certificate, not here.
+    /// Possession of the private key is not checked here. Every TLS handshake with the certificate proves it.
     package func issue(for publicKey: PublicKey, node: String, hosts: [String], now: Date) throws -> Certificate {
         var names: [Certificate.Name] = []
         for host in ["localhost", "127.0.0.1", "::1"] + hosts where !host.isEmpty {
@@ -84,9 +85,9 @@ package struct CertificateAuthority: Sendable {
 }
 
 extension ClusterSecrets.Authority {
-    /// The authority that comes after the one in the secrets; `nil` when they hold none that can certify.
+    /// Creates the successor of the authority in `secrets`; `nil` if they hold no usable authority.
     ///
-    /// - Parameter isCompromised: whether others have the present one's key, so that nothing leads from it to the next.
+    /// - Parameter isCompromised: whether the current key has leaked. If so, the cross-certificate is left out.
     static func next(
         after secrets: ClusterSecrets, isCompromised: Bool, at time: Timestamp
     ) -> ClusterSecrets.Authority? {

@@ -1,11 +1,11 @@
 import Cryptography
 import Foundation
 
-/// The folder `certs` of a node: `ca.pem`, `node.pem` (its certificate, and those that lead clients there from an earlier
-/// authority), `node.key`. Everything in it is `0600`, itself `0700`; each file is replaced as a whole.
+/// A node's `certs` folder: `ca.pem`, `node.pem` (the node's certificate, then cross-certificates from earlier
+/// authorities) and `node.key`. The folder has mode `0700` and the files `0600`. Each file is replaced atomically.
 ///
-/// Where a cluster is founded, `ca.key` lies here until the registry holds the authority's key; then
-/// ``removeAuthorityKey()`` takes it away. While a certificate is replaced, `node.new` holds both halves of the next one.
+/// A founding node keeps `ca.key` here until the registry stores it; see ``removeAuthorityKey()``. During a renewal,
+/// `node.new` holds the new certificate and its key.
 package struct CertificateFolder: Sendable {
     package let path: String
 
@@ -15,7 +15,7 @@ package struct CertificateFolder: Sendable {
 
     package struct Contents: Sendable {
         package var authority: Certificate
-        /// Where the authority's key is kept; elsewhere it stays with the registry.
+        /// The contents of `ca.key`; `nil` once only the registry stores the key.
         package var authorityKey: PrivateKey?
         package var node: NodeCertificate
 
@@ -32,11 +32,11 @@ package struct CertificateFolder: Sendable {
     private var nodeKeyFile: String { path + "/node.key" }
     private var nextFile: String { path + "/node.new" }
 
-    /// Loads the certificates, or makes them where there are none yet; renews the node's when it is due.
+    /// Loads the certificates, or creates them if there are none. Renews the node's certificate if it is due.
     ///
     /// - Parameters:
-    ///   - hosts: names and addresses by which the node is reached, besides the loopback's.
-    ///   - mayFound: whether an empty folder is the beginning of a cluster, so that an authority is made.
+    ///   - hosts: the node's host names and addresses, besides loopback.
+    ///   - mayFound: whether to create a new authority if the folder is empty.
     package func prepare(
         cluster: String, node: String, hosts: [String], mayFound: Bool, now: Date
     ) throws(StartError) -> Contents {
@@ -61,9 +61,9 @@ package struct CertificateFolder: Sendable {
         return contents
     }
 
-    /// Has the node's key certified anew, and stores that with the authority.
+    /// Issues a new certificate for the node's key and stores it with the authority's certificate.
     ///
-    /// - Parameter chain: what leads from earlier authorities to this one.
+    /// - Parameter chain: cross-certificates from earlier authorities to this one.
     package func renew(
         _ contents: inout Contents, by authority: CertificateAuthority, chain: [Certificate] = [], node: String,
         hosts: [String], now: Date
@@ -107,8 +107,8 @@ package struct CertificateFolder: Sendable {
 
     private static let certificateEnd = "-----END CERTIFICATE-----\n"
 
-    /// - Returns: `nil` when there is no certificate of a node yet.
-    /// - Throws: what is wrong with a file, and what to do about it.
+    /// - Returns: `nil` if there is no node certificate yet.
+    /// - Throws: if a file is missing, damaged or does not match the others.
     package func load(now: Date) throws(StartError) -> Contents? {
         try settle()
         guard let nodePEM = try PrivateFile.read(nodeFile) else { return nil }
@@ -141,7 +141,7 @@ package struct CertificateFolder: Sendable {
         return bytes
     }
 
-    /// - Returns: one at least.
+    /// - Returns: at least one certificate.
     private func certificates(_ bytes: [UInt8], _ file: String) throws(StartError) -> [Certificate] {
         do {
             return try Certificate.all(inPEM: String(decoding: bytes, as: UTF8.self))

@@ -8,7 +8,7 @@ import NIOCore
     import Darwin
 #endif
 
-/// Addresses as the bytes that a certificate holds.
+/// Converts IP addresses to the binary form used in certificates.
 enum IPAddress {
     /// 4 bytes for IPv4, 16 for IPv6, `nil` for a name.
     static func bytes(of host: String) -> [UInt8]? {

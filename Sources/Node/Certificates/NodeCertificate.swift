@@ -2,14 +2,15 @@ import Cryptography
 import Foundation
 import NIOSSL
 
-/// A node's certificate with its key. The certificate is renewed; the key is the node's for life, since its peers know it by that.
+/// A node's certificate and private key. The certificate is renewed. The key never changes, because peers identify the
+/// node by it.
 package struct NodeCertificate: Sendable {
     package let certificate: Certificate
     package let key: PrivateKey
-    /// What leads clients from an earlier authority to the present one.
+    /// Cross-certificates that link earlier authorities to the current one.
     package var chain: [Certificate]
 
-    /// Short, so that a stolen key is of little use; renewed long before.
+    /// Lifetime of a certificate. It is renewed after `renewalDays`, long before it expires.
     package static let lifetimeDays = 90
     package static let renewalDays = 60
 
@@ -19,7 +20,7 @@ package struct NodeCertificate: Sendable {
         self.chain = chain
     }
 
-    /// A certificate that a node without one signs itself: it shows nothing but that the node holds the key.
+    /// A self-signed certificate for a joining node. It only proves that the node holds the key.
     package static func proof(of key: PrivateKey, now: Date) throws -> NodeCertificate {
         let content = CertificateContent(
             commonName: "dmcheck newcomer", publicKey: key.publicKey, notValidBefore: now,
@@ -27,20 +28,20 @@ package struct NodeCertificate: Sendable {
         return NodeCertificate(certificate: try content.signed(by: key, of: nil), key: key)
     }
 
-    /// A key for a certificate to come: P-256.
+    /// Generates a P-256 key.
     package static func newKey() throws -> PrivateKey { try PrivateKey.make() }
 
-    /// Whether the key is the certificate's.
+    /// Whether the key matches the certificate.
     package var isWhole: Bool { key.publicKey == certificate.publicKey }
 
-    /// Whether it is past two thirds of its life, not valid yet, or names other hosts than it should.
+    /// Whether the certificate is past two thirds of its lifetime, is not valid yet, or lacks one of `hosts`.
     package func needsRenewal(hosts: [String], now: Date) -> Bool {
         let renewal = certificate.notValidAfter
             .addingTimeInterval(-Double(Self.lifetimeDays - Self.renewalDays) * 86400)
         return now >= renewal || now < certificate.notValidBefore || !names(hosts)
     }
 
-    /// Whether it says whose it is, as peers ask; certificates from before there were peers do not.
+    /// Whether the certificate has the identity URI that peers require. Certificates of older versions lack it.
     func names(cluster: String, node: String) -> Bool {
         certificate.names.contains(.uri(PeerIdentity.uri(cluster: cluster, node: node)))
     }
@@ -51,13 +52,13 @@ package struct NodeCertificate: Sendable {
         }
     }
 
-    /// What it takes to serve clients with it.
+    /// The TLS configuration of the HTTP port.
     func forClients() throws -> TLSConfiguration {
         let (certificate, key) = try forTLS()
         return try HTTPFaceConfiguration.tls(certificates: [certificate] + chain.map { try $0.forTLS() }, key: key)
     }
 
-    /// What NIOSSL needs to serve with it.
+    /// The certificate and key as NIOSSL types.
     package func forTLS() throws -> (certificate: NIOSSLCertificate, key: NIOSSLPrivateKey) {
         let key = try NIOSSLPrivateKey(bytes: self.key.der, format: .der)
         return (try certificate.forTLS(), key)
@@ -65,7 +66,7 @@ package struct NodeCertificate: Sendable {
 }
 
 extension CertificateAuthority {
-    /// What NIOSSL needs to trust it.
+    /// The authority's certificate as an NIOSSL trust root.
     package func forTLS() throws -> NIOSSLCertificate { try certificate.forTLS() }
 }
 

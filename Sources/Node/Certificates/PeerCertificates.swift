@@ -2,31 +2,31 @@ import Cryptography
 import NIOCore
 import NIOSSL
 
-/// What a node shows its peers and what it asks of them: TLS 1.3, in which both sides prove that they hold their keys. Whose key
-/// is whose is judged by ``ShownIdentity``, not by who has signed the certificate.
+/// TLS 1.3 contexts for the peer port. Both sides prove that they hold their keys. A peer is identified by its key
+/// (``PresentedIdentity``), not by the signer of its certificate.
 ///
-/// The contexts are made once: building one costs more than a handshake.
+/// The contexts are created once, because building one costs more than a handshake.
 package struct PeerCertificates: Sendable {
-    /// Whose certificate this is.
+    /// This node's identity.
     package let identity: PeerIdentity
     /// For connections that peers open.
     let serving: NIOSSLContext
-    /// For newcomers, who have no certificate of the authority yet and show one of their own: this side shows the authority's,
-    /// too, for its fingerprint.
+    /// For joining nodes, which present a self-signed certificate. The server's chain includes the authority's
+    /// certificate, so that they can check its fingerprint.
     let admitting: NIOSSLContext
     /// For links to peers.
     let linking: NIOSSLContext
     /// For files to peers.
     let sending: NIOSSLContext
 
-    /// What a connection is for, as both sides agree on it in the handshake (ALPN).
+    /// The purpose of a connection, negotiated with ALPN.
     enum Use: String {
         case link = "dmcheck-link/1"
         case file = "dmcheck-file/1"
         case join = "dmcheck-join/1"
     }
 
-    /// - Throws: ``CertificateMismatch`` when the parts do not belong together, and what NIOSSL says of them.
+    /// - Throws: ``CertificateMismatch`` if key, certificate and authority do not match, or an NIOSSL error.
     package init(authority: Certificate, node: NodeCertificate) throws {
         guard node.isWhole, let identity = PeerIdentity(node.certificate),
             node.certificate.isSigned(by: authority.publicKey)
@@ -59,14 +59,13 @@ package struct PeerCertificates: Sendable {
         sending = try client(.file)
     }
 
-    /// From what the folder `certs` holds.
     package init(_ contents: CertificateFolder.Contents) throws {
         try self.init(authority: contents.authority, node: contents.node)
     }
 }
 
 extension NIOSSLServerHandler {
-    /// Takes any certificate whose key the other side has proven to hold. Who that is must be judged afterwards.
+    /// Accepts any certificate whose private key the peer holds. The caller must check the peer's identity afterwards.
     static func provingKeys(_ context: NIOSSLContext) -> NIOSSLServerHandler {
         NIOSSLServerHandler(
             context: context, customVerificationCallback: { _, promise in promise.succeed(.certificateVerified) })

@@ -2,10 +2,10 @@ import Cryptography
 import HashRing
 import NIOSSL
 
-/// Who a node says to be to its peers: the cluster and its NodeID.
+/// The identity that a node claims: its cluster id and NodeID.
 ///
-/// A certificate carries it as the URI `dmcheck://CLUSTER/NODEID` among its alternative names. Neither that nor the authority's
-/// signature proves anything between peers: the member of that NodeID is whoever holds the key that the registry has for it.
+/// A certificate carries it as the alternative name `dmcheck://CLUSTER/NODEID`. Between peers, neither this name nor
+/// the authority's signature is proof. A member must hold the key that the registry stores for its NodeID.
 package struct PeerIdentity: Hashable, Sendable {
     /// The cluster's id.
     package var cluster: String
@@ -17,10 +17,10 @@ package struct PeerIdentity: Hashable, Sendable {
     }
 
     private static let scheme = "dmcheck://"
-    /// More than any has: the ids of a cluster and of a node.
+    /// Maximum URI length; more than a cluster id and a NodeID need.
     private static let longestURI = 256
 
-    /// What the certificate of a node carries.
+    /// The identity URI in a node's certificate.
     static func uri(cluster: String, node: String) -> String { "\(scheme)\(cluster)/\(node)" }
 
     /// The identity in a certificate; `nil` when it holds none, a malformed one or several.
@@ -28,7 +28,7 @@ package struct PeerIdentity: Hashable, Sendable {
         let uris = certificate.names.compactMap { name in
             if case .uri(let uri) = name, uri.utf8.starts(with: Self.scheme.utf8) { uri } else { nil }
         }
-        // Any stranger can show a certificate of his own, and comparing long text that is not ASCII could take seconds.
+        // The certificate is untrusted input, and comparing long non-ASCII strings can take seconds.
         guard uris.count == 1, let uri = uris.first, uri.utf8.count <= Self.longestURI,
             uri.utf8.allSatisfy({ $0 < 0x80 })
         else { return nil }
@@ -38,7 +38,7 @@ package struct PeerIdentity: Hashable, Sendable {
     }
 }
 
-/// Who is at the other end of a connection: what it says to be, and the key that its handshake has proven.
+/// The identity that a peer claims, and the key that it proved in the TLS handshake.
 struct ShownIdentity: Sendable {
     let peer: PeerIdentity
     /// SHA-256 of the public key.

@@ -5,7 +5,7 @@ import NIOCore
 import ShardStore
 import Synchronization
 
-/// Takes what a backup is made of from a running node: the registry as it goes by it, and snapshots of the shards that it leads.
+/// Provides the parts of a backup from a running node: its registry and snapshots of the shards that it leads.
 struct BackupDesk: Sendable {
     let host: CoordinatorHost
     let appliers: [ShardID: ShardApplier]
@@ -14,42 +14,42 @@ struct BackupDesk: Sendable {
     let clock: any NodeClock
     private let held = HeldSnapshots()
 
-    /// How long copying a shard may take before its caller gives up: ten gigabytes on a slow disk.
+    /// Timeout for copying a shard; enough for ten gigabytes on a slow disk.
     static let longestCopySeconds = 600
 
-    /// What a snapshot's file is called until it is open, and it has no name any more.
+    /// File name prefix of a snapshot. The file is unlinked as soon as it is open.
     private static let prefix = "backup-"
 
-    /// Deletes what a process that was killed meanwhile has left.
+    /// Deletes snapshot files left by a killed process.
     static func discardLeftovers(in folder: DataFolder) {
         for name in PrivateFile.names(in: folder.transfers) where name.hasPrefix(prefix) {
             PrivateFile.remove("\(folder.transfers)/\(name)")
         }
     }
 
-    /// The registry's image as a backup keeps it; `nil` as long as there is none.
+    /// The registry image for a backup; `nil` if the node has no registry yet.
     func registry() throws -> (cluster: String, shards: Int, image: [UInt8])? {
         guard let registry = network.registry, registry.shardCount > 0 else { return nil }
         return (registry.cluster, registry.shardCount, try registry.imageForBackup())
     }
 
-    /// Takes a snapshot of a shard, with everything in it that was acknowledged before, and holds it to be read in pieces.
+    /// Takes a snapshot that includes all acknowledged writes of a shard, and keeps it open for reading in pieces.
     ///
-    /// - Returns: its name; `nil` when this node does not lead the shard, or holds enough of them.
+    /// - Returns: the snapshot and its name; `nil` if this node does not lead the shard or holds too many snapshots.
     func takeSnapshot(of shard: ShardID) async throws -> (name: String, snapshot: BackupSnapshot)? {
         guard held.hasRoom, let applier = appliers[shard], await host.serves(shard) else { return nil }
         var random = SystemRandomNumberGenerator()
         let name = Base64URL.encode((0..<16).map { _ in UInt8.random(in: .min ... .max, using: &random) })
         let path = "\(folder.transfers)/\(Self.prefix)\(name)"
         guard try await applier.snapshot(into: path) != nil else { return nil }
-        // Open, it needs no name: whatever becomes of the backup, nothing is left on the disk.
+        // Unlink the file once it is open, so that a failed backup leaves nothing on disk.
         defer { PrivateFile.remove(path) }
         let snapshot = try await BackupSnapshot(path)
         held.hold(snapshot, name, clock)
         return (name, snapshot)
     }
 
-    /// Bytes of a snapshot from a place on; `nil` for one that is not held here. With its last byte it is let go.
+    /// Reads a piece of a snapshot; `nil` for an unknown name. Reading the last byte releases the snapshot.
     func piece(of name: String, at offset: Int) async throws -> ByteBuffer? {
         guard let snapshot = held.use(name) else { return nil }
         let piece = try await snapshot.read(at: offset)
@@ -58,16 +58,16 @@ struct BackupDesk: Sendable {
     }
 }
 
-/// Snapshots that are being read, by names that nobody can guess.
+/// The snapshots that are being downloaded, keyed by random names.
 final class HeldSnapshots: Sendable {
     private struct Held {
         let snapshot: BackupSnapshot
         var wasRead = true
     }
 
-    /// One backup reads one at a time; each may take as much disk as a shard.
+    /// Maximum number of snapshots. A backup reads one at a time, and each can be as large as a shard.
     private static let limit = 8
-    /// How long one may lie unread before its disk space is wanted back: many times what a piece takes.
+    /// Idle time after which a snapshot is released; much longer than reading a piece takes.
     private static let patience = Duration.seconds(60)
 
     private let held = Mutex<[String: Held]>([:])
@@ -91,7 +91,7 @@ final class HeldSnapshots: Sendable {
 
     func release(_ name: String) { held.withLock { _ = $0.removeValue(forKey: name) } }
 
-    /// Whether it was read since this was last asked.
+    /// Whether the snapshot was read since the previous call.
     private func isRead(_ name: String) -> Bool {
         held.withLock { held in
             defer { held[name]?.wasRead = false }
@@ -100,12 +100,11 @@ final class HeldSnapshots: Sendable {
     }
 }
 
-/// A shard's file as of one moment, open and without a name; it is gone with the last reference.
+/// An open, unlinked copy of a shard's file. Its disk space is freed with the last reference.
 final class BackupSnapshot: Sendable {
-    /// Bytes that are read and sent at once: a tenth of what a link between nodes takes in one frame.
+    /// Size of a piece. It is well below the frame limit of a peer link.
     private static let pieceBytes = 1 << 20
 
-    /// Its size.
     let bytes: Int
     /// SHA-256 of its contents, hex.
     let sha256: String

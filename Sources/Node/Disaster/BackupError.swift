@@ -1,18 +1,18 @@
 /// Why a backup cannot be written, read or restored. The description says what to do about it.
 public enum BackupError: Error, Hashable, Sendable {
-    /// There is something under that name already.
+    /// A file with that name already exists.
     case exists(file: String)
-    /// The system refused to read or to write.
+    /// A system call failed.
     case system(file: String, detail: String)
-    /// It is no backup of this program.
+    /// The file is not a dmcheck backup.
     case foreign(file: String)
     /// It was written by a later version.
     case tooNew(file: String, format: Int)
-    /// Its contents are not what was written.
+    /// The file is truncated or corrupt.
     case damaged(file: String, detail: String)
     /// The folder to restore into is not empty.
     case occupied(folder: String)
-    /// A node did not deliver what it announced.
+    /// A node sent an incomplete snapshot.
     case cutShort(shard: String)
 }
 

@@ -7,24 +7,24 @@ import Coordinator
     import Foundation
 #endif
 
-/// What a backup says of itself: its first part.
+/// The first part of a backup, which describes the rest.
 public struct BackupManifest: Codable, Hashable, Sendable {
-    /// The layout that this program writes; raised when an older program could not read it.
+    /// The format version that this program writes. Increase it when older programs cannot read the format.
     public static let currentFormat = 1
 
-    /// The layout.
+    /// The format version.
     public var format = BackupManifest.currentFormat
     /// The cluster that it was taken from.
     public var cluster: String
-    /// When, RFC 3339.
+    /// The time of the backup, in RFC 3339 format.
     public var takenAt: String
     /// Shards of the cluster; each has a part.
     public var shards: Int
-    /// The registry's image, base64url: services, settings, invitations, and the two keys that the shards' contents depend on.
-    /// The authority's key and the gossip keys are not in it.
+    /// The registry's image, base64url: services, settings, invitations, and the two keys that the shards' contents
+    /// depend on. The authority's key and the gossip keys are not in it.
     public var registry: String
 
-    /// Puts one together.
+    /// Creates a manifest in the current format.
     public init(cluster: String, takenAt: String, shards: Int, registry: String) {
         self.cluster = cluster
         self.takenAt = takenAt
@@ -33,13 +33,13 @@ public struct BackupManifest: Codable, Hashable, Sendable {
     }
 }
 
-/// What precedes each part's bytes.
+/// The header of a part of a backup.
 struct BackupPart: Codable, Hashable {
     /// `manifest`, `shard-N` or `end`.
     var name: String
     /// Bytes that follow.
     var bytes: Int
-    /// SHA-256 of them, hex; of everything before it for `end`.
+    /// SHA-256 of the part, in hex. For `end`, SHA-256 of everything before this header.
     var sha256: String
 
     static let manifest = "manifest"
@@ -49,7 +49,7 @@ struct BackupPart: Codable, Hashable {
 }
 
 extension Sequence<UInt8> {
-    /// Two lower-case digits a byte.
+    /// Lower-case hexadecimal text.
     var hex: String {
         map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }

@@ -6,12 +6,11 @@ import Cryptography
     import Foundation
 #endif
 
-/// Reads a backup from front to back and believes nothing: every part's digest, the order of the parts, and the end are
-/// verified. Not `Sendable`.
+/// Reads a backup sequentially. Verifies each part's digest, the order of the parts and the end marker.
 package final class BackupReader {
-    /// Bytes of a part's header: three short fields.
+    /// Maximum size of a part's header, which has three short fields.
     private static let headerBytes = 1024
-    /// Bytes of a manifest: a registry's image has at most a few hundred kilobytes, a third more in base64.
+    /// Maximum size of a manifest. A registry image has at most a few hundred kilobytes; base64 adds a third.
     private static let manifestBytes = 8 << 20
     /// Bytes that are read at once.
     private static let chunkBytes = 1 << 20
@@ -49,10 +48,10 @@ package final class BackupReader {
         self.manifest = manifest
     }
 
-    /// Reads all shards in order and then the end; `take` is handed each shard's bytes bit by bit.
+    /// Reads all shards in order, passing their chunks to `take`, then checks the end marker.
     ///
     /// - Returns: the file's size.
-    /// - Throws: ``BackupError`` for the first difference, or what `take` throws. What was handed out before is not to be used.
+    /// - Throws: ``BackupError`` or the error of `take`. The caller must then discard all chunks.
     func shards<Failure: Error>(
         _ take: (_ shard: Int, _ chunk: [UInt8]) throws(Failure) -> Void
     ) throws -> Int {
@@ -81,9 +80,9 @@ package final class BackupReader {
         return bytes
     }
 
-    /// Reads all of it.
+    /// Reads and verifies a whole backup.
     ///
-    /// - Returns: what it is, and its size.
+    /// - Returns: its manifest and size.
     package static func check(_ path: String) throws(BackupError) -> (manifest: BackupManifest, bytes: Int) {
         let reader = try BackupReader(path: path)
         do {

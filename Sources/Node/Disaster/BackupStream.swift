@@ -6,7 +6,7 @@
     import Darwin
 #endif
 
-// The system's calls, under names that the methods below do not hide.
+// Aliases for system calls that the methods below would shadow.
 private let systemRead: @Sendable (Int32, UnsafeMutableRawPointer?, Int) -> Int = { read($0, $1, $2) }
 private let systemWrite: @Sendable (Int32, UnsafeRawPointer?, Int) -> Int = { write($0, $1, $2) }
 
@@ -25,7 +25,7 @@ final class BackupStream {
 
     static func reading(_ path: String) throws(BackupError) -> BackupStream { try BackupStream(path, O_RDONLY) }
 
-    /// A new file, this user's alone; one of the same name is what an earlier attempt left.
+    /// Creates a file with mode `0600`. Truncates a file left by an earlier attempt.
     static func creating(_ path: String) throws(BackupError) -> BackupStream {
         try BackupStream(path, O_WRONLY | O_CREAT | O_TRUNC)
     }
@@ -57,7 +57,7 @@ final class BackupStream {
         }
     }
 
-    /// Forgets what follows, and goes on writing there.
+    /// Truncates the file and moves the write position to its new end.
     func truncate(to count: Int) throws(BackupError) {
         guard ftruncate(descriptor, off_t(count)) == 0, lseek(descriptor, off_t(count), SEEK_SET) >= 0 else {
             throw Self.failure(path)
@@ -68,7 +68,7 @@ final class BackupStream {
         guard fsync(descriptor) == 0 else { throw Self.failure(path) }
     }
 
-    /// Gives a file its name, durably.
+    /// Renames a file and syncs its folder.
     static func move(_ path: String, to target: String) throws(BackupError) {
         guard rename(path, target) == 0 else { throw failure(target) }
         let folder = target.lastIndex(of: "/").map { $0 == target.startIndex ? "/" : String(target[..<$0]) } ?? "."

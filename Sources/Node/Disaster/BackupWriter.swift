@@ -6,12 +6,12 @@ import Cryptography
     import Foundation
 #endif
 
-/// Writes a backup: `NAME.part` until everything is in it, synced and read back, then `NAME`. Private (`0600`): whoever has the
-/// file has every user, every verdict, and the keys that place and hide names.
+/// Writes a backup to `NAME.part`, and renames it to `NAME` once it is complete, synced and verified. The file has mode
+/// `0600` because it contains all users and verdicts, the placement key and the tombstone key.
 ///
-/// A magic line, then parts: four bytes with the length of a header in JSON, the header, the part's bytes. Not `Sendable`.
+/// The format is a magic line followed by parts. A part is a four-byte header length, a JSON header and the data.
 public final class BackupWriter {
-    /// What every backup begins with.
+    /// The first bytes of every backup.
     static let magic = Array("dmcheck-backup\n".utf8)
 
     private let path: String
@@ -19,14 +19,14 @@ public final class BackupWriter {
     private var hash = SHA256()
     private var bytes = 0
     private var isKept = false
-    /// Where the part under way began.
+    /// The state at the start of the current part, for ``rewind()``.
     private var mark = (hash: SHA256(), bytes: 0)
 
     private var temporary: String { path + ".part" }
 
     /// Begins a backup.
     ///
-    /// - Throws: ``BackupError/exists(file:)`` when the name is taken, or what the system says.
+    /// - Throws: ``BackupError/exists(file:)`` if the file exists, or an I/O error.
     public init(path: String, manifest: BackupManifest) throws(BackupError) {
         guard !BackupStream.exists(path) else { throw .exists(file: path) }
         self.path = path
@@ -37,19 +37,19 @@ public final class BackupWriter {
         try put(bytes)
     }
 
-    /// What was not finished leaves nothing.
+    /// Removes an unfinished backup.
     deinit { if !isKept { PrivateFile.remove(temporary) } }
 
-    /// Begins the part of a shard, as its node announced it; ``append(_:)`` brings its bytes.
+    /// Begins a shard's part with the size and digest that its node reported. Add the data with ``append(_:)``.
     public func begin(shard: Int, bytes: Int, sha256: String) throws(BackupError) {
         mark = (hash, self.bytes)
         try put(BackupPart(name: BackupPart.shard(shard), bytes: bytes, sha256: sha256))
     }
 
-    /// Adds to the part.
+    /// Appends data to the current part.
     public func append(_ bytes: [UInt8]) throws(BackupError) { try put(bytes) }
 
-    /// Takes the part under way back: what was to come did not.
+    /// Discards the current part, after a failed download.
     public func rewind() throws(BackupError) {
         try stream.truncate(to: mark.bytes)
         (hash, bytes) = mark

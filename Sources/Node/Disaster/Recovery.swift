@@ -10,19 +10,20 @@ import ShardStore
     import Foundation
 #endif
 
-/// `dmcheck shard recover`: makes this folder's replicas the only voters of the groups that lost their majority for good.
+/// `dmcheck shard recover`: makes this folder's replicas the only voters of groups that lost their majority for good.
 ///
-/// Everything that a replica has in its log counts from then on, acknowledged or not: nobody is left who could say. It goes on
-/// ``step`` entries and terms later, so that no leader of before is ever obeyed, and no other replica, should one turn up, can
-/// take its own log for a beginning of this one: it is sent a snapshot.
+/// Every entry in a replica's log is treated as committed, because no majority is left to decide. Index and term then
+/// jump by ``step``. So the replica rejects all former leaders, and an old replica that returns cannot mistake its log
+/// for a prefix of the new one: it receives a snapshot.
 public enum Recovery {
-    /// Entries and terms that are skipped: more than anyone can have been ahead, and few against the 2^47 that there are.
+    /// Number of indexes and terms to skip. No replica can be that far ahead, and it is small compared with the range
+    /// of 2^47.
     static let step: UInt64 = 1 << 20
 
-    /// Recovers the folder's shards. The node must not run. When it was broken off, it is done again.
+    /// Recovers the folder's shards. The node must be stopped. An interrupted recovery can be run again.
     ///
-    /// - Parameter gone: names of the members that are gone for good; `nil`: all others.
-    /// - Throws: an error whose `description` is the one line to print.
+    /// - Parameter gone: names of the members that are lost for good; `nil` means all other members.
+    /// - Throws: an error whose `description` is the line to print.
     public static func run(_ path: String, gone: [String]?, at moment: String) throws -> RecoveryReport {
         PrivateFile.makePrivateByDefault()
         let folder = DataFolder(path: path)
@@ -58,7 +59,7 @@ public enum Recovery {
         return report
     }
 
-    /// The registry with everything that this node's log has of it.
+    /// The registry after applying all entries in this node's log.
     private static func registry(
         of replicas: [SurvivingReplica], in log: NodeLog, _ folder: DataFolder
     ) throws -> Registry {
@@ -67,7 +68,7 @@ public enum Recovery {
         else { throw RecoveryError.noRegistry(folder: folder.path) }
         do {
             var registry = try Registry(image: state.bytes)
-            // A newcomer's image is newer than the log that it has: it was given it.
+            // A node that just joined received its image from a member, so the image is newer than its log.
             if state.applied > 0 { try registry.replay(own.commands(after: state.applied).compactMap(\.command)) }
             return registry
         } catch {
@@ -87,7 +88,7 @@ public enum Recovery {
         return lost
     }
 
-    /// The groups that go on with this node's replica alone.
+    /// Selects the groups in which this node's replica becomes the only voter.
     private static func choose(
         _ replicas: [SurvivingReplica], _ registry: Registry, _ lost: Set<NodeID>
     ) throws(RecoveryError) -> [SurvivingReplica] {
@@ -106,7 +107,7 @@ public enum Recovery {
         return chosen
     }
 
-    /// A cluster that goes on without one of its shards would refuse that shard's users for ever.
+    /// Throws if a shard has no surviving replica. The cluster could never serve that shard's users.
     private static func refuseIfNothingIsLeft(
         _ replicas: [SurvivingReplica], _ registry: Registry, _ lost: Set<NodeID>
     ) throws(RecoveryError) {
@@ -119,8 +120,8 @@ public enum Recovery {
         guard missing.isEmpty else { throw .nothingLeft(shards: missing.map(\.description)) }
     }
 
-    /// Brings the shard's file to the end of its log and beyond it, durably, and says what the log must then hold. The file goes
-    /// first: until the log follows, the node does not start, and this is done again.
+    /// Applies the whole log and the index jump to the shard's file, durably, and returns the matching log write. If
+    /// the process stops before that write, the node refuses to start until the recovery is run again.
     private static func write(
         for replica: SurvivingReplica, _ registry: Registry, _ folder: DataFolder, _ tombstoneKey: [UInt8],
         _ cluster: String
@@ -158,6 +159,6 @@ public enum Recovery {
 }
 
 extension DataFolder {
-    /// What was done to this folder when majorities were lost, a line of JSON for each time.
+    /// The history of recoveries in this folder, one JSON line each.
     var recoveries: String { path + "/recoveries.log" }
 }

@@ -2,15 +2,15 @@
 public enum RecoveryError: Error, Hashable, Sendable {
     /// There is no node in that folder.
     case noNode(folder: String)
-    /// The node that lived there never learned what the cluster is.
+    /// The node has no copy of the registry yet.
     case noRegistry(folder: String)
-    /// Nobody of that name is a member, or it is this node itself.
+    /// The name does not belong to another member.
     case unknownNode(name: String)
-    /// Others that are not gone have a say in the group as well: two recoveries of one group would be two groups.
+    /// The group has other surviving replicas. Recovering it on two nodes would split it.
     case severalSurvivors(group: String, nodes: [String])
-    /// No replica with anything in it is left of these shards.
+    /// These shards have no surviving replica with data.
     case nothingLeft(shards: [String])
-    /// The log holds what this program cannot read.
+    /// The log cannot be decoded.
     case damaged(file: String)
 }
 

@@ -1,34 +1,35 @@
-/// What became of each group of a folder when its shards were recovered.
+/// The outcome of a recovery for each group in a data folder.
 public struct RecoveryReport: Codable, Hashable, Sendable {
-    /// A group, and what was done with it.
+    /// The outcome for one group.
     public struct Group: Codable, Hashable, Sendable {
-        /// What was done.
+        /// The action taken for a group.
         public enum Outcome: String, Codable, Hashable, Sendable {
             /// This node's replica is the only voter now.
             case recovered
-            /// It has its majority, here or elsewhere.
+            /// Unchanged: the group still has a majority, or another replica must recover it.
             case leftAlone
         }
 
         /// `registry` or `shard N`.
         public var name: String
-        /// What was done.
+        /// The action taken.
         public var outcome: Outcome
-        /// The last entry that this replica has. What the others acknowledged after it is lost.
+        /// The last index in this replica's log. Later entries are lost, even if other replicas committed them.
         public var lastEntry: UInt64
-        /// The last entry that this replica knew to be acknowledged. What lies between was perhaps never answered; it is kept.
+        /// The last index known to be committed. Later entries are kept, although they may never have been
+        /// acknowledged.
         public var committedEntry: UInt64
     }
 
-    /// When, RFC 3339.
+    /// The time of the recovery, in RFC 3339 format.
     public var at: String
     /// The cluster's id.
     public var cluster: String
-    /// The node whose folder it is.
+    /// The name of the recovered node.
     public var node: String
-    /// Members that were taken for gone, by name.
+    /// Names of the members that were treated as lost.
     public var gone: [String]
-    /// In order; the registry first.
+    /// The groups, starting with the registry.
     public var groups: [Group]
 
     /// How many groups were changed.

@@ -11,7 +11,7 @@ import ShardStore
     import Foundation
 #endif
 
-/// What a restore has made.
+/// The result of a restore.
 public struct RestoreReport: Codable, Hashable, Sendable {
     /// The new cluster's id.
     public var cluster: String
@@ -23,18 +23,18 @@ public struct RestoreReport: Codable, Hashable, Sendable {
     public var shards: Int
 }
 
-/// `dmcheck restore`: a backup becomes the data folder of a *new* cluster of one node.
+/// `dmcheck restore`: turns a backup into the data folder of a *new* single-node cluster.
 ///
-/// New are the cluster's id, the node, the authority with its certificates, the gossip key and the operator's token. What the
-/// shards' contents depend on stays: their number, the placement key and the tombstone key. Services, settings and invitations
-/// stay; so do users, tasks, verdicts, clients, and the leases that were live: they go on, or expire.
+/// The cluster id, node, authority, certificates, gossip key and operator token are new. The shard count, placement key
+/// and tombstone key are kept, because the shards' contents depend on them. Services, settings, invites, users, tasks,
+/// verdicts and clients are kept too. Live leases continue until they end or expire.
 public enum Restore {
     /// Restores into a folder that is empty or does not exist. O(size of the backup).
     ///
-    /// The backup is read and verified as a whole before anything is made. `node.db` comes last and in one step: a folder in
-    /// which this was broken off is refused by `dmcheck start`.
+    /// The whole backup is verified before anything is written. `node.db` is created last and atomically, so `dmcheck
+    /// start` refuses the folder of an interrupted restore.
     ///
-    /// - Throws: an error whose `description` is the one line to print; the folder is then as it was.
+    /// - Throws: an error whose `description` is the line to print. The folder is then unchanged.
     public static func run(_ file: String, into path: String) throws -> RestoreReport {
         PrivateFile.makePrivateByDefault()
         let manifest = try BackupReader.check(file).manifest
@@ -44,7 +44,7 @@ public enum Restore {
         let folder = DataFolder(path: path)
         guard PrivateFile.names(in: folder.path).isEmpty else { throw BackupError.occupied(folder: folder.path) }
         let before = FileOwner(of: folder.path)
-        // Opened first: the folder's user may have no right to it.
+        // Open the backup before switching users: the folder's owner may not be allowed to read it.
         let backup = try BackupReader(path: file)
         try folder.becomeUser()
         defer { if let before { folder.share(as: before) } }
@@ -82,7 +82,7 @@ public enum Restore {
             ClusterSecrets.GossipKey(
                 number: 1, bytes: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) })
         ]
-        // Where it is reached it says when it starts.
+        // The addresses are placeholders. The node updates them when it starts.
         let founder = Registry.Member(
             restored: node, key: certificates.node.key.publicKey.fingerprint, name: "restored",
             http: "127.0.0.1:7480", peer: "127.0.0.1:7481")
@@ -94,7 +94,7 @@ public enum Restore {
             cluster: cluster, from: manifest.cluster, takenAt: manifest.takenAt, shards: manifest.shards)
     }
 
-    /// The shards' files as they are in the backup, of the first generation.
+    /// Extracts the shard files as generation 1.
     private static func extract(_ backup: BackupReader, into folder: DataFolder) throws {
         var open: (shard: Int, stream: BackupStream)?
         _ = try backup.shards { (shard, chunk) throws(BackupError) in
@@ -108,9 +108,9 @@ public enum Restore {
         try open?.stream.sync()
     }
 
-    /// Opens and checks every shard's file, makes it the new cluster's, and has all of them agree.
+    /// Checks every shard file, assigns it to the new cluster, and reconciles the shards with each other.
     ///
-    /// - Returns: how far each has applied its log.
+    /// - Returns: the applied index of each shard.
     private static func adopt(
         _ folder: DataFolder, _ manifest: BackupManifest, _ tombstoneKey: [UInt8], by cluster: String
     ) throws -> [UInt64] {
@@ -127,7 +127,7 @@ public enum Restore {
         return try machines.keys.sorted().compactMap { try machines[$0]?.checkpoint() }
     }
 
-    /// `node.db` with its identity, the registry, and each group's only replica, whose log begins behind what its file holds.
+    /// Writes `node.db`: the identity, the registry and one replica per group. Each log starts after the applied index.
     private static func writeLog(
         _ folder: DataFolder, _ node: NodeID, _ registry: Registry, _ applied: [UInt64]
     ) throws {
@@ -148,7 +148,7 @@ public enum Restore {
         try BackupStream.move(temporary, to: folder.log)
     }
 
-    /// The log is closed on return: nothing lies beside its file.
+    /// Closes the log before returning, so that SQLite leaves no side files.
     private static func write(
         _ facts: [(key: String, value: String)], _ groups: [StoredGroup], _ state: LogWrite.RegistryState,
         into path: String
@@ -159,11 +159,11 @@ public enum Restore {
         try log.checkpoint()
     }
 
-    /// What the registry's log begins with: any index but zero, which says that there is no registry yet.
+    /// The base index of the registry's log. It must not be zero, which means that there is no registry yet.
     private static let registryIndex: UInt64 = 1
 
     private static func clear(_ folder: DataFolder, existed: Bool) {
-        // What cannot be removed is told by the next attempt: the folder is not empty.
+        // Errors are ignored. The next attempt reports that the folder is not empty.
         for name in PrivateFile.names(in: folder.path) {
             try? FileManager.default.removeItem(atPath: "\(folder.path)/\(name)")
         }

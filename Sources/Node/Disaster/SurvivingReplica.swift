@@ -3,7 +3,7 @@ import Coordinator
 import HashRing
 import ShardStore
 
-/// One group as a folder holds it: its log to the end, and who would have to agree to anything.
+/// A replica read from a data folder, with its whole log and its latest configuration.
 struct SurvivingReplica {
     let key: GroupKey
     let stored: StoredGroup
@@ -25,7 +25,7 @@ struct SurvivingReplica {
     var id: ReplicaID { ReplicaID(stored.replica) }
     var last: UInt64 { entries.last?.index.rawValue ?? stored.baseIndex }
     var lastTerm: UInt64 { max(stored.hardState.term, entries.last?.term.rawValue ?? stored.baseTerm) }
-    /// A replica that was just made and has heard nothing yet.
+    /// Whether the replica is new and has received no entries or configuration.
     var isEmpty: Bool { last == 0 || configuration.replicas.isEmpty }
 
     var name: String {
@@ -35,7 +35,7 @@ struct SurvivingReplica {
         }
     }
 
-    /// Commands after `index`, in order; `nil` for entries that mean nothing to the state.
+    /// The entries after `index`, in order. `command` is `nil` for entries that do not change the state machine.
     func commands(after index: UInt64) -> [(index: UInt64, term: UInt64, command: [UInt8]?)] {
         entries.filter { $0.index.rawValue > index }.map { entry in
             guard case .command(let bytes) = entry.payload else {
@@ -45,13 +45,13 @@ struct SurvivingReplica {
         }
     }
 
-    /// Whether it is for this replica to go on alone.
+    /// Decides whether this replica should become the only voter.
     ///
-    /// - Parameter survivors: this group's replicas on nodes that are not gone, this one among them.
+    /// - Parameter survivors: the group's replicas on surviving nodes, including this one.
     func standing(among survivors: Set<ReplicaID>) -> Standing {
         if isEmpty || configuration.hasQuorum(survivors.contains) { return .leftAlone }
         let voters = configuration.replicas.filter { configuration.isVoter($0) && survivors.contains($0) }
-        // Where no voter is left, a copy that never voted is better than nothing.
+        // If no voter survived, fall back to the learners.
         let candidates = voters.isEmpty ? configuration.learners.filter(survivors.contains) : voters
         guard candidates.contains(id) else { return .leftAlone }
         let others = candidates.filter { $0 != id }
@@ -59,11 +59,11 @@ struct SurvivingReplica {
     }
 
     enum Standing: Hashable {
-        /// It has its majority, or another replica is nearer to it.
+        /// The group has a majority, or this replica is not a candidate.
         case leftAlone
-        /// Nobody else is left.
+        /// This replica is the only candidate.
         case alone
-        /// These are left as well.
+        /// These replicas are candidates too.
         case among([ReplicaID])
     }
 }

@@ -11,10 +11,11 @@ import HashRing
 
 /// The keys that are made once, at founding, and never rotate.
 struct ClusterKeys: Sendable {
-    /// Length of each key in bytes: the output length of SHA-256, the longest that adds strength to HMAC (RFC 2104, section 3).
+    /// Length of each key in bytes: the output length of SHA-256, the longest that adds strength to HMAC (RFC 2104,
+    /// section 3).
     static let length = 32
 
-    /// Places keys on shards: without it nobody can compute who shares a shard with whom.
+    /// Maps users and clients to shards. It is secret, so outsiders cannot compute the mapping.
     let placement: [UInt8]
     /// Hashes the names of deleted users.
     let tombstone: [UInt8]
@@ -38,7 +39,7 @@ struct ClusterKeys: Sendable {
                 case .source(let source): key.code(for: Array("s:\(source)".utf8))
                 }
             let head = code.withUnsafeBytes { UInt64(bigEndian: $0.loadUnaligned(as: UInt64.self)) }
-            // A number of 1...1024 is always a shard's.
+            // Every number in 1...1024 is a valid ShardID.
             guard let shard = ShardID(rawValue: UInt16(head % count + 1)) else {
                 preconditionFailure("a cluster has 1 to 1024 shards")
             }

@@ -12,7 +12,8 @@ struct DataFolder: Sendable {
     var certificates: String { path + "/certs" }
     var operatorToken: String { path + "/operator.token" }
     var processNumber: String { path + "/dmcheck.pid" }
-    /// Where the folder's owner changes operators while the node runs, and what is kept of that while it does not.
+    /// The folder's owner manages operators through this socket. While the node is stopped, changes are queued in
+    /// `operatorChanges`.
     var socket: String { path + "/" + Self.socketName }
     var operatorChanges: String { path + "/operator.changes" }
     static let socketName = "dmcheck.sock"
@@ -23,15 +24,15 @@ struct DataFolder: Sendable {
         "\(shards)/\(ShardFolder.name(shard: shard.rawValue, generation: generation))"
     }
 
-    /// Where snapshots lie on their way to other nodes and from them.
+    /// The folder for incoming and outgoing snapshots.
     var transfers: String { path + "/transfers" }
 
-    /// A snapshot on its way out.
+    /// The path of an outgoing snapshot.
     func outgoing(_ transfer: TransferID) -> String { "\(transfers)/out-\(transfer.rawValue).db" }
 
-    /// Makes the folder and those in it, if they are not there.
+    /// Creates the folder and its subfolders if they are missing.
     ///
-    /// - Throws: when the path is of something else; that is left as it is.
+    /// - Throws: if the path holds something other than a data folder. It is left unchanged.
     func make() throws(StartError) {
         try refuseForeign()
         try PrivateFile.makeFolder(path)
@@ -43,16 +44,17 @@ struct DataFolder: Sendable {
 
     private var folders: [String] { [path, shards, certificates, transfers] }
 
-    /// Root acts as the user that runs this folder's node from now on, so that it leaves no file that the node cannot use. That is
-    /// the owner of `node.db`, since a mounted volume may belong to somebody else; before there is one, the folder's owner.
+    /// If the process is root, switches to the node's user, so that the node can use all files written later. That user
+    /// is the owner of `node.db`, because a mounted volume may have another owner. Without `node.db`, it is the
+    /// folder's owner.
     func becomeUser() throws(StartError) {
         guard let folder = FileOwner(of: path) else { return }
         guard (FileOwner(of: log) ?? folder).become(in: folder) else { throw .othersFolder(path) }
     }
 
-    /// Lets the group of a mounted volume use what root has written there.
+    /// Gives the group of a mounted volume access to the files that root wrote.
     ///
-    /// - Parameter volume: the folder as it was before.
+    /// - Parameter volume: the folder's original ownership.
     func share(as volume: FileOwner) {
         let files = folders.flatMap { folder in PrivateFile.names(in: folder).map { "\(folder)/\($0)" } }
         volume.share(files: files.filter { !folders.contains($0) }, folders: folders.reversed())
@@ -66,7 +68,7 @@ struct DataFolder: Sendable {
         }
     }
 
-    /// What is unsafe about where the folder lies, in a sentence; `nil` when only this user gets at it.
+    /// A warning if other users can access the folder, otherwise `nil`.
     var exposure: String? {
         guard let (_, mode) = Self.kind(of: path), mode & 0o077 != 0 else { return nil }
         let others = mode & 0o007 == 0 ? "its group" : "everybody on this machine"
@@ -82,13 +84,13 @@ struct DataFolder: Sendable {
         return (type, mode.intValue)
     }
 
-    /// What a node writes at the top of its folder, and what a file system of its own has there.
+    /// Names that may appear at the top of a data folder, including a file system's `lost+found`.
     private static let names: Set = [
         "certs", "dmcheck.pid", "dmcheck.sock", "lost+found", "operator.token", "operator.token.new", "shards",
         "transfers",
     ]
 
-    /// A mistyped `--data` founds no cluster among somebody's files: only an empty folder becomes a node's.
+    /// Refuses a folder with unrelated files, so that a mistyped `--data` does not found a cluster there.
     private func refuseForeign() throws(StartError) {
         guard let isFolder = try PrivateFile.isFolder(path) else { return }
         guard isFolder else {
@@ -102,7 +104,7 @@ struct DataFolder: Sendable {
             remedy: "give --data the node's folder, or one that is empty")
     }
 
-    /// The folder of a relative path is resolved once, so that a later change of directory changes nothing.
+    /// Removes trailing slashes from `path`.
     init(path: String) {
         var path = path
         while path.count > 1 && path.hasSuffix("/") { path.removeLast() }
@@ -111,7 +113,7 @@ struct DataFolder: Sendable {
 }
 
 extension StartError {
-    /// Only the user that runs the node may do this, or root.
+    /// The caller is neither the node's user nor root.
     static func othersFolder(_ path: String) -> StartError {
         StartError("\(path) belongs to another user", remedy: "run this as the user that runs the node")
     }

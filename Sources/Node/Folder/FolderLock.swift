@@ -6,11 +6,12 @@
     import Darwin
 #endif
 
-/// One process a data folder: an advisory lock on `dmcheck.pid`, which the system drops with the process, however it ends.
+/// An advisory lock on `dmcheck.pid` that allows one process per data folder. The kernel releases it when the process
+/// ends.
 final class FolderLock: Sendable {
     private let descriptor: Int32
 
-    /// Takes the lock and writes this process's number into the file; refuses when another process has it.
+    /// Takes the lock and writes the process id to the file. Throws if another process holds the lock.
     init(path: String) throws(StartError) {
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw StartError.writing(path, errno) }

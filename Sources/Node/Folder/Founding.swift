@@ -5,29 +5,29 @@ import HashRing
 import Logging
 import ShardStore
 
-/// A node as its folder says it is: read at start, or minted when the folder is empty.
+/// A node's stored state, read from its folder at start or created for an empty folder.
 struct FoundNode: Sendable {
     let identity: IdentityFile
     let node: NodeID
-    /// Replicas that a shard is to have, as the founding said.
+    /// The replication factor chosen when the cluster was founded.
     let replicas: Int
     let keys: ClusterKeys
-    /// What the founding writes into the registry; empty once there is one.
+    /// The initial operators of a new registry; empty once the registry exists.
     let operators: [Registry.Operator]
     let groups: [StoredGroup]
     let records: [[LogRecord]]
     let registry: LogWrite.RegistryState?
 }
 
-/// Facts of a node's identity in `node.db`.
+/// Keys of the node's identity values in `node.db`.
 enum Fact: String {
     case node, cluster, shards, replicas, placementKey, tombstoneKey, starts
 }
 
-/// Opens a data folder, founding a new cluster in an empty one.
+/// Opens a data folder. If it is empty, founds a new cluster or joins one.
 ///
-/// Founding is one transaction that writes the identity and the first configurations; nothing else ever writes one. What
-/// comes before it (the token) is written again by the next attempt, what comes after it (`node.json`) is made from it.
+/// Founding writes the identity and the initial Raft configurations in one transaction, so it is safe to interrupt. The
+/// next attempt rewrites the operator token, which is written before. `node.json` is derived afterwards.
 enum Founding {
     /// The name of the operator whose token the founding node keeps.
     static let operatorName = "admin"
@@ -138,7 +138,7 @@ enum Founding {
             records: try groups.map { try records(of: $0, in: log) }, registry: registry)
     }
 
-    /// The operator whose token the founding wrote into the folder, before anything else.
+    /// Reads the founding operator from the token file, which founding writes first.
     private static func foundingOperator(of node: NodeID, in folder: DataFolder) throws -> Registry.Operator {
         let token = (try PrivateFile.read(folder.operatorToken) ?? []).prefix { $0 > 0x20 }
         let caller = Caller(authorization: "Bearer " + String(decoding: token, as: UTF8.self))
@@ -150,8 +150,8 @@ enum Founding {
         return Registry.Operator(name: name, secret: secret, node: node)
     }
 
-    /// The number of this start, above every one before: peers refuse what is sealed under a number that they have seen
-    /// pass. Both files keep it, since either may be lost or come back from a backup of yesterday.
+    /// Increments and returns the start counter. It must always grow, because peers reject datagrams sealed with an
+    /// older one. Both `node.db` and `node.json` store it, since either may be lost or restored from an old backup.
     private static func nextStart(_ folder: DataFolder, _ log: NodeLog, known: IdentityFile?) throws -> UInt64 {
         let kept = try log.value(for: Fact.starts.rawValue).flatMap(UInt64.init)
         // A node.db of an earlier version does not count starts.
@@ -164,7 +164,7 @@ enum Founding {
         return last + 1
     }
 
-    /// Everything that a group's log holds.
+    /// Reads all records of a group's log.
     static func records(of group: StoredGroup, in log: NodeLog) throws -> [LogRecord] {
         var records: [LogRecord] = []
         while true {

@@ -6,10 +6,10 @@ import HashRing
     import Foundation
 #endif
 
-/// `node.json`: who lives in this folder, and where the node was reached when it last started.
+/// `node.json`: the node's identity and its addresses at the last start.
 ///
-/// The identity is minted with the folder and kept here and in `node.db`; when the two differ, the folder was put together from
-/// two nodes and the node refuses to start: a voter that forgot its vote must never vote again.
+/// The identity is also stored in `node.db`. If the two differ, the folder mixes files of two nodes and the node
+/// refuses to start: a voter that lost its vote record must never vote again.
 struct IdentityFile: Codable, Hashable, Sendable {
     /// The folder's layout; raised when an older program could not read it.
     var version = 1
@@ -17,7 +17,7 @@ struct IdentityFile: Codable, Hashable, Sendable {
     var node: String
     /// The cluster's id.
     var cluster: String
-    /// For people.
+    /// The node's display name.
     var name: String
     /// `HOST:PORT`, as last started.
     var http: String
@@ -27,7 +27,7 @@ struct IdentityFile: Codable, Hashable, Sendable {
     var shards: Int
     /// Whether clients speak plain HTTP to it.
     var insecureHTTP = false
-    /// How often it was started: what it seals is told apart by it. Absent in folders of earlier versions.
+    /// The start counter, which distinguishes sealed datagrams of different runs. Absent in folders of older versions.
     var starts: UInt64?
 
     /// Reads the file; `nil` when there is none.

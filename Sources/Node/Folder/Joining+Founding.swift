@@ -7,8 +7,8 @@ import HashRing
 import Logging
 import ShardStore
 
-/// An empty folder becomes that of a new member: the identity is minted here, everything else comes from the cluster over a
-/// link that the token's fingerprint authenticates.
+/// Initializes an empty folder for a new member. The identity is generated here. Everything else comes from the
+/// cluster, which is authenticated by the fingerprint in the join token.
 package enum JoiningFolder {
     static func found(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
@@ -45,7 +45,7 @@ package enum JoiningFolder {
                 replicas: registry.replicationFactor, placement: registry.secrets.placement,
                 tombstone: registry.secrets.tombstone),
             groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
-        // What it knows of the others until its own replica of the registry has caught up.
+        // The node uses this image until its own registry replica has caught up.
         try log.write([
             LogWrite(
                 group: LogCodec.group(.registry),
@@ -53,13 +53,13 @@ package enum JoiningFolder {
         ])
     }
 
-    /// Between attempts to join: half a minute in all. A member turns newcomers away when many ask at once, and a cluster that
-    /// is electing a leader takes nobody in.
+    /// Delays between join attempts, half a minute in total. A join fails temporarily during an election, or when many
+    /// nodes join at once.
     package static let pauses: [Duration] = [.milliseconds(500)] + [1, 2, 4, 8, 8, 8].map { .seconds($0) }
 
-    /// Asks the addresses of `--join`, and again after each pause as long as there is no answer.
+    /// Sends the request to the `--join` addresses. Retries after each pause until there is a final answer.
     ///
-    /// - Parameter certificate: with the node's key.
+    /// - Parameter certificate: a certificate for the node's key.
     package static func ask(
         _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, certificate: NodeCertificate,
         pauses: [Duration] = pauses, logger: Logger

@@ -16,10 +16,10 @@ import ShardStore
     import Darwin
 #endif
 
-/// A member on this machine, for the user that runs it, who makes and revokes operators without a token: whoever can read the node's
-/// files has its keys anyway.
+/// A member on this machine, as accessed by the user that runs it. That user manages operators without a token, because
+/// they can read the node's keys anyway.
 public enum OwnedNode {
-    /// It answers the calls about operators at this socket.
+    /// The node is running and serves the operator endpoints on this socket.
     case running(OwnerSocket)
     case stopped(StoppedNode)
 
@@ -42,13 +42,13 @@ public enum OwnedNode {
     }
 }
 
-/// The Unix socket in a data folder, under a path that the system takes: an address has room for about a hundred bytes, and a
-/// folder may lie deeper.
+/// A usable path to the Unix socket in a data folder. Socket addresses are limited to about 100 bytes, so a longer path
+/// goes through `/proc/self/fd`.
 public final class OwnerSocket: Sendable {
-    /// What NIO takes on every system.
+    /// The longest socket path that NIO accepts on every platform.
     private static let longestPath = 103
 
-    /// Good as long as this object lives.
+    /// The socket's path, valid for the lifetime of this object.
     public let path: String
     private let descriptor: Int32?
 
@@ -67,13 +67,13 @@ public final class OwnerSocket: Sendable {
     deinit { if let descriptor { close(descriptor) } }
 }
 
-/// The folder of a node that does not run. What is asked for is judged by the node's copy of the registry and kept; it is
+/// The folder of a stopped node. Operator changes are validated against its copy of the registry and queued. They are
 /// committed after the node's next start.
 public final class StoppedNode {
-    /// The node does not start as long as this lives.
+    /// Prevents the node from starting meanwhile.
     private let lock: FolderLock
     private let kept: KeptChanges
-    /// With the changes that are kept.
+    /// The stored registry with the queued changes applied.
     private var registry: Registry
 
     init(_ folder: DataFolder) throws {
@@ -86,14 +86,14 @@ public final class StoppedNode {
         for change in try kept.read() { _ = registry.preview(change, at: SystemClock().now().wall) }
     }
 
-    /// The operators as `GET /v1/operators` answers them, as far as this node knows.
+    /// The operators in this node's registry, as the body of `GET /v1/operators`.
     public func operators() throws -> [UInt8] {
         Answer.listing(registry.operatorRecords, next: nil) { $1.write($0) }.bytes
     }
 
-    /// Makes an operator.
+    /// Queues the creation of an operator.
     ///
-    /// - Returns: its token as `POST /v1/operators` answers it. It works once the change is committed.
+    /// - Returns: the response body of `POST /v1/operators`. The token works once the change is committed.
     public func create(_ name: String) throws -> [UInt8] {
         guard Registry.Operator.isName(name) else {
             throw RefusedChange(.conflict("an operator's name is \(JSONStringRule.operatorName.meaning)"))
@@ -103,7 +103,7 @@ public final class StoppedNode {
         return token.answer(for: name).bytes
     }
 
-    /// Revokes the operator that has the name now, and no later one.
+    /// Queues the revocation of an operator. A later operator with the same name is not affected.
     public func revoke(_ name: String) throws {
         try keep(.revoke(name: name, registry.operators.first { $0.name == name }?.secret))
     }
@@ -129,7 +129,7 @@ struct RefusedChange: Error, CustomStringConvertible {
     }
 }
 
-/// Changes of operators that wait in a data folder for the node to start, in their order. No secret is among them.
+/// The queue of operator changes in a stopped node's folder. It stores only hashes of secrets.
 struct KeptChanges: Sendable {
     private struct Entry: Codable {
         var create: String?

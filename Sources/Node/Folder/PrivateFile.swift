@@ -6,19 +6,19 @@
     import Darwin
 #endif
 
-// The system's calls, under names that the functions below do not hide.
+// Aliases for system calls that the functions below would shadow.
 private let systemWrite: @Sendable (Int32, UnsafeRawPointer?, Int) -> Int = { write($0, $1, $2) }
 private let systemRead: @Sendable (Int32, UnsafeMutableRawPointer?, Int) -> Int = { read($0, $1, $2) }
 
-/// Files of the data folder: private (`0600` in a `0700` folder) and durable before they count.
+/// File operations for the data folder. Files are private (`0600` in a `0700` folder) and writes are durable.
 enum PrivateFile {
-    /// A file of the folder is small; what is larger was not written by a node.
+    /// Maximum size of a file to read. A node writes nothing larger this way.
     static let maximumSize = 1 << 20
 
-    /// From now on whatever this process creates is its user's alone, also what SQLite creates.
+    /// Sets the umask so that all new files, including SQLite's, are accessible only to their owner.
     static func makePrivateByDefault() { umask(0o077) }
 
-    /// Replaces `path` as a whole: a temporary file beside it, synced, renamed, and the folder synced.
+    /// Replaces `path` atomically: writes and syncs a temporary file, renames it, and syncs the folder.
     static func write(_ bytes: some Sequence<UInt8>, to path: String) throws(StartError) {
         let temporary = path + ".new"
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
@@ -62,8 +62,8 @@ enum PrivateFile {
         }
     }
 
-    /// Makes a private folder, with those above it; an existing one is made private where this user may do that: a volume that an
-    /// orchestrator mounts belongs to somebody else, and its group may write to it.
+    /// Creates a private folder and its parents. An existing folder is made private if permitted. Otherwise write
+    /// access is enough: a mounted volume may have another owner and be writable by its group.
     static func makeFolder(_ path: String) throws(StartError) {
         var partial = path.hasPrefix("/") ? "/" : ""
         for part in path.split(separator: "/") {
@@ -78,7 +78,7 @@ enum PrivateFile {
         }
     }
 
-    /// Whether a folder is there, or something else; `nil` when nothing is.
+    /// Whether `path` is a folder; `nil` if it does not exist.
     static func isFolder(_ path: String) throws(StartError) -> Bool? {
         guard let stream = opendir(path) else {
             switch errno {
@@ -91,10 +91,10 @@ enum PrivateFile {
         return true
     }
 
-    /// Takes a file from everybody but its owner; one that is not there needs none of that.
+    /// Sets mode `0600`. Ignores a missing file.
     static func makePrivate(_ path: String) { chmod(path, 0o600) }
 
-    /// Removes a file; one that is not there is gone already.
+    /// Removes a file if it exists.
     static func remove(_ path: String) { unlink(path) }
 
     /// The names in a folder, sorted.
@@ -129,7 +129,7 @@ enum PrivateFile {
 }
 
 extension StartError {
-    /// The system refused to write.
+    /// The error for a failed write with `errno` value `code`.
     static func writing(_ path: String, _ code: Int32) -> StartError {
         switch code {
         case ENOSPC, EDQUOT:
@@ -146,7 +146,7 @@ extension StartError {
         }
     }
 
-    /// The system refused to read.
+    /// The error for a failed read with `errno` value `code`.
     static func reading(_ path: String, _ code: Int32) -> StartError {
         switch code {
         case EACCES, EPERM:

@@ -10,7 +10,7 @@ import ShardStore
     import Foundation
 #endif
 
-/// What the coordinator starts from: the logs, and how far each shard's file has applied them.
+/// Builds the coordinator's initial state from the logs and each shard's applied index.
 enum Restoring {
     static func node(
         _ found: FoundNode, _ configuration: NodeConfiguration, key: [UInt8], secrets: ClusterSecrets,

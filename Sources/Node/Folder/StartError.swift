@@ -5,12 +5,12 @@ public struct StartError: Error, CustomStringConvertible, Sendable {
     /// What to do about it.
     public let remedy: String
 
-    /// A reason with its remedy.
+    /// Creates an error from a problem and its remedy.
     public init(_ problem: String, remedy: String) {
         self.problem = problem
         self.remedy = remedy
     }
 
-    /// As it is written for people.
+    /// The message to print.
     public var description: String { "\(problem): \(remedy)" }
 }

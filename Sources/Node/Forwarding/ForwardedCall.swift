@@ -1,11 +1,11 @@
-/// A client's call as one node passes it on to another: the request as it came, nothing of it interpreted.
+/// A client's HTTP request, forwarded unparsed to another node.
 package struct ForwardedCall: Sendable, Equatable {
     package var method: String
-    /// With its query.
+    /// The path, including the query.
     package var path: String
-    /// The headers that mean something to a route.
+    /// The headers that routes use.
     package var headers: [(name: String, value: String)]
-    /// Where it came from, for the log.
+    /// The client's address.
     package var peer: String
     package var body: [UInt8]
 
@@ -22,24 +22,24 @@ package struct ForwardedCall: Sendable, Equatable {
     package static func == (left: ForwardedCall, right: ForwardedCall) -> Bool { left.encoded() == right.encoded() }
 }
 
-/// What the other node answered.
+/// The result of forwarding a call.
 package enum ForwardedAnswer: Sendable {
     case answered(status: Int, headers: [(name: String, value: String)], contentType: String?, body: [UInt8])
-    /// It does not lead what the call is about, or the call did not even leave: it was not carried out.
+    /// The call was not executed: it could not be sent, or the other node is not the leader or is overloaded.
     case elsewhere
-    /// No answer came: nobody knows what became of the call.
+    /// The link broke or the call was cancelled. The outcome is unknown.
     case lost
-    /// No answer came, and nothing else either, for as long as a caller should wait.
+    /// The call timed out or the node stopped responding. The outcome is unknown.
     case silent
 }
 
-/// Names a call under way between two nodes, by the one that passed it on.
+/// Identifies a forwarded call. The forwarding node assigns it.
 package struct CallNumber: Hashable, Sendable {
     let rawValue: UInt64
 
     package var bytes: [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: rawValue >> (56 - 8 * $0)) } }
 
-    /// Takes a number off the front.
+    /// Reads a call number from the start of `bytes`.
     package static func take(from bytes: [UInt8]) -> (CallNumber, rest: [UInt8])? {
         guard bytes.count >= 8 else { return nil }
         return (CallNumber(rawValue: bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }), Array(bytes.dropFirst(8)))
@@ -57,7 +57,7 @@ extension ForwardedCall {
         return parts.bytes
     }
 
-    /// `nil` for what no node sends.
+    /// Returns `nil` for malformed bytes.
     package init?(encoded bytes: [UInt8]) {
         var parts = PartReader(rest: bytes[...])
         guard let method = parts.text(), let path = parts.text(), let peer = parts.text(), let headers = parts.pairs()
@@ -82,7 +82,7 @@ extension ForwardedAnswer {
         }
     }
 
-    /// `nil` for what no node sends.
+    /// Returns `nil` for malformed bytes.
     package init?(encoded bytes: [UInt8]) {
         guard let code = bytes.first else { return nil }
         if code == Self.elsewhereCode {
@@ -102,7 +102,7 @@ extension ForwardedAnswer {
     }
 }
 
-/// Texts with their lengths in front.
+/// Writes length-prefixed strings.
 private struct PartWriter {
     var bytes: [UInt8] = []
 

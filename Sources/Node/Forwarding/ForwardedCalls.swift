@@ -1,16 +1,16 @@
 import Coordinator
 import Synchronization
 
-/// Whoever answers calls that other nodes passed on.
+/// Handles calls forwarded by other nodes.
 package protocol ForwardedCallResponding: Sendable {
     func answer(_ call: ForwardedCall) async -> ForwardedAnswer
 }
 
-/// Calls that were passed on and wait for their answers, and those that came from other nodes and are carried out here.
+/// Tracks forwarded calls in both directions: outgoing calls that await an answer, and incoming calls being served.
 package final class ForwardedCalls: Sendable {
     private struct Waiting {
         let node: NodeName
-        /// Rounds of ``round`` in which it may still be answered.
+        /// Remaining time, in multiples of ``round``.
         var rounds: Int
         let continuation: CheckedContinuation<ForwardedAnswer, Never>
     }
@@ -20,7 +20,7 @@ package final class ForwardedCalls: Sendable {
         let number: CallNumber
     }
 
-    /// A call of another node that is carried out here.
+    /// An incoming call that is being served.
     private struct Serving {
         let turn: UInt64
         let bytes: Int
@@ -31,36 +31,36 @@ package final class ForwardedCalls: Sendable {
         var last: UInt64 = 0
         var waiting: [CallNumber: Waiting] = [:]
         var served: [Served: Serving] = [:]
-        /// Tells calls of the same number apart: a node that starts anew begins with 1 again.
+        /// Distinguishes calls with the same number. A restarted node numbers its calls from 1 again.
         var turn: UInt64 = 0
-        /// Of the bodies of all that are served.
+        /// Total body size of the calls being served.
         var servedBytes = 0
         var responder: (any ForwardedCallResponding)?
     }
 
-    /// Calls of others carried out at once: as many as requests that one coordinator takes.
+    /// Maximum number of incoming calls served at once; equal to the coordinator's request limit.
     private static let limit = 8192
-    /// Bytes of their bodies: as many as a node holds of its own clients'.
+    /// Maximum total body size of incoming calls; equal to the limit for the node's own clients.
     package static let byteLimit = 64 * 1024 * 1024
-    /// How often those who wait are looked at: a small part of how long they wait.
+    /// Interval between timeout checks; short compared with the timeouts.
     private static let round = Duration.seconds(1)
     private let state = Mutex(State())
 
     package init() {}
 
-    /// From now on calls of others are answered by `responder`.
+    /// Sets the handler of incoming calls.
     package func connect(_ responder: any ForwardedCallResponding) {
         state.withLock { $0.responder = responder }
     }
 
-    // MARK: Out
+    // MARK: Outgoing calls
 
-    /// Sends a call and waits for its answer, or for the link to break, or until it has taken too long: an answer that finds no
-    /// link back is lost, and nobody can say so.
+    /// Sends a call and waits until it is answered, the link breaks or it times out. The timeout is needed because an
+    /// answer is dropped silently if there is no link back.
     ///
     /// - Parameters:
-    ///   - send: says whether the call is on its way. If not, nobody has heard of it.
-    ///   - onCancel: tells the other node that nobody waits; called again after `send` when the task was cancelled before.
+    ///   - send: sends the call. Returns `false` if nothing was sent.
+    ///   - onCancel: notifies the other node. Called again after `send` if the task was already cancelled.
     package func passOn(
         to node: NodeName, within patience: Duration, send: @escaping @Sendable (CallNumber) -> Bool,
         onCancel: @escaping @Sendable (CallNumber) -> Void
@@ -75,11 +75,11 @@ package final class ForwardedCalls: Sendable {
                 state.withLock {
                     $0.waiting[number] = Waiting(node: node, rounds: rounds, continuation: continuation)
                 }
-                // It waits before it is sent: a link that breaks after that ends the waiting.
+                // The call is registered before it is sent, so that any later link failure ends the wait.
                 if !send(number) {
                     finish(number, with: .elsewhere)
                 } else if Task.isCancelled {
-                    // The other node may have been told so before it heard of the call.
+                    // The first cancellation may have reached the other node before the call.
                     onCancel(number)
                     finish(number, with: .lost)
                 }
@@ -90,12 +90,12 @@ package final class ForwardedCalls: Sendable {
         }
     }
 
-    /// Runs until the task is cancelled: whoever waits for too long is told that no answer comes.
+    /// Times out outgoing calls until the task is cancelled.
     func watch(_ clock: any NodeClock) async {
         while (try? await clock.sleep(until: clock.now().monotonic + Self.round)) != nil { passRound() }
     }
 
-    /// A round is over.
+    /// Advances time by one round and ends the calls that timed out.
     package func passRound() {
         let late = state.withLock { state in
             for number in state.waiting.keys { state.waiting[number]?.rounds -= 1 }
@@ -115,7 +115,7 @@ package final class ForwardedCalls: Sendable {
         state.withLock { $0.waiting.removeValue(forKey: number) }?.continuation.resume(returning: answer)
     }
 
-    /// The node is not heard: whoever waits for it is told so.
+    /// Ends all outgoing calls to an unresponsive node with `.silent`.
     func giveUp(at node: NodeName) {
         let given = state.withLock { state in
             let given = state.waiting.filter { $0.value.node == node }
@@ -125,7 +125,7 @@ package final class ForwardedCalls: Sendable {
         for continuation in given { continuation.resume(returning: .silent) }
     }
 
-    /// The link to a node broke: what was passed on to it is not known, and nobody there waits for an answer any more.
+    /// Handles a broken link: ends outgoing calls to the node with `.lost` and cancels incoming calls from it.
     package func lose(at node: NodeName) {
         let (lost, served) = state.withLock { state in
             let lost = state.waiting.filter { $0.value.node == node }
@@ -141,10 +141,10 @@ package final class ForwardedCalls: Sendable {
         for task in served { task?.cancel() }
     }
 
-    // MARK: In
+    // MARK: Incoming calls
 
-    /// Carries out another node's call. One for which there is no room is refused as one that belongs elsewhere: it has
-    /// had no effect, and the other node comes back with it for a moment.
+    /// Serves a forwarded call. If a limit is reached, answers `.elsewhere`: the call had no effect, and the sender
+    /// retries for a short time.
     package func serve(
         _ number: CallNumber, from node: NodeName, _ call: ForwardedCall,
         answer: @escaping @Sendable (ForwardedAnswer) -> Void
@@ -182,7 +182,7 @@ package final class ForwardedCalls: Sendable {
         }
     }
 
-    /// Nobody waits for the answer any more.
+    /// Cancels an incoming call at its sender's request.
     func cancel(_ number: CallNumber, from node: NodeName) {
         state.withLock { $0.served[Served(node: node, number: number)]?.task }?.cancel()
     }

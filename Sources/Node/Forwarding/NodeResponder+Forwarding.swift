@@ -5,33 +5,32 @@ import Logging
 import NIOCore
 
 extension NodeResponder: ForwardedCallResponding {
-    /// Answers here, or has the node answer that leads what the call is about; tries again while leadership moves, until the
-    /// call's time is over.
+    /// Answers a call locally or forwards it to the leader. Retries for a limited time while leadership changes.
     func answerAnywhere(
         _ original: ForwardedCall, here: () async throws -> Answer
     ) async throws -> Answer {
         var deadline: ContinuousClock.Instant?
         var pause = Self.shortestPause
-        // A call whose link broke may have been carried out; one that was refused as belonging elsewhere was not.
+        // Becomes `.unknown` once an attempt may have been executed, that is, when its link broke.
         var outcome = DeliveryOutcome.notApplied
         while true {
             do {
                 return try await here()
             } catch let redirect as Redirected {
                 let (forward, node) = (environment.forward, redirect.node)
-                // When who waits for work hangs up, the other node need not wait on its behalf.
+                // If the client of a long poll disconnects, cancel the poll on the other node too.
                 let answer =
                     original.isLeaseRequest
                     ? await whilePeerListens { await forward(original, node) } : await forward(original, node)
                 switch answer {
-                // The other node speaks of this attempt only. An earlier one may have been carried out, and even be the reason
-                // for the refusal: what was deleted is not found.
+                // The error describes only this attempt. An earlier one may have succeeded and even caused it: a
+                // repeated deletion gives 404.
                 case .answered(status: 400..., _, _, _) where outcome == .unknown:
                     throw Refusal.unavailable(.unknown, retryAfterSeconds: 1)
                 case .answered(let status, let headers, let contentType, let body):
                     return Answer(forwarded: status, headers, contentType, body)
                 case .lost where !original.mayRepeat || original.isLeaseRequest && PeerPresence.current?.isGone == true:
-                    // What nobody waits for any more was taken back, too late perhaps.
+                    // The call is unsafe to repeat or its client is gone. It may already have been executed.
                     throw Refusal.unavailable(.unknown, retryAfterSeconds: 1)
                 case .silent:
                     throw Refusal.unavailable(original.isRead ? outcome : .unknown, retryAfterSeconds: 1)
@@ -44,8 +43,7 @@ extension NodeResponder: ForwardedCallResponding {
                 guard now < end else {
                     throw Refusal.unavailable(outcome, retryAfterSeconds: 1)
                 }
-                // Who leads is known again within an election, and after a hand-over in a few round trips; asking without a
-                // pause would only heat the loop.
+                // Back off. The new leader is known after an election, or a few round trips after a transfer.
                 try await Task.sleep(for: pause)
                 pause = min(pause * 2, Self.longestPause)
             } catch let refusal where outcome == .unknown && (refusal is Refusal || refusal is Problem) {
@@ -57,7 +55,7 @@ extension NodeResponder: ForwardedCallResponding {
     private static let shortestPause = Duration.milliseconds(5)
     private static let longestPause = Duration.milliseconds(50)
 
-    /// Answers a call that another node passed on.
+    /// Answers a call forwarded by another node.
     func answer(_ call: ForwardedCall) async -> ForwardedAnswer {
         guard let head = call.head else { return .elsewhere }
         let request = IncomingRequest(head: head, body: RequestBody(buffer: ByteBuffer()))
@@ -72,7 +70,7 @@ extension NodeResponder: ForwardedCallResponding {
 }
 
 extension ForwardedCall {
-    /// What a route needs of a request; `body` as it was read.
+    /// Copies the parts of a request that routes use. `body` has already been read.
     init(_ request: IncomingRequest, peer: String, trace: TraceContext, body: [UInt8]) {
         var headers: [(name: String, value: String)] = []
         for name in [HTTPField.Name.authorization, .contentType, .idempotencyKey] {
@@ -83,7 +81,7 @@ extension ForwardedCall {
             method: request.method.rawValue, path: request.head.path ?? "/", headers: headers, peer: peer, body: body)
     }
 
-    /// As if a client had sent it here; `nil` when its method is none. Headers without a name are left out.
+    /// The call as an HTTP request head; `nil` if the method is invalid. Headers with invalid names are dropped.
     package var head: HTTPRequest? {
         guard let method = HTTPRequest.Method(method) else { return nil }
         var fields = HTTPFields()
@@ -95,19 +93,19 @@ extension ForwardedCall {
 
     var isRead: Bool { method == "GET" || method == "HEAD" }
 
-    /// A shard is copied before this is answered.
+    /// Whether the call takes a shard snapshot, which can be slow.
     private var isSnapshot: Bool { method == "POST" && path.hasPrefix("/v1/backup/") }
 
     var isLeaseRequest: Bool { method == "POST" && (path == "/v1/leases" || path.hasPrefix("/v1/leases?")) }
 
-    /// How long its answer is waited for: the time that the other node gives the call, and for work to come, and half of the
-    /// first of these for the way.
+    /// The timeout for the answer: the request timeout, half of it again for transit, and extra time for a long poll or
+    /// a snapshot.
     var patience: Duration {
         let extra = isLeaseRequest ? Limits.longestWaitSeconds : isSnapshot ? BackupDesk.longestCopySeconds : 0
         return Limits.requestTimeout + Limits.requestTimeout / 2 + .seconds(extra)
     }
 
-    /// Whether it may be carried out twice: everything but a lease request without a key.
+    /// Whether the call is safe to repeat. Only a lease request without an idempotency key is not.
     var mayRepeat: Bool {
         !isLeaseRequest || headers.contains { $0.name.lowercased() == "idempotency-key" }
     }

@@ -2,20 +2,20 @@ import Checks
 import Coordinator
 import Logging
 
-/// What the HTTP face needs of the node around it.
+/// The dependencies of the HTTP server.
 package struct HTTPEnvironment: Sendable {
     package var performer: any RequestPerforming
     /// The settings in force.
     package var settings: @Sendable () -> ClusterSettings
-    /// The time, as answers show it.
+    /// Wall-clock time, for responses.
     package var now: @Sendable () -> Timestamp
-    /// Time that never jumps, since an arbitrary origin; rates go by it.
+    /// Monotonic time, for rate limits.
     package var monotonicMilliseconds: @Sendable () -> Int64
-    /// What the stores have done since the process started.
+    /// Storage counters since the process started.
     package var store: @Sendable () -> StoreFigures
-    /// Who calls without a token.
+    /// The caller assumed for requests without a token.
     package var anonymous = Caller.nobody
-    /// On whose behalf dashboard and metrics ask for a peer on the loopback interface, if the node may.
+    /// The caller that the dashboard and metrics use for loopback requests, if any.
     package var ownCaller: Caller?
     /// Where the page for volunteers looks accounts up.
     package var bluesky = PlatformAddress.bluesky
@@ -23,19 +23,19 @@ package struct HTTPEnvironment: Sendable {
     package var authorityFingerprint: @Sendable () -> [UInt8]
     package var metrics: PrometheusRegistry
     package var logger: Logger
-    /// The registry as this node goes by it; `nil` as long as there is none.
+    /// This node's current registry; `nil` until it has one.
     package var registry: @Sendable () -> Registry? = { nil }
-    /// What the node knows of itself alone; `nil` where there is no node around.
+    /// This node's local statistics; `nil` if the server runs without a node.
     var figures: @Sendable () -> NodeFigures? = { nil }
-    /// Has another node answer a call.
+    /// Forwards a call to another node.
     package var forward: @Sendable (ForwardedCall, NodeName) async -> ForwardedAnswer = { _, _ in .elsewhere }
-    /// How long a call is forwarded again after its first attempt failed: a little more than an election.
+    /// How long forwarding is retried after the first failure; slightly longer than an election.
     package var forwardingPatience = Duration.milliseconds(1200)
-    /// Where calls that other nodes pass on wait to be answered, and who performs them; `nil` for a node by itself.
+    /// The source and the performer of calls forwarded by other nodes; `nil` without a peer network.
     package var passedOn: (calls: ForwardedCalls, performer: any RequestPerforming)?
-    /// What came while the process stood still is not carried out any more.
+    /// Detects process pauses. Requests that arrived during a pause are not executed.
     package var standstill = Standstill()
-    /// Lease requests that wait for work here, those that other nodes pass on included.
+    /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
     let inviteLinks = InviteLinks()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.

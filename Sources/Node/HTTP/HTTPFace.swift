@@ -6,19 +6,18 @@ import NIOHTTP1
 import NIOSSL
 import ServiceLifecycle
 
-/// Where and how the HTTP face listens.
+/// The configuration of the HTTP server.
 package struct HTTPFaceConfiguration: Sendable {
     package var host: String
     /// 0 lets the system choose.
     package var port: Int
-    /// The path of a Unix socket; then it listens there and nowhere else.
+    /// A Unix socket to listen on instead of `host` and `port`.
     package var socket: String?
     /// The node's name, in every answer.
     package var node: String
     /// `nil` is plain HTTP, which the caller allows on loopback only.
     package var certificate: ServedCertificate?
     package var limits = HTTPLimits()
-    /// Whose word counts when they say for whom they ask.
     package var proxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.
     package var protectsPages = false
@@ -33,7 +32,7 @@ package struct HTTPFaceConfiguration: Sendable {
         self.limits = limits
     }
 
-    /// A server's TLS: 1.2 and later, HTTP/1.1, the certificate with its authority's.
+    /// The server's TLS configuration: TLS 1.2 or later, with HTTP/1.1.
     package static func tls(certificates: [NIOSSLCertificate], key: NIOSSLPrivateKey) -> TLSConfiguration {
         var tls = TLSConfiguration.makeServerConfiguration(
             certificateChain: certificates.map { .certificate($0) }, privateKey: .privateKey(key))
@@ -44,11 +43,11 @@ package struct HTTPFaceConfiguration: Sendable {
     }
 }
 
-/// The node's HTTP server: Hummingbird's, with ``GuardedHTTP1`` as its connections.
+/// The node's HTTP server: Hummingbird with ``GuardedHTTP1`` connections.
 ///
-/// On graceful shutdown it takes no new connection, closes idle ones, and answers what is under way.
+/// On graceful shutdown it stops accepting, closes idle connections and finishes the requests in progress.
 package struct HTTPFace: Service {
-    /// How often the node notes that it runs.
+    /// Heartbeat interval for detecting process pauses.
     private static let beat = TimeAmount.milliseconds(500)
 
     private let server: any Service

@@ -1,34 +1,33 @@
 import NIOCore
 
-/// Limits of the HTTP face. Times are fields, so that a test need not wait for them.
+/// Limits of the HTTP server. Timeouts are variables so that tests can shorten them.
 package struct HTTPLimits: Sendable {
-    /// From a connection's opening, or a request's first byte, until its head is complete; the Interface article says so.
+    /// Timeout for a request head, from the connection's start or the request's first byte (see the Interface article).
     package var head: TimeAmount = .seconds(10)
-    /// From the head until the body is complete; of a stream, the longest pause while the node is ready to read.
+    /// Timeout for a body, from the end of the head. For a stream, the longest pause while the node is ready to read.
     package var body: TimeAmount = .seconds(30)
-    /// Between two requests on one connection. Longer than the 60 s that common client pools keep theirs, so that it
-    /// is the client who closes and no request meets a closing connection.
+    /// Idle timeout between requests. It exceeds the 60 s of common client pools, so that the client closes first and
+    /// no request is sent on a closing connection.
     package var keepAlive: TimeAmount = .seconds(75)
     /// How long a peer may leave an answer unread before its connection is closed.
     package var unread: TimeAmount = .seconds(30)
-    /// After a last answer: how long what still arrives is read and dropped, so that the answer is not lost to a reset.
+    /// How long input is read and discarded after the last response, so that a TCP reset does not destroy the response.
     package var linger: TimeAmount = .seconds(2)
-    /// How long a peer may leave the end of TLS unanswered. Many clients never answer it, and a node that stops waits
-    /// for each of its idle connections; nothing is owed on them any more.
+    /// Timeout for the peer's TLS `close_notify`. It is short because many clients never send one, and a stopping node
+    /// waits for every idle connection.
     package static let farewell = TimeAmount.seconds(2)
-    /// Open connections: with 16 KiB or so each, 64 MiB. Beyond them the one that has idled longest is closed.
+    /// Maximum number of connections: 64 MiB at about 16 KiB each. Beyond it, the longest idle connection is closed.
     package var connections = 4096
-    /// Of these, what one source may have: a quarter, so that one address leaves room for others. All volunteers of a
-    /// university, and everything that a proxy on this machine passes on, may come from one; they need more only while more than
-    /// a thousand have a request under way at the same moment.
+    /// Connections per source: a quarter, so that one address leaves room for others. A university or a local proxy may
+    /// be a single source; it needs more only with over a thousand simultaneous requests.
     var connectionsPerSource: Int { max(1, connections / 4) }
-    /// What one client may have: processes that share an identity, with a few connections each.
+    /// Connections per client; enough for many processes that share an identity.
     var connectionsPerClient: Int { max(1, connections / 16) }
-    /// Connections that have lost their place and are not closed yet.
+    /// Extra allowance for connections that were evicted but are not closed yet.
     static let closingConnections = 64
-    /// Lease requests that wait for work at this node, for clients of any node; the coordinator's queue has as many places.
+    /// Maximum number of long polls on this node, including forwarded ones; equal to the coordinator's queue size.
     package static let longPolls = 4096
-    /// What one source and one client may have of them. Beyond it the longest wait ends with `granted: 0`.
+    /// Long polls per source and per client. Beyond the quota, the oldest poll ends with `granted: 0`.
     static let longPollsPerSource = 1024
     static let longPollsPerClient = 64
 
@@ -36,11 +35,10 @@ package struct HTTPLimits: Sendable {
     package var bodyMemory = 64 * 1024 * 1024
     /// What one source may hold of it: two of the largest, or a thousand reports from behind one address.
     package var bodyMemoryPerSource = 16 * 1024 * 1024
-    /// Bytes of each body that do not count there. A registration and the report of a usual lease have no more, so that they
-    /// find room whatever others send. There are no more such bodies than connections.
+    /// Bytes of each body that are exempt from these budgets. Registrations and typical reports fit, so other traffic
+    /// cannot block them. The connection limit bounds their total.
     package static let uncountedBody = 16 * 1024
-    /// What a stream of rows counts for while it lasts, whatever its length: two batches, the one read and the one
-    /// stored.
+    /// The budget charged for a row stream of any length: one batch being read and one being stored.
     package static let streamMemory = 2 * 1024 * 1024
 
     /// Request line and fields together. A token is at most 150 bytes; 16 KiB leave room for proxies' fields.
@@ -48,28 +46,28 @@ package struct HTTPLimits: Sendable {
     package static let headFieldBytes = 8 * 1024
     package static let headFields = 100
 
-    /// A body of a few fields.
+    /// Maximum size of a body with a few fields.
     package static let smallBody = 64 * 1024
     /// Results of one lease: 180 rows need 11 KB, and notes may fill the rest.
     package static let resultsBody = 1024 * 1024
     /// 18,000 users of at most 414 bytes (the longest handle and DID), and some white space.
     package static let usersBody = 8 * 1024 * 1024
 
-    /// Rows of `POST /v1/users`, names of `POST /v1/marks` and `/rechecks`; the Interface article says so (Operators).
+    /// Maximum rows of `POST /v1/users`, and names of `POST /v1/marks` and `/rechecks` (see the Interface article).
     package static let usersPerRequest = 18_000
     /// Rows of one report: no bucket is larger in practice, and more would not fit the body.
     package static let rowsPerReport = 18_000
-    /// Of a result's note.
+    /// Maximum size of a result's note.
     package static let noteBytes = 200
-    /// Rows of a stream that are stored together: as many as a JSON body may carry, halved, so that reading the next
-    /// and storing the one before need no more memory than one such body.
+    /// Rows per stored batch of a stream. It is half the limit of a JSON body, so that reading one batch while storing
+    /// another needs no more memory than such a body.
     package static let importBatch = 9_000
-    /// Bytes of an import that are read at a time: a row has two at least, so that with a batch that is not full yet and
-    /// ``ImportLimits/recordLines`` that were waiting they make no more rows than a request may carry.
+    /// Bytes of an import decoded at a time. A row has at least two bytes. So these rows, a partial batch and
+    /// ``ImportLimits/recordLines`` buffered lines stay within ``usersPerRequest``.
     package static let importPiece = 8192
-    /// Rows of an export that are read together: 1000 is what a page of a listing may have.
+    /// Rows of an export read at a time; the maximum page size of a listing.
     package static let exportPage = 1000
-    /// Rows shown of those refused.
+    /// Maximum number of invalid rows listed in a response.
     package static let invalidRowsShown = 100
 
     package init() {}

@@ -8,7 +8,7 @@ package struct TraceContext: Equatable, Sendable {
     /// Later versions may be longer than the 55 characters of today's.
     private static let longestField = 256
 
-    /// - Returns: `nil` when the field is not of the form; then a new trace begins.
+    /// Returns `nil` for a malformed field. The caller then starts a new trace.
     package init?(traceparent: String) {
         guard traceparent.utf8.count <= Self.longestField else { return nil }
         let parts = traceparent.split(separator: "-", omittingEmptySubsequences: false)
@@ -25,7 +25,7 @@ package struct TraceContext: Equatable, Sendable {
         flags = "00"
     }
 
-    /// A trace of its own, for an answer to what was no request.
+    /// Starts a new trace with random ids.
     package static func new() -> TraceContext {
         var random = SystemRandomNumberGenerator()
         return TraceContext(using: &random)

@@ -1,14 +1,14 @@
-/// Reads a CSV line by line, and loses no row to a quotation mark too many.
+/// Reads CSV line by line, without losing rows after a stray quotation mark.
 ///
-/// A quoted field may go on over several lines. When its mark is never closed, or the lines inside it are rows themselves, the
-/// mark stands there by mistake: the line that has it is an invalid row, and the lines after it are read as they stand.
+/// A quoted field may span lines. Its opening quote is treated as a mistake if it is never closed, or if most of the
+/// enclosed lines are valid rows. The line with the quote is then invalid, and the following lines are read again.
 struct CSVDecoder: Sendable {
     private var opening = CSVOpening()
-    /// `nil` until the first lines have told it.
+    /// `nil` until it is detected from the first lines.
     private var layout: CSVLayout?
     private var open: OpenRecord?
-    /// The last line of a record that proved broken. Up to there no other line begins a record of several: else a thousand of
-    /// them would each have the next thousand read again.
+    /// The last line number of a broken record. Lines up to it cannot start another multi-line record, which keeps the
+    /// time for re-reading linear.
     private var lastBroken = 0
 
     mutating func read(_ line: LineSplitter.Line, into batch: inout ImportBatch) throws(ImportError) {
@@ -40,7 +40,7 @@ struct CSVDecoder: Sendable {
     private mutating func read(
         _ lines: ArraySlice<LineSplitter.Line>, _ layout: CSVLayout, into batch: inout ImportBatch
     ) {
-        // The next one last. Each line is read twice at most: inside a record that proves broken, and by itself.
+        // A stack of lines. Each is read at most twice: inside a broken record, and on its own.
         var waiting = Array(lines.reversed())
         while let line = waiting.popLast() {
             guard var record = open else {
@@ -83,7 +83,7 @@ private struct OpenRecord: Sendable {
     var lines: [LineSplitter.Line]
     /// Bytes in all lines.
     var size: Int
-    /// Lines within quotation marks, and how many of them would be rows without.
+    /// The number of lines inside the quotes, and how many of them are valid rows on their own.
     private var inside = 0
     private var rows = 0
 

@@ -1,7 +1,7 @@
-/// The fields of one record of a CSV, as programs write them and people type them.
+/// A lenient parser for the fields of one CSV record.
 ///
-/// A quotation mark has a meaning only where a field begins; elsewhere it is a character like others (`6'2" and growing`).
-/// What stands between a closing mark and the next separator belongs to the field (`"the "real" one"`).
+/// A quotation mark is special only at the start of a field (not in `6'2" and growing`). Text between a closing quote
+/// and the next separator belongs to the field (`"the "real" one"`).
 struct CSVFields: Sequence, IteratorProtocol {
     struct Field {
         var text: ArraySlice<UInt8>
@@ -15,7 +15,7 @@ struct CSVFields: Sequence, IteratorProtocol {
 
     private let bytes: ArraySlice<UInt8>
     private let separator: UInt8
-    /// Where the next field begins; `nil` behind the last one.
+    /// The start of the next field; `nil` after the last one.
     private var position: Int?
 
     init(_ bytes: ArraySlice<UInt8>, separator: UInt8) {

@@ -1,9 +1,9 @@
 import Checks
 
-/// Where a CSV has what.
+/// The separator and the column positions of a CSV file.
 struct CSVLayout: Sendable {
     var separator: UInt8
-    /// Columns.
+    /// The number of columns.
     var count: Int
     var screenName: Int
     var accountID: Int?
@@ -13,7 +13,7 @@ struct CSVLayout: Sendable {
     /// Whether a line ends within a quoted field.
     func isOpen(_ line: ArraySlice<UInt8>) -> Bool { fields(line).contains(where: \.isOpen) }
 
-    /// Judges a record. One without anything in it, as spreadsheets leave them below a table, is no row.
+    /// Validates a record and adds it to the batch. Skips blank records, which spreadsheets leave below a table.
     func judge(_ record: ArraySlice<UInt8>, line: Int, into batch: inout ImportBatch) {
         var name: ArraySlice<UInt8>?
         var id: ArraySlice<UInt8> = []
@@ -24,7 +24,7 @@ struct CSVLayout: Sendable {
             if column == accountID { id = field.text }
             if !field.isBlank {
                 isBlank = false
-                // The row has a separator too many: nobody can tell which field is the name.
+                // With an extra field, the position of the name is uncertain.
                 if column >= count { return batch.refuse(line, record, .malformedRow) }
             }
             column += 1
@@ -42,7 +42,7 @@ struct CSVLayout: Sendable {
         return String(decoding: field[first...last], as: UTF8.self)
     }
 
-    /// Whether a line is a row by itself, and does not only look a little like one: text has blanks behind its commas.
+    /// Whether a line is a valid row on its own. A blank after a separator indicates prose, so it does not count.
     func isRow(_ line: ArraySlice<UInt8>) -> Bool {
         var column = 0
         for field in fields(line) {
@@ -57,22 +57,22 @@ struct CSVLayout: Sendable {
     }
 }
 
-/// The first lines of a CSV, until they tell its layout.
+/// Buffers the first lines of a CSV file to detect its layout.
 ///
-/// - `sep=;` names the separator; otherwise it is the one by which the header makes sense.
-/// - The header may have titles above it, in rows with one field each.
-/// - Without a header, a list is read if its first row leaves no doubt where the name is.
+/// - `sep=;` declares the separator. Otherwise the separator that yields a valid header is used.
+/// - Title rows with one field each may precede the header.
+/// - A file without a header is accepted if the name column is unambiguous in its first row.
 struct CSVOpening: Sendable {
     struct Result {
         var layout: CSVLayout
-        /// Lines that were taken and are rows.
+        /// Buffered lines that are data rows.
         var rows: [LineSplitter.Line]
     }
 
     private var separators = [UInt8(ascii: ","), UInt8(ascii: ";"), UInt8(ascii: "\t")]
     private var lines: [LineSplitter.Line] = []
 
-    /// Takes the next line, and tells the layout once it is known.
+    /// Adds a line. Returns the layout once it is known.
     mutating func take(_ line: LineSplitter.Line) throws(ImportError) -> Result? {
         if lines.isEmpty, let declared = Self.declaredSeparator(line.bytes) {
             separators = [declared]
@@ -89,10 +89,10 @@ struct CSVOpening: Sendable {
         return lines.count < ImportLimits.openingLines ? nil : try finish()
     }
 
-    /// No header has come: the lines are rows, or this is no list of users.
+    /// Decides the layout when no regular header was found. Throws if the file is not a list of users.
     func finish() throws(ImportError) -> Result {
         guard let first = lines.first else { throw .noNames("it is empty") }
-        // A quotation mark in the header that is never closed.
+        // Accept a header with an unclosed quotation mark.
         for separator in separators {
             if let layout = try header(first.bytes, separator) {
                 return Result(layout: layout, rows: Array(lines.dropFirst()))
@@ -119,7 +119,7 @@ struct CSVOpening: Sendable {
         return plain.last
     }
 
-    /// The layout that the lines from `start` on give as one header.
+    /// The layout if the lines from `start` on form one header record.
     private func header(from start: Int) throws(ImportError) -> CSVLayout? {
         var found: CSVLayout?
         for separator in separators where isTitled(start, separator) && isOneRecord(start, separator) {
@@ -156,15 +156,15 @@ struct CSVOpening: Sendable {
         return close + 1 == last.endIndex || last[close + 1] == separator
     }
 
-    /// The layout of a list without a header, if one field of its first row must be the name. What a number means there
-    /// nobody says: account ids need a header.
+    /// The layout of a file without a header, if exactly one field of its first row can be the name. Account ids need a
+    /// header, because a number could mean anything.
     private func headless(_ line: ArraySlice<UInt8>, _ separator: UInt8) -> CSVLayout? {
         let fields = CSVFields(line, separator: separator).map { String(decoding: $0.text, as: UTF8.self) }
         let names = fields.indices.filter { index in
             ImportedField.screenName(fields[index]) != nil
                 && ImportedField.trimmed(fields[index]).flatMap { AccountID(String($0)) } == nil
         }
-        // `@name` and addresses are meant as names, whatever stands beside them.
+        // `@name` and profile URLs take precedence over other fields that could be names.
         let marked = names.filter { ImportedField.trimmed(fields[$0]).flatMap { ScreenName($0) } == nil }
         guard let name = marked.first ?? names.first, marked.count == 1 || names.count == 1 else { return nil }
         return CSVLayout(separator: separator, count: fields.count, screenName: name, accountID: nil)

@@ -1,7 +1,7 @@
-/// Reads a list of users that arrives in pieces of any size, in memory that does not grow with its length.
+/// Decodes a list of users from chunks of any size, in bounded memory.
 ///
-/// One chain for everything that people have: bytes, text (``ImportText``), lines (``LineSplitter``), records
-/// (``CSVDecoder`` or ``NDJSONDecoder``), rows (``ImportBatch``). No row gets lost on the way: each is a row or an invalid row.
+/// The stages are bytes, text (``ImportText``), lines (``LineSplitter``), records (``CSVDecoder`` or ``NDJSONDecoder``)
+/// and rows (``ImportBatch``). Every row is counted as valid or invalid.
 package struct ImportDecoder: Sendable {
     private var text = ImportText()
     private var lines = LineSplitter()
@@ -20,7 +20,7 @@ package struct ImportDecoder: Sendable {
         try read(text.decode(bytes[...]), into: &batch)
     }
 
-    /// The list has ended: adds what was waiting for more.
+    /// Decodes the buffered input at the end of the list.
     package mutating func finish(into batch: inout ImportBatch) throws(ImportError) {
         try read(text.finish(), into: &batch)
         if let last = lines.finish() { try read(last, into: &batch) }

@@ -2,12 +2,12 @@ import Checks
 
 /// A well-formed row of an import.
 package struct ImportRow: Equatable, Sendable {
-    /// From 1; a CSV's header is line 1, in a JSON array it is the index + 1.
+    /// The line number, from 1. A CSV header is line 1. In a JSON array it is the index + 1.
     package var line: Int
     package var user: UserReference
 }
 
-/// A row that is not stored, in the words of the answer.
+/// A rejected row, as listed in the response.
 package struct InvalidRow: Equatable, Sendable {
     package enum Reason: String, CaseIterable, Sendable {
         case invalidScreenName
@@ -33,7 +33,7 @@ package struct InvalidRow: Equatable, Sendable {
     }
 }
 
-/// What one part of a list gave.
+/// The valid and invalid rows of one part of a list.
 package struct ImportBatch: Equatable, Sendable {
     package var rows: [ImportRow] = []
     package var invalid: [InvalidRow] = []
@@ -66,11 +66,11 @@ package struct ImportBatch: Equatable, Sendable {
     }
 }
 
-/// A list that cannot be read at all: what it is, and what to do.
+/// Why a list cannot be read at all. The text includes advice for the user.
 package enum ImportError: Error, Equatable, Sendable {
-    /// Another kind of file, or an encoding that is not read.
+    /// An unsupported file type or encoding.
     case notText(String)
-    /// Nothing says where the names are.
+    /// The name column cannot be determined.
     case noNames(String)
 
     package var reason: String {
@@ -81,15 +81,15 @@ package enum ImportError: Error, Equatable, Sendable {
 }
 
 package enum ImportLimits {
-    /// A row of 256 columns with 255 characters, or a text of 64 KiB within quotation marks.
+    /// Maximum size of a record: 256 columns of 255 characters, or one quoted text of 64 KiB.
     package static let lineBytes = 65_536
-    /// Lines of one record: longer texts are rows behind a quotation mark that was never closed.
+    /// Maximum lines per record. Beyond it, the opening quote is treated as unclosed.
     package static let recordLines = 1000
-    /// Lines among which a CSV's header is looked for: some titles may stand above it.
+    /// Number of lines searched for a CSV header, which may follow title rows.
     static let openingLines = 5
-    /// From so many bytes the encoding is recognized: a header has a few names in Latin letters.
+    /// Bytes used to detect the encoding; enough for a header with a few Latin names.
     static let beginningBytes = 256
-    /// Of an invalid value that is shown in the answer.
+    /// Maximum length of an invalid value in the response.
     package static let shownCharacters = 64
 
     /// A refused value as an answer shows it. A valid name stays whole, so that the caller can find its user.

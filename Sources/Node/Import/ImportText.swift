@@ -1,10 +1,10 @@
-/// The first step of an import: bytes in, UTF-8 out, whatever program wrote the file.
+/// Converts the bytes of an import to UTF-8.
 ///
-/// A byte-order mark says which encoding it is; without one, UTF-16 shows itself by the zero byte of every Latin letter. All
-/// other encodings in use agree with UTF-8 in the letters of names and ids, and pass as they are.
+/// A byte-order mark determines the encoding. Without one, UTF-16 is detected by the zero byte in every Latin letter.
+/// Other encodings pass unchanged, because they match UTF-8 for the characters of names and ids.
 struct ImportText: Sendable {
     private enum Encoding {
-        /// Too little of the file is known.
+        /// Too few bytes have arrived to detect the encoding.
         case unknown(beginning: [UInt8])
         case utf8
         case utf16(UTF16Pieces)
@@ -12,7 +12,7 @@ struct ImportText: Sendable {
 
     private var encoding = Encoding.unknown(beginning: [])
 
-    /// The text of the next bytes. A character that is cut in two comes with the bytes after it.
+    /// Converts the next chunk. A character split between chunks is completed by the next call.
     mutating func decode(_ bytes: ArraySlice<UInt8>) throws(ImportError) -> ArraySlice<UInt8> {
         switch encoding {
         case .utf8: return bytes
@@ -29,7 +29,7 @@ struct ImportText: Sendable {
         }
     }
 
-    /// The rest, once there are no more bytes.
+    /// Returns the buffered text at the end of the input.
     mutating func finish() throws(ImportError) -> ArraySlice<UInt8> {
         if case .unknown(let beginning) = encoding {
             let text = try begin(with: beginning[...])
@@ -53,20 +53,20 @@ struct ImportText: Sendable {
             return try decode(start.dropFirst(2))
         }
         let zeros = start.indices.filter { start[$0] == 0 }
-        // A few are no letters' halves, but what fixed-width exports leave behind a text.
+        // A few zero bytes are padding from a fixed-width export, not UTF-16.
         guard zeros.count * 16 > start.count else {
             encoding = .utf8
             return start
         }
         let first = zeros.count { ($0 - start.startIndex).isMultiple(of: 2) }
         let second = zeros.count - first
-        // Few characters of other scripts have their zero in the other half.
+        // In UTF-16 nearly all zero bytes are in the same half of a code unit. Some non-Latin characters differ.
         guard max(first, second) > 4 * min(first, second) else { throw .notText("it is no text; save it as CSV") }
         encoding = .utf16(UTF16Pieces(isBigEndian: first > second))
         return try decode(start)
     }
 
-    /// Files that people try to import as they are, by their first bytes.
+    /// Signatures of unsupported file types that users often try to import.
     private static let foreignKinds: [(signature: [UInt8], advice: String)] = [
         ([0x50, 0x4B, 0x03, 0x04], "it is a spreadsheet or another ZIP archive; save it as CSV"),
         ([0xD0, 0xCF, 0x11, 0xE0], "it is an Excel workbook; save it as CSV"),
@@ -104,7 +104,7 @@ private struct UTF16Pieces: Sendable {
         return text[...]
     }
 
-    /// What was cut off at the end becomes a replacement character.
+    /// An incomplete final character becomes a replacement character.
     mutating func finish() -> ArraySlice<UInt8> {
         defer { (half, lead) = (nil, nil) }
         return half == nil && lead == nil ? [] : Self.replacement[...]

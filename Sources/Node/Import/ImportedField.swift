@@ -1,6 +1,6 @@
 import Checks
 
-/// Names and account ids as people have them, without what stands around them.
+/// Extracts names and account ids from the forms found in real lists.
 enum ImportedField {
     /// The account id of a row.
     enum Account: Equatable {
@@ -11,7 +11,7 @@ enum ImportedField {
 
     /// A screen name, also as `@name` or as the address of its page; `nil` for anything else.
     static func screenName(_ text: String) -> ScreenName? {
-        // Nearly all are clean.
+        // Fast path: most names need no cleaning.
         if let name = ScreenName(text) { return name }
         guard let plain = trimmed(text) else { return nil }
         return ScreenName(withoutAt(plain)) ?? pageOwner(plain)
@@ -26,7 +26,7 @@ enum ImportedField {
         let digits = plain.prefix { ("0"..."9").contains($0) }
         let rest = plain[digits.endIndex...]
         if rest.first == ".", rest.dropFirst().allSatisfy({ $0 == "0" }) {
-            // `783214.0` went through a number with 15 sure digits.
+            // `783214.0` was a floating-point number, which keeps only 15 digits reliably.
             if digits.utf8.count > 15 { return .invalid(.roundedAccountID) }
             return AccountID(String(digits)).map(Account.known) ?? .invalid(.invalidAccountID)
         }
@@ -34,12 +34,12 @@ enum ImportedField {
         return .invalid(isPower && !digits.isEmpty ? .roundedAccountID : .invalidAccountID)
     }
 
-    /// What programs write where there is no value.
+    /// Common placeholders for a missing value.
     private static let emptyWords: Set<String> = ["null", "none", "nan", "n/a", "-"]
 
-    /// Takes off blanks of all kinds, visible or not, and what keeps a spreadsheet from taking text for a number: `="123"`, `'123`.
+    /// Removes blanks, invisible characters and spreadsheet text markers (`="123"`, `'123`) around a value.
     ///
-    /// - Returns: `nil` when anything but ASCII is left: no name and no id has it, and it can take long to compare.
+    /// - Returns: `nil` if non-ASCII text remains. No name or id contains it, and comparing it can be slow.
     static func trimmed(_ text: String) -> Substring? {
         var plain = withoutBlanks(text[...])
         // The wide form of `@`, as East Asian keyboards have it.
@@ -94,17 +94,17 @@ enum ImportedField {
     private static let blueskyHosts = ["bsky.app", "www.bsky.app"]
     private static let xHosts = Set(["", "www.", "m.", "mobile."].flatMap { [$0 + "twitter.com", $0 + "x.com"] })
 
-    /// Pages of the platform itself, which look like somebody's.
+    /// Reserved paths of the platform that look like profiles.
     private static let ownPages: Set<String> = [
         "compose", "explore", "hashtag", "home", "i", "intent", "login", "messages", "notifications", "search",
         "settings", "share",
     ]
 }
 
-/// What people call a column that counts, the surest first; compared without blanks, marks and capitals.
+/// Accepted headings of a column, most specific first. Only letters are compared, ignoring case.
 struct ImportHeadings {
     private let words: [String]
-    /// How many of the words also mean a column that stands alone: others there are somebody's name.
+    /// How many of the first words count as a heading in a one-column file. There, the others are read as user names.
     private let sure: Int
 
     static let screenName = ImportHeadings(
@@ -118,7 +118,7 @@ struct ImportHeadings {
     static let accountID = ImportHeadings(
         words: ["accountid", "userid", "useridstr", "twitterid", "twitteruserid", "did"], sure: 6)
 
-    /// The column that a header names so, if any.
+    /// The index of the best matching column, if any.
     func column(in header: [CSVFields.Field]) throws(ImportError) -> Int? {
         let known = header.count == 1 ? words.prefix(sure) : words[...]
         let ranks = header.map { known.firstIndex(of: Self.folded(String(decoding: $0.text, as: UTF8.self))) }
@@ -127,7 +127,7 @@ struct ImportHeadings {
         return ranks.firstIndex(of: best)
     }
 
-    /// The member that an object names so, if any.
+    /// The value of the best matching member, if any.
     func member(of object: JSONValue) -> JSONValue? {
         object.members.compactMap { member in
             words.firstIndex(of: Self.folded(member.key.text)).map { (rank: $0, value: member.value) }

@@ -1,22 +1,22 @@
-/// Cuts text that arrives in pieces into lines, whatever their ends: `LF`, `CRLF`, or the `CR` of old Macs.
+/// Splits chunks of text into lines that end in `LF`, `CRLF` or `CR`.
 struct LineSplitter: Sendable {
-    /// A line without its end.
+    /// A line without its terminator.
     struct Line: Sendable {
-        /// From 1.
+        /// The line number, from 1.
         var number: Int
-        /// Of a line that is too long, its beginning.
+        /// The line's bytes, truncated if it is too long.
         var bytes: ArraySlice<UInt8>
         var isTooLong = false
     }
 
-    /// The beginning of a line whose end has not come, at most ``ImportLimits/lineBytes``.
+    /// The buffered start of an unfinished line, at most ``ImportLimits/lineBytes``.
     private var begun: [UInt8] = []
     private var isTooLong = false
     /// The last line ended with `CR`: an `LF` right after it belongs to that end.
     private var endedWithReturn = false
     private var count = 0
 
-    /// Takes the next line off the front of `text`; `nil` when none ends in there: then all of it is kept for later.
+    /// Removes and returns the next line of `text`. If there is no complete line, buffers the text and returns `nil`.
     mutating func next(_ text: inout ArraySlice<UInt8>) -> Line? {
         if endedWithReturn, let first = text.first {
             endedWithReturn = false
@@ -36,7 +36,7 @@ struct LineSplitter: Sendable {
         return takeBegun()
     }
 
-    /// The last line, if it has no end.
+    /// The last line, if it has no terminator.
     mutating func finish() -> Line? {
         guard !begun.isEmpty else { return nil }
         count += 1

@@ -12,7 +12,7 @@ enum NDJSONDecoder {
 }
 
 extension ImportBatch {
-    /// A row of the array `users` of a body: what it does not know is a mistake.
+    /// Validates a row of the `users` array of a JSON body. Unknown fields make it invalid.
     package mutating func judge(_ row: JSONValue, line: Int) {
         var screenName: String?
         var accountID: String?
@@ -30,7 +30,7 @@ extension ImportBatch {
         judge(screenName, accountID ?? "", line: line)
     }
 
-    /// A row of a stream, which may be another program's: what else it says is not looked at.
+    /// Validates a row of a stream. Unknown fields are ignored, because the file may come from another program.
     mutating func judge(streamed row: JSONValue, line: Int) {
         let name = row["screenName"] ?? ImportHeadings.screenName.member(of: row)
         let id = row["accountID"] ?? ImportHeadings.accountID.member(of: row)
@@ -43,10 +43,11 @@ extension ImportBatch {
 }
 
 extension JSONValue {
-    /// The text of a string, or a number exactly as it is written: many programs write ids, and names of digits, as numbers.
+    /// The text of a string, or a number exactly as it is written: many programs write ids, and names of digits, as
+    /// numbers.
     fileprivate var field: String? { kind == .number ? String(decoding: text, as: UTF8.self) : string }
 
-    /// The value as it was written; of an object or array what fits on a line of an answer.
+    /// The source text of the value. Objects and arrays are truncated for display.
     var text: ArraySlice<UInt8> {
         let start = Int(node.start)
         switch node.kind {
@@ -55,7 +56,7 @@ extension JSONValue {
         }
     }
 
-    /// As far as the bracket that closes the first one; all of it when that one lies further on.
+    /// The bytes up to the matching closing bracket, or all bytes if it is not among them.
     private func bracketed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var depth = 0
         var isText = false

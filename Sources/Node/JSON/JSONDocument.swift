@@ -1,17 +1,16 @@
-/// A parsed JSON text (RFC 8259): its bytes, and its values as one flat list in the order in which they stand.
+/// A parsed JSON text (RFC 8259): its bytes and a flat list of its values in document order.
 ///
-/// Foundation's decoder is not used at this border because it accepts or hides what must be refused: of two equal keys
-/// one wins silently, integers above 2^53 may pass through `Double`, the depth of nesting is not ours to limit, and the
-/// path of an error is lost. Here a value is a 16-byte node that points into the text, so parsing allocates one array
-/// whatever the number of rows, and a string is built only when somebody asks for it.
+/// Foundation's decoder is unsuitable for untrusted input. It accepts duplicate keys, may round integers above 2^53,
+/// has no configurable depth limit and loses the path of an error. Here a value is a 16-byte node that points into the
+/// text. Parsing allocates one array, and strings are built on demand.
 package final class JSONDocument: Sendable {
     let bytes: [UInt8]
     let nodes: [JSONNode]
 
-    /// Parses a whole text, in time linear in its length.
+    /// Parses a whole text in linear time.
     ///
-    /// - Throws: ``JSONSyntaxError`` with the first offence: anything outside the grammar, a key twice in one object,
-    ///   invalid UTF-8, an unpaired surrogate, nesting beyond ``JSONLimits/depth``, bytes after the value.
+    /// - Throws: ``JSONSyntaxError`` for the first error: bad syntax, a duplicate key, invalid UTF-8, an unpaired
+    ///   surrogate, nesting beyond ``JSONLimits/depth``, or trailing bytes.
     package init(parsing bytes: [UInt8]) throws(JSONSyntaxError) {
         self.nodes = try JSONParser.parse(bytes)
         self.bytes = bytes
@@ -28,13 +27,13 @@ struct JSONNode {
     var isEscaped: Bool
     /// Offset of the text: after the opening quote for a string.
     var start: UInt32
-    /// Bytes of the text without quotes; for an array its elements, for an object its members.
+    /// The byte length without quotes. For an array or object, the number of elements or members.
     var length: UInt32
     /// Index of the first node after this value and everything in it.
     var end: UInt32
 }
 
-/// What a JSON value can be.
+/// The type of a JSON value.
 package enum JSONKind: UInt8, Sendable {
     case null, `false`, `true`, number, string, array, object
 
@@ -53,7 +52,7 @@ package enum JSONKind: UInt8, Sendable {
 
 /// Limits of the parser.
 package enum JSONLimits {
-    /// Arrays and objects within each other: the interface promises 32.
+    /// Maximum nesting depth, as documented in the API.
     package static let depth = 32
     /// Offsets are 32 bits wide; bodies are limited far below by ``HTTPLimits``.
     package static let bytes = Int(UInt32.max)

@@ -1,5 +1,5 @@
-/// Typed reading of an object's members. A body that passed its ``JSONSchema`` reads without an error; a row that is
-/// judged on its own is read with this alone.
+/// Typed access to an object's members. It does not throw for a body that passed its ``JSONSchema``. Rows without a
+/// schema check are validated by these methods.
 package struct JSONFields: Sendable {
     package let value: JSONValue
 
@@ -74,7 +74,7 @@ package struct JSONFields: Sendable {
         return strings
     }
 
-    /// - Throws: invalid when there is a member that is none of these.
+    /// Throws if the object has a member that is not in `known`.
     package func refuseUnknown(besides known: StaticString...) throws(JSONFieldError) {
         for member in value.members where !known.contains(where: { member.key == $0 }) {
             throw JSONFieldError(.invalid, "is not a field of this body", at: JSONPath(.key(member.key.text)))

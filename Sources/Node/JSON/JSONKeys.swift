@@ -32,7 +32,7 @@ struct JSONKeys {
         return set.insert(Self.exact(nodes[key], in: input)).inserted
     }
 
-    /// Strings compare by canonical equivalence; keys are compared by code point, so each becomes its own spelling.
+    /// Spells out a non-ASCII key by code point, because `String` would compare it by canonical equivalence.
     private static func exact(_ node: JSONNode, in input: UnsafeBufferPointer<UInt8>) -> String {
         let text = JSONText.decoded(node, in: input)
         guard text.utf8.contains(where: { $0 >= 0x80 }) else { return text }
@@ -40,7 +40,7 @@ struct JSONKeys {
     }
 }
 
-/// Turning the text between quotes into what it stands for. The text has been checked by the parser.
+/// Unescapes and compares string literals that the parser has validated.
 enum JSONText {
     static func decoded(_ node: JSONNode, in input: UnsafeBufferPointer<UInt8>) -> String {
         let text = UnsafeBufferPointer(rebasing: input[Int(node.start)..<Int(node.start + node.length)])
@@ -107,7 +107,7 @@ enum JSONText {
 }
 
 extension StringProtocol {
-    /// Whether both have the same bytes. `==` takes quadratic time when a text has thousands of combining marks in a row,
-    /// because it sorts them first: what a stranger wrote is compared with this, or checked to be short or ASCII before.
+    /// Whether both strings have the same bytes. `==` sorts combining marks, which takes quadratic time for long runs
+    /// of them. Compare untrusted text with this method, or first check that it is short or ASCII.
     package func isExactly(_ other: some StringProtocol) -> Bool { utf8.elementsEqual(other.utf8) }
 }

@@ -18,8 +18,8 @@ package struct JSONNumber: Equatable, Sendable {
         return normal.digits == "0" ? "0" : normal.sign + normal.digits + "e" + String(normal.exponent)
     }
 
-    /// The value as sign, digits without zeros at either end, and a power of ten: exact whatever the length, in time
-    /// linear in it, because a stranger writes the number.
+    /// The exact value as a sign, digits without leading or trailing zeros, and a power of ten. It must take linear
+    /// time, because the input is untrusted.
     private var normalized: (sign: String, digits: String, exponent: Int) {
         let bytes = Array(text.utf8)
         let mantissa = bytes.prefix { $0 | 0x20 != UInt8(ascii: "e") }
@@ -36,7 +36,7 @@ package struct JSONNumber: Equatable, Sendable {
         )
     }
 
-    /// An exponent beyond `Int` is beyond any use as well; clamped, so that equal spellings stay equal.
+    /// Parses an exponent and clamps it to avoid overflow.
     private static func exponent(_ written: ArraySlice<UInt8>) -> Int {
         let limit = 1 << 40
         guard !written.isEmpty else { return 0 }

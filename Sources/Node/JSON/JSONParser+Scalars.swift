@@ -26,7 +26,7 @@ extension JSONParser {
         guard position > start else { throw failure(position < input.count ? .invalidNumber : .unexpectedEnd) }
     }
 
-    /// The position is after the opening quote. Eight bytes are looked at together as long as they are plain.
+    /// Parses a string, starting after its opening quote. Plain text is scanned eight bytes at a time.
     mutating func string() throws(JSONSyntaxError) {
         let start = position
         var isEscaped = false

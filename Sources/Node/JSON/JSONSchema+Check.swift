@@ -60,7 +60,7 @@ extension JSONSchema {
         }
     }
 
-    /// What may stand there, for the one whose string was refused where something else could stand too.
+    /// Describes the accepted values, for the error message of a `oneOf` schema.
     private var allowance: String {
         if case .string(let rule) = self { rule.meaning } else { expectation }
     }

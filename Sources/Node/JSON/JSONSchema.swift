@@ -1,6 +1,6 @@
-/// What a body must look like. One description checks bodies and is published in `/openapi.json`.
+/// The schema of a request body. It is used both for validation and in `/openapi.json`.
 package indirect enum JSONSchema: Sendable {
-    /// Judged elsewhere, row by row.
+    /// Any value; the route validates it row by row.
     case any(described: JSONShape)
     case boolean
     case integer(ClosedRange<Int>)
@@ -8,7 +8,7 @@ package indirect enum JSONSchema: Sendable {
     case string(JSONStringRule)
     case array(of: JSONSchema, count: ClosedRange<Int>)
     case object([JSONProperty])
-    /// The first alternative whose type fits judges the value.
+    /// The value is validated against the first alternative of its JSON type.
     case oneOf([JSONSchema])
 }
 
@@ -28,9 +28,9 @@ package struct JSONProperty: Sendable {
     }
 }
 
-/// What a string must be, beyond being a string.
+/// A constraint on a string value.
 package struct JSONStringRule: Sendable {
-    /// In words, for the one whose string was refused: "1 to 15 of A-Z a-z 0-9 _".
+    /// The constraint in words, for error messages: "1 to 15 of A-Z a-z 0-9 _".
     package var meaning: String
     /// For the OpenAPI document.
     package var pattern: String?
@@ -57,7 +57,7 @@ package struct JSONStringRule: Sendable {
     }
 }
 
-/// The shape of a value that is judged elsewhere, for the OpenAPI document only.
+/// The shape of a value that its route validates, for the OpenAPI document only.
 package struct JSONShape: Sendable {
     package var schema: JSONSchema?
 
@@ -65,10 +65,10 @@ package struct JSONShape: Sendable {
     package static func described(as schema: JSONSchema) -> JSONShape { JSONShape(schema: schema) }
 }
 
-/// A body that is JSON and yet not what was asked for.
+/// Valid JSON that does not match the schema.
 package struct JSONFieldError: Error, Equatable, Sendable {
     package enum Kind: Sendable {
-        /// Not the JSON type that belongs there; `400`.
+        /// The wrong JSON type; `400`.
         case wrongType
         /// Missing, unknown or out of range; `422`.
         case invalid

@@ -17,7 +17,7 @@ package struct JSONSyntaxError: Error, Equatable, Sendable {
     package var reason: Reason
     /// Bytes from the beginning of the text.
     package var offset: Int
-    /// Where in the structure, as far as it was open.
+    /// The path of the value that was being parsed.
     package var path = JSONPath()
 
     func within(_ component: JSONPath.Component) -> JSONSyntaxError {
@@ -27,9 +27,9 @@ package struct JSONSyntaxError: Error, Equatable, Sendable {
     }
 }
 
-/// The place of a value: `users[3].screenName`.
+/// The path of a value, such as `users[3].screenName`.
 ///
-/// Built outwards while an error unwinds, so that it costs nothing when there is none.
+/// It is built while an error unwinds, so valid input pays nothing for it.
 package struct JSONPath: Equatable, Sendable, CustomStringConvertible {
     package enum Component: Equatable, Sendable {
         case key(String)

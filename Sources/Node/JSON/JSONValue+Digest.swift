@@ -1,8 +1,7 @@
 import Cryptography
 
 extension JSONValue {
-    /// SHA-256 of what the value *is*: white space, the order of keys, escapes and the spelling of numbers do not
-    /// matter. Two bodies with equal digests are the same body as parsed JSON.
+    /// SHA-256 of the canonical form. White space, key order, escapes and the spelling of numbers do not affect it.
     package var canonicalDigest: [UInt8] {
         var writer = JSONWriter()
         write(canonicallyTo: &writer)

@@ -42,7 +42,7 @@ package struct JSONValue: Sendable {
         return JSONElements(document: document, position: index + 1, remaining: holds)
     }
 
-    /// The members of an object in the order in which they stand; empty for anything else.
+    /// The members of an object in document order; empty for other types.
     package var members: JSONMembers {
         let holds = node.kind == .object ? Int(node.length) : 0
         return JSONMembers(document: document, position: index + 1, remaining: holds)
@@ -64,7 +64,7 @@ extension JSONDocument {
     func key(at index: Int, equals key: StaticString) -> Bool {
         let node = nodes[index]
         if node.isEscaped {
-            // A byte is written with at most six (`\u0041`): a long key is none of ours, and is not decoded each time.
+            // An escape takes at most six bytes (`\u0041`). A longer key cannot match, so skip decoding it.
             guard Int(node.length) <= 6 * key.utf8CodeUnitCount else { return false }
             return bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }.isExactly("\(key)")
         }

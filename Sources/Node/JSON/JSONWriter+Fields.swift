@@ -21,7 +21,7 @@ extension JSONWriter {
         value(flag)
     }
 
-    /// Leaves the field out when there is nothing to say.
+    /// Omits the field if the value is `nil`.
     package mutating func field(_ name: StaticString, ifPresent text: String?) {
         if let text { field(name, text) }
     }
@@ -30,7 +30,7 @@ extension JSONWriter {
         if let number { field(name, number) }
     }
 
-    /// Writes `null` when there is nothing to say.
+    /// Writes `null` if the value is `nil`.
     package mutating func field(_ name: StaticString, orNull text: String?) {
         key(name)
         if let text { value(text) } else { null() }

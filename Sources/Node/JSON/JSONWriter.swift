@@ -15,7 +15,7 @@ package struct JSONWriter: Sendable {
         bytes.reserveCapacity(capacity)
     }
 
-    /// Hands over what was written and begins anew; a comma is owed if a value was written before.
+    /// Returns and clears the written bytes. The comma state is kept, so writing can continue.
     package mutating func takeBytes() -> [UInt8] {
         defer { bytes.removeAll(keepingCapacity: true) }
         return bytes
@@ -42,7 +42,7 @@ package struct JSONWriter: Sendable {
         needsComma = false
     }
 
-    /// A key that is not known when the program is written.
+    /// Writes a key that is known only at run time, with escaping.
     package mutating func key(named name: String) {
         comma()
         quoted(name)
@@ -88,14 +88,14 @@ package struct JSONWriter: Sendable {
         needsComma = true
     }
 
-    /// JSON that has been written elsewhere, taken over as it is.
+    /// Appends already encoded JSON.
     package mutating func raw(_ json: some Collection<UInt8>) {
         comma()
         bytes.append(contentsOf: json)
         needsComma = true
     }
 
-    /// A line of NDJSON ends: the next value owes no comma.
+    /// Ends a line of NDJSON.
     package mutating func endLine() {
         bytes.append(UInt8(ascii: "\n"))
         needsComma = false

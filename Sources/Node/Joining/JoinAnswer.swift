@@ -2,29 +2,29 @@ import Coordinator
 import Cryptography
 import Foundation
 
-/// What a newcomer is answered.
+/// The response to a join request.
 package struct JoinAnswer: Codable, Hashable, Sendable {
-    /// Why not; nothing else is set then.
+    /// The reason for a refusal. If it is set, `cluster`, `certificate` and `registry` are `nil`.
     package var refusal: String?
-    /// The refusal has nothing to do with the newcomer: it is worth asking again.
+    /// Whether the refusal is temporary, so that a retry may succeed.
     package var isTemporary: Bool?
     package var cluster: String?
-    /// Its certificate, DER, base64url.
+    /// The new node's certificate: DER in base64url.
     package var certificate: String?
-    /// The registry's image, base64url: members, keys, and the replica of group 0 that it is to be.
+    /// The registry image in base64url. It includes the members, the keys and the new node's registry replica.
     package var registry: String?
 }
 
 extension JoinAnswer {
-    /// What a newcomer that was taken in begins with.
+    /// The initial state of an admitted node.
     package struct Welcome: Sendable {
-        /// The registry, and its bytes as they came.
+        /// The registry, decoded from `image`.
         package let registry: Registry
         package let image: [UInt8]
         package let certificate: Certificate
     }
 
-    /// Reads what came over a join link; `nil` for what no node answers.
+    /// Decodes a response; `nil` if it is malformed.
     package init?(encoded bytes: [UInt8]) {
         guard let answer = JSONDocument.decode(JoinAnswer.self, from: bytes) else { return nil }
         self = answer
@@ -32,9 +32,9 @@ extension JoinAnswer {
 
     package func encoded() throws -> [UInt8] { Array(try JSONEncoder().encode(self)) }
 
-    /// `nil` when it was not taken in.
+    /// The decoded state; `nil` if the node was refused.
     ///
-    /// - Throws: what is wrong with the registry or the certificate that it was given.
+    /// - Throws: if the registry or the certificate cannot be decoded.
     package func welcome() throws -> Welcome? {
         guard let image = registry.flatMap(Base64URL.decode), let bytes = certificate.flatMap(Base64URL.decode) else {
             return nil

@@ -2,14 +2,14 @@ import Coordinator
 import Cryptography
 import Foundation
 
-/// Answers newcomers: the token is judged by the registry; then this node signs.
+/// Handles join requests. The registry checks the token, then this node issues the certificate.
 package struct JoinDesk: Sendable {
-    /// Asks the registry; `nil` while the node is just starting.
+    /// Sends requests to the registry; `nil` while the node is starting.
     private let performer: (any RequestPerforming)?
 
     package init(performer: (any RequestPerforming)?) { self.performer = performer }
 
-    /// - Parameter key: the public key that the newcomer's link has proven, as `SubjectPublicKeyInfo`.
+    /// - Parameter key: the public key proved in the TLS handshake, as `SubjectPublicKeyInfo`.
     package func answer(_ bytes: [UInt8], key: [UInt8]?) async -> [UInt8] {
         let answer: JoinAnswer
         do { answer = try await admit(bytes, key) } catch {
@@ -20,7 +20,7 @@ package struct JoinDesk: Sendable {
 
     private func admit(_ bytes: [UInt8], _ shown: [UInt8]?) async throws -> JoinAnswer {
         let request = try JoinRequest(encoded: bytes)
-        // Before the token is spent: whoever becomes a member can be given its certificate.
+        // Parse the key before spending the token, so that every admitted node can get a certificate.
         guard let key = try? shown.map({ try PublicKey(der: $0) }) else { throw JoinRefusal.keyless }
         let image: [UInt8]
         switch try await join(request.newcomer(with: key.fingerprint)) {

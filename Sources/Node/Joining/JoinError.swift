@@ -1,10 +1,10 @@
-/// Why a newcomer got no answer.
+/// Why a join request got no answer.
 package enum JoinError: Error, Equatable, CustomStringConvertible {
     /// No address was given.
     case noAddress
-    /// Nobody answered at any of the addresses; with what the last one said.
+    /// No address was reachable. Carries the last error.
     case unreachable(String)
-    /// Whoever answered is not of the token's cluster.
+    /// The node's authority does not match the token's fingerprint.
     case otherAuthority
     /// The node closed the connection without an answer: it is busy or shutting down. Worth another attempt.
     case noAnswer

@@ -1,6 +1,6 @@
 import Checks
 
-/// Lets newcomers in: so many links of one source a minute, and so many requests at once. Pure: the time is given.
+/// Limits join connections per source and minute, and concurrent join requests. The caller supplies the time.
 struct JoinGate: Sendable {
     private static let policy = TokenBucket.Policy(capacity: PeerLimits.joinsPerMinute, windowMilliseconds: 60_000)
 
@@ -8,12 +8,12 @@ struct JoinGate: Sendable {
     private var requests = Places<ObjectIdentifier, Source>(
         limit: PeerLimits.joinsAtOnce, share: PeerLimits.joinsAtOncePerSource)
 
-    /// Whether another link from there may begin its handshake.
+    /// Whether `source` may start another handshake.
     mutating func mayGreet(_ source: Source, at milliseconds: Int64) -> Bool {
         sources.take(source, policy: Self.policy, at: milliseconds).isAllowed
     }
 
-    /// Whether a request may be answered now; it must ``leave(_:)`` then. Whoever only keeps a link open takes no place.
+    /// Takes a slot for a request; call ``leave(_:)`` afterwards. A connection without a request takes no slot.
     mutating func enter(_ request: ObjectIdentifier, from source: Source) -> Bool {
         guard requests.enter(request, of: source) == .free else { return false }
         requests.set(request, isIdle: false)

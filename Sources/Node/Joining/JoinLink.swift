@@ -1,6 +1,6 @@
 import NIOCore
 
-/// The serving side of a join link: one request, one answer, and the end.
+/// The server side of a join connection, which carries one request and one response.
 final class JoinLink: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
@@ -8,7 +8,7 @@ final class JoinLink: ChannelInboundHandler {
     private let asked: (any Channel, [UInt8]) -> Void
     private var hasAsked = false
 
-    /// - Parameter asked: called with the request; whoever answers closes the connection.
+    /// - Parameter asked: called with the request. It must answer and close the connection.
     init(metrics: PeerMetrics, asked: @escaping (any Channel, [UInt8]) -> Void) {
         self.metrics = metrics
         self.asked = asked

@@ -1,11 +1,11 @@
 import Coordinator
 
-/// Why a newcomer is not taken in, in a sentence for its operator.
+/// Why a join was refused, as a sentence for the operator.
 package struct JoinRefusal: Error, Equatable, CustomStringConvertible {
-    /// What came is no request, or asks for what no member may have.
+    /// The request cannot be decoded or has an invalid field.
     package static let malformed = JoinRefusal("the request is malformed")
 
-    /// The link shows no certificate, or one whose key cannot be read.
+    /// The connection has no client certificate, or its key cannot be parsed.
     package static let keyless = JoinRefusal("the connection does not prove that the newcomer holds a key")
 
     package let description: String
@@ -17,7 +17,7 @@ package struct JoinRefusal: Error, Equatable, CustomStringConvertible {
         self.isTemporary = isTemporary
     }
 
-    /// What the registry says.
+    /// Converts a refusal of the registry.
     init(_ refusal: Refusal) {
         let isTemporary =
             if case .unavailable = refusal { true } else if case .timeout = refusal { true } else { false }

@@ -2,7 +2,7 @@ import Coordinator
 import Foundation
 import HashRing
 
-/// What a newcomer asks, as JSON: it is sent once in a node's life.
+/// A node's request to join the cluster, sent as JSON.
 package struct JoinRequest: Codable, Hashable, Sendable {
     package var node: String
     package var name: String
@@ -14,12 +14,12 @@ package struct JoinRequest: Codable, Hashable, Sendable {
     package var hosts: [String]
     /// The secret of its token, base64url.
     package var secret: String
-    /// The newest version of commands that its program applies; left out by the first programs, which apply 1.
+    /// The newest command version that the node can apply. Old programs omit it, which means 1.
     package var stateVersion: UInt32?
 }
 
 extension JoinRequest {
-    /// What a node asks that is started so.
+    /// Builds the request from the node's configuration.
     init(_ configuration: NodeConfiguration, node: NodeID, token: JoinToken) {
         self.init(
             node: node.description, name: configuration.name, http: configuration.advertisedHTTP.description,
@@ -28,7 +28,7 @@ extension JoinRequest {
             stateVersion: StateVersion.newest)
     }
 
-    /// Reads what came over a join link, and nothing more: see ``newcomer(with:)``.
+    /// Decodes a request. ``newcomer(with:)`` validates it.
     package init(encoded bytes: [UInt8]) throws(JoinRefusal) {
         guard let request = JSONDocument.decode(JoinRequest.self, from: bytes) else { throw .malformed }
         self = request
@@ -36,10 +36,10 @@ extension JoinRequest {
 
     package func encoded() throws -> [UInt8] { Array(try JSONEncoder().encode(self)) }
 
-    /// Who asks to be a member. Whoever sends this may have no token at all, and what is taken in stays in the registry of
-    /// every node: everything in it has a bound.
+    /// Validates the request. Every field is bounded, because the sender is not authenticated yet and accepted values
+    /// are stored in every node's registry.
     ///
-    /// - Parameter key: the fingerprint of the key that its link has proven.
+    /// - Parameter key: the fingerprint of the key proved in the TLS handshake.
     package func newcomer(with key: [UInt8]) throws(JoinRefusal) -> Newcomer {
         guard let node = NodeID(node), let secret = Base64URL.decode(secret),
             Registry.Member.isName(name), Self.isAddress(http), Self.isAddress(peer),
@@ -51,24 +51,24 @@ extension JoinRequest {
             tokenDigest: Digests.sha256(secret), stateVersion: stateVersion ?? 1)
     }
 
-    /// A host and a port, in the one spelling that is written.
+    /// Whether `text` is a `HOST:PORT` in canonical form.
     private static func isAddress(_ text: String) -> Bool {
         guard let address = HostPort(text) else { return false }
         return address.description == text && isHost(address.host)
     }
 
-    /// What a certificate can hold for a name: visible ASCII (RFC 5280, 4.2.1.6).
+    /// Whether a certificate can hold the name: visible ASCII (RFC 5280, 4.2.1.6).
     private static func isHost(_ text: String) -> Bool {
         PeerLimits.hostBytes.contains(text.utf8.count) && text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     }
 }
 
 extension JSONDocument {
-    /// More than any field's name has.
+    /// Maximum key length; longer than any field name.
     private static let longestKey = 32
 
-    /// Has Foundation's decoder read an object that is no body of a call. It keeps the keys in a dictionary, and a long key of
-    /// combining marks takes seconds to hash: an object with such a key is none.
+    /// Decodes an untrusted object with Foundation's decoder. Long keys are rejected first, because that decoder hashes
+    /// keys and a long run of combining marks takes seconds.
     static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) -> Value? {
         guard let root = try? JSONDocument(parsing: bytes).root,
             root.members.allSatisfy({ $0.key.text.utf8.count <= longestKey })

@@ -1,8 +1,8 @@
-/// What a newcomer is given, besides an address: how to recognise the cluster, and a secret that lets it in once.
+/// A join token: a fingerprint that identifies the cluster, and a secret that admits a new node.
 ///
-/// Written `dmcheck-join-` and, in base64url, a version byte, the SHA-256 of the authority's certificate, and the secret.
+/// Its text form is `dmcheck-join-` followed by base64url of a version byte, the fingerprint and the secret.
 package struct JoinToken: Hashable, Sendable {
-    /// Bytes of the fingerprint (SHA-256) and of the secret: neither can be guessed.
+    /// Length of the fingerprint and of the secret.
     package static let partBytes = 32
 
     /// SHA-256 of the authority's certificate in DER.
@@ -12,19 +12,20 @@ package struct JoinToken: Hashable, Sendable {
 
     private static let head = "dmcheck-join-"
     private static let version: UInt8 = 1
-    /// More than any token has.
+    /// Maximum text length; longer than any valid token.
     private static let longestText = 128
 
-    /// A token for a cluster; `nil` when a part has not ``partBytes``.
+    /// Creates a token; `nil` unless both parts have ``partBytes`` bytes.
     ///
-    /// - Parameter secret: random bytes; apply and simulation have no randomness of their own, so they are given.
+    /// - Parameter secret: random bytes. The caller supplies them, because state machines and the simulation are
+    ///   deterministic.
     package init?(authorityFingerprint: [UInt8], secret: [UInt8]) {
         guard authorityFingerprint.count == Self.partBytes, secret.count == Self.partBytes else { return nil }
         self.authorityFingerprint = authorityFingerprint
         self.secret = secret
     }
 
-    /// Reads the text form, and only the one that ``text`` writes.
+    /// Parses the canonical form that ``text`` produces.
     package init?(_ text: String) {
         guard text.utf8.count <= Self.longestText, text.hasPrefix(Self.head),
             let bytes = Base64URL.decode(String(text.dropFirst(Self.head.count))),
@@ -34,7 +35,7 @@ package struct JoinToken: Hashable, Sendable {
             authorityFingerprint: Array(bytes[1...Self.partBytes]), secret: Array(bytes.suffix(Self.partBytes)))
     }
 
-    /// As it is handed to the operator, who hands it to the newcomer.
+    /// The text form, including the secret.
     package var text: String { Self.head + Base64URL.encode([Self.version] + authorityFingerprint + secret) }
 
     /// SHA-256 of the secret: what the registry keeps and compares.
@@ -42,6 +43,6 @@ package struct JoinToken: Hashable, Sendable {
 }
 
 extension JoinToken: CustomStringConvertible {
-    /// Never the secret: descriptions end up in logs.
+    /// Omits the secret, because descriptions end up in logs.
     package var description: String { "\(Self.head)…" }
 }

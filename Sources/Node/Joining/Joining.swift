@@ -8,20 +8,19 @@ import NIOSSL
     import Foundation
 #endif
 
-/// The newcomer's side of joining: one question over a link on which the other side has proven who it is, and this one that it
-/// holds its key.
+/// The client side of joining. It sends one request over TLS, after the server has proved that it belongs to the
+/// cluster and the client that it holds its key.
 package enum Joining {
-    /// The name that a newcomer asks for, by which the node knows not to expect a certificate. Reserved never to exist
-    /// (RFC 2606).
+    /// The SNI name that marks a join connection, which has no member certificate. It is a reserved name (RFC 2606).
     static let serverName = "join.dmcheck.invalid"
 
-    /// Asks one of the addresses after the other until one answers.
+    /// Tries the addresses in order until one answers.
     ///
     /// - Parameters:
-    ///   - authorityFingerprint: SHA-256 of the certificate to which the other side's must lead.
-    ///   - certificate: with the newcomer's key; who has signed it does not matter.
-    ///   - request: up to ``PeerLimits/joinRequestBytes``; it is sent only after that was verified.
-    /// - Throws: ``JoinError``, the most telling one of all addresses.
+    ///   - authorityFingerprint: SHA-256 of the authority certificate that must have issued the server's.
+    ///   - certificate: a certificate for this node's key, with any signer.
+    ///   - request: up to ``PeerLimits/joinRequestBytes``; sent only after the server is verified.
+    /// - Throws: the most informative ``JoinError`` of all addresses.
     package static func ask(
         addresses: [HostPort], authorityFingerprint: [UInt8], certificate: NodeCertificate, request: [UInt8],
         limits: PeerLimits = PeerLimits(),
@@ -43,7 +42,7 @@ package enum Joining {
 }
 
 extension JoinError {
-    /// Which of several is worth telling.
+    /// Ranks errors by how informative they are.
     fileprivate var weight: Int {
         switch self {
         case .noAddress: 0
@@ -77,7 +76,7 @@ private struct Link {
             for try await answer in inbound { return Array(answer.readableBytesView) }
             return [UInt8]?.none
         }
-        // It has one by now: the connection's end decides it too.
+        // The promise is complete by now, because closing the connection fails it.
         do {
             try await verdict.futureResult.get()
         } catch let error as JoinError {
@@ -91,7 +90,7 @@ private struct Link {
         return answer
     }
 
-    /// What kept a connection from being made, for people.
+    /// A readable description of a connection error.
     private static func reason(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:

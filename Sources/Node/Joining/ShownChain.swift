@@ -2,11 +2,11 @@ import Cryptography
 import Foundation
 import NIOSSL
 
-/// The certificates that the other side of a join link shows: its own first.
+/// The certificate chain that the server of a join connection presents, leaf first.
 struct ShownChain: Sendable {
     private let certificates: [Certificate]
 
-    /// What cannot be read is left out.
+    /// Skips certificates that cannot be parsed.
     init(_ chain: [NIOSSLCertificate]) {
         certificates = chain.compactMap { shown in
             guard let bytes = try? shown.toDERBytes() else { return nil }
@@ -14,9 +14,8 @@ struct ShownChain: Sendable {
         }
     }
 
-    /// Whether the authority of this fingerprint is among them and has issued the first, which is valid now.
-    ///
-    /// The fingerprint makes the authority's certificate as good as one that was here before.
+    /// Whether the chain contains the authority with this fingerprint, and that authority issued a currently valid
+    /// leaf. The fingerprint serves as the trust anchor.
     func leads(to fingerprint: [UInt8]) -> Bool {
         guard let leaf = certificates.first,
             let authority = certificates.dropFirst().first(where: { $0.fingerprint == fingerprint })

@@ -1,7 +1,7 @@
 import Coordinator
 import Metrics
 
-/// Members and shards as gauges, as the node that is scraped sees them: without a majority too, for that is when they matter.
+/// Gauges for members and shards from this node's local view. They work without a majority, when they matter most.
 struct ClusterGauges: Sendable {
     private let withoutLeader: Gauge
     private let underReplicated: Gauge
@@ -37,7 +37,7 @@ struct ClusterGauges: Sendable {
         clockOffset.record(Double(own.clockOffsetMilliseconds) / 1000)
     }
 
-    /// What is not known is left out: a zero would be an alarm.
+    /// Records the node's own gauges. Unknown values are omitted, because a zero would trigger an alert.
     func show(_ figures: NodeFigures) {
         func record(_ value: Double?, _ label: String, _ dimensions: [(String, String)] = []) {
             guard let value else { return }

@@ -1,7 +1,7 @@
 import HTTPTypes
 import Metrics
 
-/// Figures of the HTTP face by route: how often, with which status, and how long.
+/// Response counts and latencies per route.
 struct HTTPMetrics: Sendable {
     private struct Figures: Sendable {
         var time: Timer
@@ -27,7 +27,7 @@ struct HTTPMetrics: Sendable {
         unrouted = figures("any", "none")
     }
 
-    /// - Parameter position: the route's, in the table.
+    /// - Parameter position: the route's index in the table.
     func answered(position: Int?, status: Int, after time: Duration) {
         let figures = position.map { byRoute[$0] } ?? unrouted
         figures.time.recordNanoseconds(

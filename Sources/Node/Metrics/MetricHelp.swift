@@ -1,6 +1,6 @@
-/// What each metric says, in its `# HELP` line.
+/// The `# HELP` text of each metric.
 enum MetricHelp {
-    /// `nil` for a metric that is not a node's own.
+    /// Returns `nil` for an unknown metric.
     static func text(of metric: String) -> String? { texts[metric] }
 
     private static let texts = [

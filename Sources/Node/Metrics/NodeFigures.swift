@@ -14,22 +14,22 @@ import Cryptography
     import Darwin
 #endif
 
-/// What a node knows of itself alone, read when somebody scrapes it: its certificates and the disk under its folder.
+/// A node's local statistics, read at each scrape: certificate expiry and disk space.
 struct NodeFigures: Sendable {
-    /// The node's id as text: by it the node finds itself among the members.
+    /// The node's id, used to find it in the member list.
     var node: String
-    /// When the certificate ends that clients are shown, in seconds since 1970.
+    /// Expiry of the HTTP port's certificate, in seconds since 1970.
     var clientsCertificateEnds: Double?
-    /// When the one ends that peers are shown, in seconds since 1970; it is replaced while the node runs.
+    /// Expiry of the peer port's certificate, in seconds since 1970.
     var peersCertificateEnds: Double?
     /// The disk that holds the data folder.
     var disk: Disk?
 
-    /// What a file system has for this process, in bytes.
+    /// File system space, in bytes.
     struct Disk: Sendable {
-        /// What may still be written without special rights.
+        /// Space available to an unprivileged user.
         var free: Double
-        /// All of it.
+        /// Total size.
         var size: Double
 
         init?(under path: String) {
@@ -40,7 +40,7 @@ struct NodeFigures: Sendable {
         }
     }
 
-    /// Reads them anew each time; the certificate in the folder is the one that clients and peers are shown.
+    /// Returns a function that reads the current values from the data folder.
     static func source(of folder: DataFolder, node: String) -> @Sendable () -> NodeFigures {
         {
             let end = certificateEnd(in: folder)

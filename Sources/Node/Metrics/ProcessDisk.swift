@@ -4,9 +4,9 @@
     import Foundation
 #endif
 
-/// What the system says that this process had written to disks.
+/// The kernel's disk statistics for this process.
 enum ProcessDisk {
-    /// Bytes handed to storage since the process started; 0 where the system does not say.
+    /// Bytes written to storage since the process started; 0 if unavailable.
     static func bytesWritten() -> Int64 {
         guard let text = try? String(contentsOfFile: "/proc/self/io", encoding: .utf8) else { return 0 }
         for line in text.split(separator: "\n") where line.hasPrefix("write_bytes: ") {

@@ -1,11 +1,10 @@
 import Metrics
 import Synchronization
 
-/// Keeps every metric of the process and writes them in the Prometheus text format: the backend of swift-metrics.
+/// The swift-metrics backend. It stores all metrics of the process and writes them in the Prometheus text format.
 ///
-/// A series is a label with its dimensions. Their number is bounded: beyond the limit a new series goes uncounted and
-/// `dmcheck_metrics_series_dropped_total` says so, since a dimension that takes its values from the outside would
-/// otherwise grow without end.
+/// A series is a label with its dimensions. The number of series is limited, so that dimension values from outside
+/// cannot exhaust memory. Further series are dropped and counted in `dmcheck_metrics_series_dropped_total`.
 package final class PrometheusRegistry: MetricsFactory {
     /// A node has a few hundred series; with histograms some thousand lines.
     package static let seriesLimit = 4096
@@ -25,7 +24,7 @@ package final class PrometheusRegistry: MetricsFactory {
         var dropped: Int64 = 0
     }
 
-    /// One of the few locks: held to find or make a series, and to list them; not to count.
+    /// Locked to find, create or list series. Recording a value does not take this lock.
     private let state = Mutex(State())
 
     package init() {}

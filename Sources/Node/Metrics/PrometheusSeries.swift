@@ -88,7 +88,7 @@ final class HistogramSeries: RecorderHandler, TimerHandler, PrometheusSeries {
 
 /// Bounds of buckets.
 enum HistogramBuckets {
-    /// From what a read of memory takes to the longest long poll.
+    /// Latencies, from an in-memory read to the longest long poll.
     static let seconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 40]
     /// Counts and bytes, by powers of four.
     static let sizes = [1.0, 4, 16, 64, 256, 1024, 4096, 16384, 65536, 262_144, 1_048_576]

@@ -3,7 +3,7 @@ import Coordinator
 import Metrics
 import Synchronization
 
-/// The state of the whole cluster as gauges, and what the node's stores have done as counters, brought up to date when somebody scrapes them.
+/// Gauges for the cluster's totals and counters for this node's storage, updated at each scrape.
 struct StateGauges: Sendable {
     private let users: Gauge
     private let leases: Gauge
@@ -47,9 +47,8 @@ struct StateGauges: Sendable {
         for figure in store { figure.counter.rise(to: figures[keyPath: figure.total]) }
     }
 
-    /// A counter of what is counted elsewhere: it follows the total. Two scrapes at once may tell it in either order.
-    ///
-    /// One of the few locks: held for a comparison.
+    /// A counter that mirrors an external total. It never decreases, because concurrent scrapes can report out of
+    /// order.
     private final class Following: Sendable {
         private let counter: Counter
         private let last = Mutex<Int64>(0)

@@ -1,79 +1,80 @@
 import NIOCore
 
-/// Every bound of the network between nodes, and where it comes from. A test may shorten the times.
+/// The limits of the peer network. Timeouts are variables so that tests can shorten them.
 package struct PeerLimits: Sendable {
     /// A frame's largest payload: the largest messages are an append of up to a megabyte of entries and an image of the
     /// registry; 8 MiB leaves room and takes a gigabit link less than a tenth of a second.
     package static let frameBytes = 8 << 20
-    /// Frames that wait for one peer: a second of the busiest node's messages.
+    /// Maximum frames queued for one peer: one second of traffic from a busy node.
     package static let queuedFrames = 16_384
-    /// Bytes that wait for one peer: two of the largest frames.
+    /// Maximum bytes queued for one peer: two of the largest frames.
     package static let queuedBytes = 16 << 20
     /// Bytes handed to the connection at once: one write, a few TLS records.
     static let batchBytes = 256 << 10
-    /// Beyond this many bytes in the connection the queue fills instead; the same again is let out below half.
+    /// High-water mark of a link's write buffer. Above it frames stay queued; writing resumes below half of it.
     static let writeBufferBytes = 1 << 20
 
     /// A datagram's largest payload: it fits any path's MTU, tunnels included.
     package static let datagramBytes = 1400
-    /// Datagrams that wait to be sent, or for a name to be resolved: a round of gossip to every node of a large cluster.
+    /// Datagrams that wait to be sent, or for a name to be resolved: a round of gossip to every node of a large
+    /// cluster.
     package static let queuedDatagrams = 1024
-    /// How long an address found for a name counts: containers that move get another within seconds.
+    /// Lifetime of a cached DNS result. It is short because containers change addresses within seconds.
     static let addressLifetime = TimeAmount.seconds(10)
     /// Names remembered: more than a cluster has nodes.
     static let rememberedNames = 1024
 
-    /// Connections that have not yet said who they are. Half of them are kept for the addresses of members: 128 handshakes at
-    /// once are what a restart of a large cluster needs.
+    /// Maximum number of unauthenticated connections. Half are reserved for members' addresses, because the restart of
+    /// a large cluster needs 128 concurrent handshakes.
     static let unidentifiedConnections = 512
-    /// Listening sockets' queue, as the system usually caps it.
+    /// The listen backlog; a common system limit.
     static let backlog: Int32 = 256
-    /// Ports tried when the system chooses one: TCP's choice may be taken for UDP.
+    /// Bind attempts with port 0. The port that the system picks for TCP may be in use for UDP.
     static let portAttempts = 16
 
-    /// A newcomer's request.
+    /// Maximum size of a join request.
     package static let joinRequestBytes = 64 << 10
-    /// The longest name that DNS knows; gossip takes no longer one either.
+    /// Length of a host name. DNS and gossip have the same limit.
     static let hostBytes = 1...253
-    /// What the ring takes: a member's share against the others'.
+    /// The member weights that the hash ring accepts.
     static let weights = 1...1000
     /// Names and addresses in a certificate, besides the loopback's: a machine has few.
     static let certificateHosts = 8
-    /// Newcomers that are answered at once; each may take a commit of the registry.
+    /// Maximum concurrent join requests. Each may need a registry commit.
     static let joinsAtOnce = 8
-    /// Of these, requests of one source: several nodes may be started on one machine.
+    /// Concurrent join requests per source. Several nodes may start on one machine.
     static let joinsAtOncePerSource = 4
-    /// Join links of one source a minute: enough for a whole cluster on one machine, few enough that handshakes cost nothing.
+    /// Join connections per source and minute. It allows a whole cluster on one machine and bounds the handshake cost.
     static let joinsPerMinute = 60
     /// Sources of join links that are remembered.
     static let joinSources = 1024
 
-    /// A file's header.
+    /// Maximum size of a file's header.
     package static let fileHeaderBytes = 64 << 10
     /// Bytes of a file in one frame.
     static let fileChunkBytes = 256 << 10
     /// The largest file: a thousand times the shard of a usual cluster.
     static let fileBytes: Int64 = 1 << 40
-    /// Files on their way out, and files on their way in: a node's disk serves its clients first.
+    /// Concurrent file transfers in each direction. It is low to leave disk bandwidth for clients.
     static let filesAtOnce = 1
-    /// Bytes of a file a second: half of what a gigabit link carries, so that the other half is for the work.
+    /// Rate limit of a file transfer: half of a gigabit link, which leaves the rest for normal traffic.
     package static let fileBytesPerSecond = 64 << 20
 
-    /// How often a link with nothing to say says so.
+    /// Keep-alive interval.
     package var ping = TimeAmount.milliseconds(500)
-    /// How long a link may be silent before it is given up: four pings. Whoever waits for an answer of a node that stands
-    /// still waits that long; its groups have elected another leader by then.
+    /// Idle timeout of a link: four keep-alives. Calls to a paused node fail after this time. Its groups have elected
+    /// new leaders by then.
     package var silence = TimeAmount.seconds(2)
-    /// From the first packet to the welcome of the other side.
+    /// Timeout from the start of a dial to the peer's welcome frame.
     package var dialing = TimeAmount.seconds(3)
-    /// How long an incoming connection has to say who it is, and a newcomer to ask.
+    /// Timeout for an incoming connection to authenticate, or to send its join request.
     package var introduction = TimeAmount.seconds(10)
-    /// How long the answer to a newcomer may take: several elections.
+    /// Timeout for the answer to a join request; long enough for several elections.
     package var joinAnswer = TimeAmount.seconds(30)
-    /// How long a file may make no progress: a large one takes this long to reach the disk at its end.
+    /// Timeout for a file transfer without progress. The final sync of a large file can take this long.
     package var fileStall = TimeAmount.seconds(60)
 
-    /// Places for connections that have not said who they are; fewer where the system grants few files.
+    /// Slots for unauthenticated connections; reduced if the open file limit is low.
     package var unidentified = unidentifiedConnections
 
     package init() {}

@@ -1,22 +1,22 @@
 import Metrics
 
-/// What the network between nodes counts.
+/// Metrics of the peer network.
 package struct PeerMetrics: Sendable {
-    /// Why a connection was refused before it said anything.
+    /// Why a connection was refused.
     enum Refusal: String, CaseIterable {
         /// No certificate, or one whose key the other side does not hold.
         case certificate
-        /// A certificate that names another cluster, or nobody.
+        /// The certificate names another cluster or no node.
         case cluster
         /// Another node than the one that was dialled, or this node itself.
         case node
-        /// Another key than that of the member that it says to be, or no member.
+        /// The node is not a member, or its key does not match.
         case member
-        /// Neither a link nor a file.
+        /// The negotiated protocol is neither link nor file.
         case use
         /// Too many at once, or too many from one source.
         case busy
-        /// It took too long to say who it is.
+        /// The peer did not authenticate in time.
         case late
     }
 
@@ -24,11 +24,11 @@ package struct PeerMetrics: Sendable {
     enum FrameFault: String, CaseIterable {
         /// Longer than the limit: garbage, or another protocol.
         case long
-        /// The connection ended within it.
+        /// The connection closed in the middle of a frame.
         case truncated
-        /// What the connection's side has no business to send.
+        /// The protocol does not allow this frame here.
         case unexpected
-        /// The bytes do not authenticate.
+        /// A TLS record failed authentication.
         case forged
     }
 
@@ -36,7 +36,7 @@ package struct PeerMetrics: Sendable {
     enum Drop: String, CaseIterable {
         /// There is no link to the peer, or no address for the name.
         case unreachable
-        /// Too much waits already.
+        /// The queue is full.
         case full
         /// Larger than the limit, or empty.
         case size

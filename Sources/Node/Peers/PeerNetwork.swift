@@ -5,23 +5,23 @@ import NIOCore
 import ServiceLifecycle
 import Synchronization
 
-/// The network between nodes: links, datagrams, files, and newcomers.
+/// The network between nodes: links, datagrams, file transfers and join requests. Payloads are opaque to it.
 ///
-/// Each node dials every other for what *it* sends, so that between two nodes there are two connections of one direction
-/// each: no tie to break, and a connection that ends says at once who is unreachable in which direction.
+/// Each node dials every other node for sending, so a pair of nodes has two one-way connections. This needs no
+/// tie-breaking, and a closed connection shows which direction has failed.
 ///
-/// What is sent is opaque here. Create it, ``start(_:)`` it, then run it as a service that ends after those which send.
+/// Call ``start(_:)``, then run it as a service that stops after the services that use it.
 package final class PeerNetwork: Service {
     private let listen: HostPort
     private let inbox: Inbox
     private let switchboard: Switchboard
     private let metrics: PeerMetrics
-    /// For each peer that is dialled what waits for it. One of the few locks: held for a look-up.
+    /// The address and send queue of each peer.
     private let peers = Mutex<[NodeID: (address: HostPort, queue: FrameQueue)]>([:])
 
     /// - Parameters:
-    ///   - listen: TCP and UDP take the same port; 0 lets the system choose.
-    ///   - inbox: the folder into which files come; unfinished ones of an earlier run are deleted there.
+    ///   - listen: the address for both TCP and UDP; port 0 lets the system choose.
+    ///   - inbox: the folder for received files. Partial files of an earlier run are deleted.
     package init(
         identity: NodeID, cluster: String, listen: HostPort, certificates: PeerCertificates, inbox: String,
         eventLoopGroup: any EventLoopGroup, logger: Logger, metrics: any MetricsFactory,
@@ -35,17 +35,17 @@ package final class PeerNetwork: Service {
             loop: eventLoopGroup.next(), metrics: self.metrics, logger: logger)
     }
 
-    /// Listens. To be called once, before ``run()``; from now on everything is told to `events`.
+    /// Starts listening and reporting to `events`. Call it once, before ``run()``.
     ///
-    /// - Returns: the port that was taken.
-    /// - Throws: what the system says when it cannot be.
+    /// - Returns: the bound port.
+    /// - Throws: if the inbox cannot be created or the port cannot be bound.
     package func start(_ events: any PeerEvents) async throws -> Int {
         try inbox.prepare()
         return try await switchboard.start(events, at: listen)
     }
 
-    /// Dials these nodes, and keeps dialling those that cannot be reached; drops the links to all others, and the connections
-    /// of nodes that ``PeerEvents/admits(_:key:)`` admits no more.
+    /// Sets the peers to dial and redial. Closes links to all others, and connections from nodes that
+    /// ``PeerEvents/admits(_:key:)`` now rejects.
     package func setPeers(_ wanted: [NodeID: HostPort]) {
         peers.withLock { peers in
             var next: [NodeID: (address: HostPort, queue: FrameQueue)] = [:]
@@ -63,18 +63,18 @@ package final class PeerNetwork: Service {
         }
     }
 
-    /// Where peers that cannot be reached are looked for besides; ``PeerEvents/found(_:at:)`` is told of those that answer.
+    /// Sets additional addresses to probe for unreachable peers. Results go to ``PeerEvents/found(_:at:)``.
     package func look(at addresses: [HostPort]) {
         switchboard.onLoop { $0.look(at: addresses) }
     }
 
-    /// Sends a frame, in order with the others to this node. Never blocks: without a link, or with too much waiting, the frame is
+    /// Queues a frame for ordered delivery. It never blocks: if the link is down or the queue is full, the frame is
     /// dropped and counted.
     ///
-    /// - Returns: whether it is on its way: then it arrives, or ``PeerEvents/disconnected(from:)`` is told afterwards.
+    /// - Returns: whether the frame was queued. If so, it arrives or ``PeerEvents/disconnected(from:)`` follows.
     @discardableResult
     package func send(_ frame: [UInt8], to node: NodeID) -> Bool {
-        // An empty frame is the link's own sign of life.
+        // Empty frames are reserved for keep-alives.
         guard (1...PeerLimits.frameBytes).contains(frame.count) else { return dropped(.size) }
         guard let queue = peers.withLock({ $0[node]?.queue }) else { return dropped(.unreachable) }
         switch queue.put(frame, bytes: frame.count) {
@@ -91,8 +91,8 @@ package final class PeerNetwork: Service {
         return false
     }
 
-    /// Sends a datagram of up to ``PeerLimits/datagramBytes``. Never blocks; a host name is looked up in the background, and its
-    /// address remembered for a while.
+    /// Sends a datagram of up to ``PeerLimits/datagramBytes``. Never blocks; a host name is looked up in the
+    /// background, and its address remembered for a while.
     package func sendDatagram(_ bytes: [UInt8], to address: HostPort) {
         guard (1...PeerLimits.datagramBytes).contains(bytes.count) else { return metrics.droppedDatagrams(.size) }
         switch switchboard.outbox.put((bytes, address), bytes: bytes.count) {
@@ -103,10 +103,9 @@ package final class PeerNetwork: Service {
         }
     }
 
-    /// Sends a file over a connection of its own, slow enough to leave room for the links.
+    /// Sends a file over a separate, rate-limited connection. Returns once the receiver has synced and delivered it.
     ///
-    /// - Returns: once the receiver has it whole and synced and has told its node.
-    /// - Throws: ``FileTransferError``; nothing of the file is left at the receiver then, unless only its acknowledgement was lost.
+    /// - Throws: ``FileTransferError``. The receiver then keeps nothing, unless only the acknowledgement was lost.
     package func sendFile(header: [UInt8], path: String, to name: NodeName) async throws(FileTransferError) {
         guard let sender = sender(to: name) else { throw .unreachable("it is no peer") }
         try await sender.send(header: header, path: path)
@@ -117,7 +116,7 @@ package final class PeerNetwork: Service {
         return FileSender(switchboard: switchboard, node: node, address: address)
     }
 
-    /// New handshakes use these; the connections that are open stay.
+    /// Uses these certificates for new handshakes. Open connections are not affected.
     package func renew(_ certificates: PeerCertificates) {
         switchboard.onLoop { $0.renew(certificates) }
     }

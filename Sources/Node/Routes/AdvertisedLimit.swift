@@ -1,6 +1,6 @@
 import Checks
 
-/// A limit as it is advertised (N9): each number measured or derived, and how.
+/// An entry of `GET /v1/limits`: a limit and how it was measured or derived (requirement N9).
 struct AdvertisedLimit: Sendable {
     var name: String
     var value: Int

@@ -3,8 +3,8 @@ import HTTPTypes
 import HashRing
 import NIOCore
 
-/// What `dmcheck backup` puts together: the manifest from any node, each shard in pieces from the node that leads it. Whoever is
-/// asked passes these calls on like any other, so that an operator's token goes to no node but those that the operator named.
+/// The endpoints of `dmcheck backup`. Any node serves the manifest, and each shard's leader serves its snapshot. The
+/// calls are forwarded as usual, so the command sends its token only to addresses that the operator gave.
 extension Endpoints {
     var backups: [Route] {
         [
@@ -56,7 +56,7 @@ extension Endpoints {
         }
     }
 
-    /// The shard of the call, once this node leads it; there is no stale answer to that.
+    /// Returns the call's shard after confirming that this node leads it. This is never a stale read.
     private func shardLedHere(_ call: Call) async throws -> ShardID {
         let shard = try call.shard()
         _ = try await environment.performer.perform(.backUp(call.caller, shard)).get()

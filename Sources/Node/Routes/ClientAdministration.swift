@@ -2,7 +2,7 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// What operators do with clients.
+/// Operator endpoints for managing clients.
 extension Endpoints {
     var clientAdministration: [Route] {
         [
@@ -54,7 +54,7 @@ extension Endpoints {
         ]
     }
 
-    /// The answer is the client as it is afterwards.
+    /// Performs the request and answers with the updated client.
     private func administer(_ request: Request, _ call: Call) async throws -> Answer {
         var response = try await perform(request)
         if case .done = response { response = try await perform(.client(call.caller, call.client())) }

@@ -2,7 +2,7 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// What a client does with itself: register, look, unregister.
+/// Endpoints to register, show and unregister a client.
 extension Endpoints {
     var clients: [Route] {
         [

@@ -2,7 +2,7 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// What the cluster is, does and can do.
+/// Endpoints for the cluster's status, statistics and limits.
 extension Endpoints {
     var cluster: [Route] {
         [
@@ -41,7 +41,7 @@ extension Endpoints {
         ]
     }
 
-    /// Totals with the rates since they were last asked for.
+    /// The cluster's totals and recent rates.
     func statistics(_ caller: Caller) async throws -> StatisticsReport {
         let response = try await perform(.statistics(caller))
         guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }

@@ -1,8 +1,8 @@
 import Checks
 import Coordinator
 
-/// The calls of the interface, grouped by concept in the files of this folder. Each decodes and validates, hands one
-/// request to the coordinator, and encodes what came back; none decides anything.
+/// The API endpoints, grouped by topic in the files of this folder. A handler validates its input, sends a request to
+/// the coordinator and encodes the response. The coordinator makes all decisions.
 package struct Endpoints: Sendable {
     let environment: HTTPEnvironment
     let rates = RateMeter()
@@ -31,16 +31,16 @@ package struct Endpoints: Sendable {
         return read
     }
 
-    /// The coordinator answered something else than this call asks for: a bug, answered `500`.
+    /// The coordinator's response does not match the request. This is a bug and gives `500`.
     struct UnexpectedResponse: Error, CustomStringConvertible {
         let response: Response
         var description: String { "unexpected response: \(response)" }
     }
 }
 
-/// How the calls of this folder read what many of them share.
+/// Parameters that several routes share.
 extension Call {
-    /// The part of a listing that is asked for.
+    /// The requested page of a listing.
     var page: PageRequest {
         PageRequest(cursor: query["cursor"].flatMap { Base64URL.decode($0) }, limit: query.integer("limit") ?? 100)
     }
@@ -62,7 +62,7 @@ extension JSONFields {
         try optionalString("service").flatMap { ServiceName($0) } ?? .dmcheck
     }
 
-    /// Service and priority of what is to be marked.
+    /// The `service` and `priority` fields.
     func marking() throws(JSONFieldError) -> Marking {
         Marking(service: try service(), lane: try optionalString("priority").flatMap { Lane(name: $0) } ?? .normal)
     }
@@ -84,7 +84,7 @@ extension Answer {
         }
     }
 
-    /// A listing that is at hand as a whole, cut into pages; the cursor is how many came before.
+    /// One page of an in-memory list. The cursor is an offset.
     static func listing<Item>(
         all items: [Item], _ page: PageRequest, _ write: (Item, inout JSONWriter) -> Void
     ) throws(Problem) -> Answer {

@@ -4,7 +4,7 @@ import HTTPTypes
 import HummingbirdCore
 import NIOCore
 
-/// Everything, streamed page by page: the next page is asked for when the peer has taken the one before.
+/// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
 extension Endpoints {
     var exports: [Route] {
         [
@@ -23,7 +23,7 @@ extension Endpoints {
     private func export(_ call: Call) async throws -> Answer {
         let isCSV = call.query["format"] == "csv"
         let service = call.query.service
-        // The bound that comes with the first page goes for those after it, which are read when the header has left.
+        // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
         let stale = StaleRead.current
         let first = try await exportPage(call.caller, service, after: nil)
         return .stream(isCSV ? "text/csv; charset=utf-8" : "application/x-ndjson") { writer in

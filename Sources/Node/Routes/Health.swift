@@ -2,7 +2,7 @@ import Coordinator
 import Cryptography
 import HTTPTypes
 
-/// Whether the node runs and serves, and what it measures.
+/// Endpoints for health, readiness, the authority, metrics and the dashboard.
 extension Endpoints {
     var health: [Route] {
         [
@@ -64,7 +64,7 @@ extension Endpoints {
                 problems: [.unauthenticated, .forbidden], perform: dashboard),
         ]
     }
-    /// A scrape is answered also when a shard is not: with what was known last.
+    /// Refreshes the gauges. If a shard is unavailable, they keep their last values and the scrape still succeeds.
     private func bringUpToDate(for caller: Caller) async {
         async let statistics = try? perform(.statistics(caller))
         async let cluster = try? perform(.cluster(caller, digest: false))

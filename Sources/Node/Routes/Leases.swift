@@ -58,8 +58,8 @@ extension Endpoints {
             "how long to wait for the first bucket, 0 if not given"),
     ])
 
-    /// The lease that the path names. A text that no node can have made is asked of the coordinator all the same: it
-    /// authenticates the caller and counts the fault.
+    /// Parses the lease id in the path. For a malformed id, the coordinator still authenticates the caller and counts
+    /// the fault.
     func lease(of call: Call) async throws -> LeaseID {
         if let lease = LeaseID(call.parameters[0]) { return lease }
         _ = try await perform(.unknownLease(call.caller))
@@ -89,14 +89,14 @@ extension Endpoints {
         return answer.with("Retry-After", String(seconds))
     }
 
-    /// A wait that was cut short has had no effect: the caller may ask another node at once.
+    /// Waits for work. An interrupted poll has no effect, so the client can retry on another node at once.
     private func longPoll(_ call: Call, _ order: LeaseOrder) async throws -> Response {
         let performer = environment.performer
         let (result, madeRoom) = await environment.longPolls.wait(for: call.caller, from: call.peer.source) {
             await whilePeerListens { await performer.perform(.lease(call.caller, order)) }
         }
         if madeRoom, case .answered(.failure(.timeout(.notApplied))) = result {
-            // What is there now, without waiting.
+            // The poll was evicted. Ask once more without waiting.
             var now = order
             now.waitSeconds = 0
             return try await perform(.lease(call.caller, now))
@@ -109,7 +109,7 @@ extension Endpoints {
         return try result.get()
     }
 
-    /// 1 to 64 visible ASCII characters. Whoever sends a bad one must still be who it says.
+    /// Parses the key: 1 to 64 visible ASCII characters. An invalid key is reported only after authentication.
     private func idempotencyKey(_ call: Call, _ fields: JSONFields) throws -> Reservation.Key? {
         guard let key = call.headers[.idempotencyKey] else { return nil }
         guard (1...64).contains(key.utf8.count), key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {

@@ -3,8 +3,8 @@ import Coordinator
 import HTTPTypes
 import HashRing
 
-/// Who belongs to the cluster and which node holds what. Each of these calls begins something that goes on by itself and is
-/// answered `202`; how far it is stands in `/v1/cluster`.
+/// Endpoints for membership and shard placement. Drain, remove and move answer `202` and continue in the background;
+/// `/v1/cluster` shows their progress.
 extension Endpoints {
     var nodes: [Route] {
         [
@@ -69,7 +69,7 @@ extension Endpoints {
         guard case .done = response else { throw UnexpectedResponse(response: response) }
     }
 
-    /// The secret is made where the token is registered; the text adds whom a newcomer may believe.
+    /// The coordinator generates and registers the secret. This adds the authority's fingerprint.
     @Sendable
     private func createJoinToken(_ call: Call) async throws -> Answer {
         let fields = try call.fields()
@@ -87,7 +87,7 @@ extension Endpoints {
 }
 
 extension Call {
-    /// The name of a node; what is too long for one names none.
+    /// The node name in the path. An overlong name gives `404`.
     fileprivate func nodeName() throws(MalformedCall) -> String {
         try parameter(0, "a node's name has at most \(Endpoints.longestNodeName) characters") {
             $0.unicodeScalars.count <= Endpoints.longestNodeName ? $0 : nil

@@ -3,7 +3,7 @@ import Coordinator
 import HTTPTypes
 import Logging
 
-/// Who may run the cluster. These calls are also what the owner of a node's data folder may make there without a token.
+/// Endpoints for managing operators. The data folder's Unix socket also serves them, without a token.
 extension Endpoints {
     var operators: [Route] {
         [

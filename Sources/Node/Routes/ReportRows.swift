@@ -1,6 +1,6 @@
 import Checks
 
-/// The rows of a report, judged by their form: those that go on to apply, and those that are rejected here.
+/// Validates the format of a report's rows. Valid rows go to the shard; the others are rejected here.
 struct ReportRows {
     struct Rejected {
         var index: Int
@@ -13,7 +13,7 @@ struct ReportRows {
     private(set) var rows: [ReportedResult] = []
     /// Rows that are objects with the fields and types of a result, whatever their values.
     private(set) var wellFormed = 0
-    /// For each row that goes on, where it stood.
+    /// The original index of each valid row.
     private var positions: [Int] = []
     private var rejectedHere: [Rejected] = []
     private var count = 0
@@ -43,7 +43,7 @@ struct ReportRows {
         positions.append(count)
     }
 
-    /// Where the first malformed row is wrong, as a path.
+    /// The path of the first malformed field.
     var firstFault: String? {
         rejectedHere.first { $0.field != nil }.flatMap { row in row.field.map { "results[\(row.index)].\($0)" } }
     }
@@ -53,7 +53,7 @@ struct ReportRows {
         rejectedHere.append(Rejected(index: count, screenName: shown, reason: reason, field: field))
     }
 
-    /// All rejected rows in the order in which they stood.
+    /// The rows rejected here or by the shard, in their original order.
     func rejected(with receipt: ReportReceipt) -> [Rejected] {
         let later = receipt.rejected.compactMap { rejected in
             positions.indices.contains(rejected.row)
@@ -83,7 +83,7 @@ struct ReportRow {
         .optional("note", .string(.length(0...HTTPLimits.noteBytes))),
     ])
 
-    /// One pass over the members; `nil` for anything that is not of the shape, and then `fault` is the field, if it is one.
+    /// Parses a row in one pass. Returns `nil` if it is malformed, and sets `fault` if a known field is the cause.
     init?(_ value: JSONValue, fault: inout String?) {
         guard value.kind == .object else { return nil }
         var screenName: String?

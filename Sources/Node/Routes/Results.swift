@@ -2,7 +2,7 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// Reporting what was found.
+/// The endpoint for reporting results.
 extension Endpoints {
     var results: [Route] {
         [

@@ -72,8 +72,7 @@ extension Endpoints {
             ])),
     ])
 
-    /// What is named, and nothing else: it is merged where the settings are, so that of two calls at once none undoes the
-    /// other's.
+    /// Collects only the given fields. The registry merges them, so concurrent changes do not overwrite each other.
     private static func change(_ fields: JSONFields) throws(JSONFieldError) -> SettingsChange {
         var change = SettingsChange()
         change.enrollment = try fields.optionalString("enrollment").flatMap { ClusterSettings.Enrollment(rawValue: $0) }

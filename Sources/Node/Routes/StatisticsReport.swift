@@ -2,14 +2,14 @@ import Checks
 import Coordinator
 import Synchronization
 
-/// What the node's stores have done since it started (N7).
+/// Storage counters since the node started (requirement N7).
 package struct StoreFigures: Sendable {
     package var statements: Int64
     /// Rows written, changed and deleted.
     package var rows: Int64
     package var bytesWritten: Int64
     package var fsyncs: Int64
-    /// Results that its shards have stored: what the other figures are shared out among.
+    /// Results stored by this node's shards; the divisor of the per-user figures.
     package var results: Int64
 
     package init(
@@ -50,15 +50,13 @@ struct StatisticsReport: Sendable {
             "oldestWaitingSeconds", JSONWriter.seconds(since: totals.tasks.oldestWaiting, now: now))
     }
 
-    /// By each user whose result this node has stored since it started; 0 as long as there is none.
+    /// Divides `figure` by the results stored since the node started; 0 if there are none.
     func perUser(_ figure: Int64) -> Double {
         store.results == 0 ? 0 : Double(figure) / Double(store.results)
     }
 }
 
-/// Makes rates from totals that are asked for now and then.
-///
-/// One of the few locks: held for a comparison.
+/// Computes rates from totals sampled at irregular times.
 final class RateMeter: Sendable {
     struct Rate: Sendable {
         var grantsPerSecond = 0.0
@@ -76,7 +74,8 @@ final class RateMeter: Sendable {
         var rate = Rate()
     }
 
-    /// Two samples closer than this give the rate before: several dashboards must not shorten each other's window.
+    /// Minimum sampling interval in milliseconds. Earlier calls get the previous rate, so that several dashboards do
+    /// not shorten each other's interval.
     private static let window: Int64 = 1000
     private let state = Mutex(State())
 

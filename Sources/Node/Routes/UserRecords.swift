@@ -2,7 +2,7 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// One user: what is known, what happened, and its deletion.
+/// Endpoints for one user: record, events and deletion.
 extension Endpoints {
     var userRecords: [Route] {
         [

@@ -88,7 +88,7 @@ extension Endpoints {
                 var batch = ImportBatch()
                 for try await chunk in stream.chunks {
                     var chunk = chunk
-                    // A chunk is as large as what had arrived: in pieces, so that no batch is more than a request may carry.
+                    // A chunk can be large. Decode it in pieces to keep each batch within the request limit.
                     while let piece = chunk.readBytes(length: min(chunk.readableBytes, HTTPLimits.importPiece)),
                         !piece.isEmpty
                     {
@@ -114,7 +114,7 @@ extension Endpoints {
         }
     }
 
-    /// An empty batch is stored, too: it finds out whether the caller may and the service exists.
+    /// Stores a batch. An empty one is sent too, to check the caller's permission and that the service exists.
     private func store(_ batch: ImportBatch, _ call: Call, _ marking: Marking?) async throws -> UserTally {
         let response = try await perform(
             .addUsers(
@@ -125,7 +125,7 @@ extension Endpoints {
     }
 }
 
-/// What an import has come to so far.
+/// The running totals of an import.
 struct ImportTally {
     private var counts = UserTally()
     private var invalidCount = 0

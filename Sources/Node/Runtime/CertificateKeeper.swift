@@ -4,18 +4,18 @@ import Foundation
 import Logging
 import ServiceLifecycle
 
-/// Keeps the node's certificate as its registry wants it: of the present authority, from the moment at which that changes, and
-/// renewed long before it ends. The founding node's own copy of the authority's key goes once the registry has it.
+/// Renews the node's certificate when the authority changes, and well before it expires. On the founding node, also
+/// deletes `ca.key` once the registry stores the key.
 struct CertificateKeeper: Service {
     let folder: DataFolder
     let node: String
     let network: ClusterNetwork
-    /// What clients are shown; `nil` for plain HTTP.
+    /// The certificate of the HTTP port; `nil` for plain HTTP.
     let served: ServedCertificate?
     let advertise: String
     let logger: Logger
 
-    /// Often enough for a certificate that is renewed a month before it ends, and for one that clients need for a day.
+    /// Check interval. Renewal starts a month before expiry, and a cross-certificate lasts a day.
     private static let interval = Duration.seconds(3600)
 
     func run() async throws {
@@ -42,7 +42,7 @@ struct CertificateKeeper: Service {
             var contents = try certificates.load(now: now)
         else { return }
         if contents.authorityKey != nil {
-            // From here on the registry keeps it.
+            // The registry stores the key now.
             try certificates.removeAuthorityKey()
             contents.authorityKey = nil
         }
@@ -60,7 +60,7 @@ struct CertificateKeeper: Service {
     }
 }
 
-/// Ends when the task is cancelled or the services are to stop.
+/// Runs `body`, and cancels it on graceful shutdown.
 func cancelWhenGracefulShutdown(_ body: @escaping @Sendable () async -> Void) async {
     await withTaskGroup(of: Void.self) { group in
         group.addTask { await body() }

@@ -1,13 +1,13 @@
 import Coordinator
 
-/// Checkpoints shard files in the background, one at a time, so that the log can be compacted and a restart is short.
+/// Checkpoints shard files in the background, one at a time, so that the log can be compacted and restarts are fast.
 ///
-/// A shard is due when it applied ``entriesPerCheckpoint`` entries, or any at all in the last ``interval``: an idle node does
-/// nothing, and so no fsync.
+/// A shard is due after ``entriesPerCheckpoint`` entries, or every ``roundsUntilDue`` rounds if it applied any. An idle
+/// node therefore does no fsync.
 struct Checkpointer: Sendable {
-    /// Entries that a restart would have to replay at most: about a tenth of a second of applying.
+    /// The backlog that triggers a checkpoint. Replaying it takes about a tenth of a second.
     static let entriesPerCheckpoint = 4000
-    /// How often the appliers are looked at.
+    /// The length of a round.
     static let interval = Duration.seconds(1)
     /// Rounds after which a shard with anything applied is checkpointed, however little.
     static let roundsUntilDue = 10
@@ -18,7 +18,7 @@ struct Checkpointer: Sendable {
 
     /// Runs until the task is cancelled.
     ///
-    /// - Throws: what the store says when the log's file cannot be checkpointed.
+    /// - Throws: a store error if the log's file cannot be checkpointed.
     func run() async throws {
         var rounds = 0
         while (try? await clock.sleep(until: clock.now().monotonic + Self.interval)) != nil {

@@ -8,28 +8,28 @@ import NIOCore
 import Synchronization
 import Wire
 
-/// Between the network and the coordinator: frames become messages, datagrams are opened, files become snapshots, newcomers
-/// become members, and the other way round. Decides nothing.
+/// The adapter between the peer network and the coordinator. It encodes and decodes messages, seals and opens
+/// datagrams, and routes snapshots, forwarded calls and join requests.
 final class ClusterNetwork: PeerEvents, Sendable {
-    /// What a frame carries, by its first byte.
+    /// The frame type, stored in the first byte.
     private enum Channel: UInt8 {
         case message = 0
-        /// A call that belongs to this node, its answer, and that nobody waits for it any more.
+        /// A forwarded call, its answer and its cancellation.
         case call, answer, cancel
     }
 
     private struct State {
-        /// Whom this node talks to, and by which keys it knows them.
+        /// The admitted peers, with their addresses and keys.
         var known: [NodeID: KnownPeer] = [:]
-        /// Where members are looked for besides.
+        /// Additional addresses to probe for members.
         var places: [HostPort] = []
         var seal: DatagramSeal?
         var registry: Registry?
         var post: (@Sendable (Input) -> Void)?
         var performer: (any RequestPerforming)?
-        /// Told why this node must not go on.
+        /// Stops the node with a fatal error.
         var fail: (@Sendable (any Error) -> Void)?
-        /// A member has let this process in.
+        /// Whether any member has accepted a link from this process.
         var wasAdmitted = false
         /// The members that say that this node was removed.
         var removedBy: Set<NodeID> = []
@@ -38,10 +38,10 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     let peers: PeerNetwork
     let calls: ForwardedCalls
-    /// Says that the cluster has another authority, or that clients need other certificates to believe it.
+    /// Signals that the node's certificate should be checked, for example after the authority has changed.
     let authorityChanges: AsyncStream<Void>
     private let authorityChange: AsyncStream<Void>.Continuation
-    /// Members' addresses that the operator has named.
+    /// The `--join` addresses.
     private let named: [HostPort]
     private let identity: NodeID
     private let cluster: String
@@ -70,7 +70,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         if let registry { adopt(registry.secrets) }
     }
 
-    /// From now on what comes in goes to `post`.
+    /// Connects the coordinator. Incoming events go to `post`.
     func connect(
         _ performer: any RequestPerforming, fail: @escaping @Sendable (any Error) -> Void,
         _ post: @escaping @Sendable (Input) -> Void
@@ -82,12 +82,12 @@ final class ClusterNetwork: PeerEvents, Sendable {
         }
     }
 
-    /// Whoever answers requests here; `nil` while the node is just starting.
+    /// The request handler; `nil` during start and after shutdown.
     var performer: (any RequestPerforming)? { state.withLock { $0.performer } }
 
     private func post(_ input: Input) { state.withLock { $0.post }?(input) }
 
-    // MARK: Out
+    // MARK: Sending
 
     func carryOut(_ effect: Effect) {
         switch effect {
@@ -103,7 +103,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         }
     }
 
-    /// - Returns: whether it is on its way; ``disconnected(from:)`` is called if it does not get there.
+    /// - Returns: whether the frame was queued. If it is lost later, ``disconnected(from:)`` is called.
     @discardableResult
     private func send(_ channel: Channel, _ body: [UInt8], to node: NodeID) -> Bool {
         peers.send([channel.rawValue] + body, to: node)
@@ -114,7 +114,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         if let sealed { peers.sendDatagram(sealed, to: HostPort(host: address.host, port: Int(address.port))) }
     }
 
-    /// What to seal gossip with, who certifies, and where members have been.
+    /// Applies a new registry: gossip keys, authority and the members' former addresses.
     private func follow(_ registry: Registry) {
         let former = registry.members.filter { $0.node != identity }.flatMap(\.formerPeers).compactMap(HostPort.init)
         let places = named + former.filter { !named.contains($0) }
@@ -134,7 +134,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         }
     }
 
-    /// Has ``authorityChanges`` say so.
+    /// Requests a certificate check through ``authorityChanges``.
     func lookAtCertificate() { authorityChange.yield() }
 
     private func adopt(_ secrets: ClusterSecrets) {
@@ -158,7 +158,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
             try await peers.sendFile(header: header, path: path, to: name)
             return true
         } catch FileTransferError.busy {
-            // Another node is just sending it something; consensus asks again.
+            // Another transfer is in progress. Raft retries later.
             return false
         } catch {
             logger.warning("a snapshot could not be sent", metadata: ["node": "\(name)", "error": "\(error)"])
@@ -168,7 +168,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     // MARK: Calls
 
-    /// Passes a client's call on to the node that leads what it is about.
+    /// Forwards a client's call to another node.
     func forward(_ call: ForwardedCall, to name: NodeName) async -> ForwardedAnswer {
         let bytes = call.encoded()
         return await calls.passOn(to: name, within: call.patience) { [self] id in
@@ -184,7 +184,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         return send(channel, body, to: node)
     }
 
-    // MARK: In
+    // MARK: Receiving
 
     func connected(to node: NodeID) {
         state.withLock { $0.wasAdmitted = true }
@@ -240,7 +240,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         }
     }
 
-    /// The members of this node's registry, and for as long as that is old those whom a member has named.
+    /// Admits the members in this node's registry and, while it is outdated, peers that a member has reported.
     func admits(_ node: NodeID, key: [UInt8]) -> Bool {
         state.withLock { state in !state.isClosed && state.known[node]?.key == key }
     }
@@ -251,18 +251,19 @@ final class ClusterNetwork: PeerEvents, Sendable {
         post(.found(node, at: place))
     }
 
-    /// Whether there are other members, and none of them has let this process in.
+    /// Whether the cluster has other members, but none has accepted a link from this process yet.
     var isCutOff: Bool {
         state.withLock { state in !state.wasAdmitted && (state.registry?.members.count ?? 0) > 1 }
     }
 
     func hasRemoved(_ node: NodeID) -> Bool { state.withLock { $0.registry?.removed.contains(node) ?? false } }
 
-    /// How long a node that is told of its removal waits for a member that lets it in all the same: who says so may have been
-    /// removed itself while this node was away.
+    /// How long to wait after a removal notice for another member to accept a link. The sender of the notice may itself
+    /// have been removed while this node was offline.
     private static let removalPatience = Duration.seconds(2)
 
-    /// A node that starts in ignorance of its removal ends. One that is running is ended by whoever removed it.
+    /// Stops a node that was removed while it was offline. A node that has had a link only logs the notice; its
+    /// operator stops it.
     func wasRemoved(by node: NodeID) {
         guard state.withLock({ $0.removedBy.insert(node).inserted }) else { return }
         let name = state.withLock { state in state.registry?.member(node)?.name ?? node.description }
@@ -278,7 +279,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         }
     }
 
-    /// The node stops: nothing more is taken from peers, who go elsewhere at once.
+    /// Closes all peer links at shutdown, so that peers fail over at once.
     func close() {
         state.withLock { state in
             state.isClosed = true
@@ -292,7 +293,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         await JoinDesk(performer: performer).answer(request, key: key)
     }
 
-    /// The registry as this node goes by it.
+    /// This node's current registry.
     var registry: Registry? { state.withLock { $0.registry } }
 
     private func refuse(_ what: String) { refused[what]?.increment() }

@@ -5,10 +5,9 @@ import HashRing
 import Logging
 import ShardStore
 
-/// Feeds the coordinator: the only place where it is touched.
+/// Owns the coordinator, feeds it inputs and executes its effects.
 ///
-/// Whatever happens to the node comes through one mailbox; a burst is handled as a whole, its effects carried out in order.
-/// Nothing is decided here.
+/// All events arrive through one mailbox. They are handled in batches, and the effects are executed in order.
 package actor CoordinatorHost: RequestPerforming {
     typealias Answer = Performed
 
@@ -48,7 +47,7 @@ package actor CoordinatorHost: RequestPerforming {
         coordinator = Coordinator(restored, faults: faults, now: clock.now(), using: &random)
     }
 
-    /// Takes office: the first effects, then whatever comes.
+    /// Starts the coordinator and executes its initial effects.
     func start() {
         carryOut(coordinator.start(now: clock.now(), using: &random))
         arm()
@@ -65,7 +64,7 @@ package actor CoordinatorHost: RequestPerforming {
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 deliver(.request(id, request, isForwarded: isPassedOn, continuation))
-                // An end that came before its request was of no request that anybody knew.
+                // A cancellation that arrived before the request was ignored, so repeat it.
                 if Task.isCancelled { deliver(.abandoned(id)) }
             }
         } onCancel: {
@@ -73,20 +72,20 @@ package actor CoordinatorHost: RequestPerforming {
         }
     }
 
-    /// Hands in what happened elsewhere in the node.
+    /// Queues an input for the coordinator.
     nonisolated func post(_ input: Input) { deliver(.input(input)) }
 
-    /// Whether this node leads the shard and has taken up what was left.
+    /// Whether this node leads the shard and has finished taking over from the previous leader.
     func serves(_ shard: ShardID) -> Bool { coordinator.serves(shard) }
 
-    /// Hands leadership over and returns when others lead, or when that has taken too long; everything is served meanwhile.
+    /// Transfers leadership, and returns when that is done or timed out. The node keeps serving meanwhile.
     func handOver() async {
         if isHandedOver { return }
         deliver(.input(.handOver))
         await withCheckedContinuation { handedOver.append($0) }
     }
 
-    /// Refuses what is new and returns when everything under way is answered.
+    /// Rejects new requests and waits until the pending ones are answered.
     func drain() async {
         if isDrained { return }
         deliver(.input(.drain))
@@ -179,7 +178,7 @@ package actor CoordinatorHost: RequestPerforming {
         }
     }
 
-    /// Makes sure that a tick comes when the coordinator next wants one; an idle node has none.
+    /// Schedules a tick for the coordinator's next deadline, if it has one.
     private func arm() {
         guard let deadline = coordinator.nextDeadline else { return }
         if let alarm, alarm.deadline <= deadline { return }

@@ -11,12 +11,12 @@ import Synchronization
     import Darwin
 #endif
 
-/// Ends the process at a named step, as `kill -9` would: how the tests reach each step of an exchange.
+/// Kills the process at a named step, so that tests can crash a node at each step of an exchange.
 ///
-/// Armed by the environment variable `DMCHECK_CRASH_AT=STEP:COMMAND[:COUNT]`, for instance `durable:grant:3`: the third time that
-/// a `grant` is durable and not yet applied. Not armed, it costs one comparison a batch.
+/// Set `DMCHECK_CRASH_AT=STEP:COMMAND[:COUNT]`. For example, `durable:grant:3` crashes when the third `grant` is
+/// durable but not yet applied. If unset, the cost is one comparison per batch.
 struct CrashPoints: Sendable {
-    /// Where in the life of an entry.
+    /// A stage in the processing of a log entry.
     enum Step: String, Sendable {
         /// Handed to the log, not yet on disk.
         case proposed
@@ -35,7 +35,7 @@ struct CrashPoints: Sendable {
     private let command: String
     private let remaining: Remaining
 
-    /// Reads the variable's value; `nil` arms nothing, and a value that names no step is refused.
+    /// Parses the variable's value. `nil` disables crash points; a malformed value throws.
     init(_ setting: String?) throws(StartError) {
         guard let setting, !setting.isEmpty else {
             step = nil
@@ -55,13 +55,13 @@ struct CrashPoints: Sendable {
         remaining = Remaining(count)
     }
 
-    /// Passes a step with these entries.
+    /// Reports that these entries have reached `step`.
     func reach(_ step: Step, _ entries: [CommittedEntry]) {
         guard self.step == step else { return }
         reach(entries.lazy.compactMap(\.command))
     }
 
-    /// Passes a step with the entries of a write.
+    /// Reports that the entries of a write have reached `step`.
     func reach(_ step: Step, _ write: GroupWrite) {
         guard self.step == step else { return }
         reach(

@@ -1,7 +1,7 @@
 import ServiceLifecycle
 
-/// The first thing that happens when a node is asked to stop: others lead before its HTTP port closes, so that whoever calls
-/// it meanwhile is served as ever.
+/// The first step of a graceful shutdown. It transfers leadership while the HTTP port is still open, so that clients
+/// are served without interruption.
 struct LeadershipHandover: Service {
     let host: CoordinatorHost
 

@@ -7,9 +7,9 @@ import NIOPosix
     import Foundation
 #endif
 
-/// Ports that a node is to listen on.
+/// Checks a node's ports at start.
 enum ListeningPort {
-    /// Takes the port and leaves it again: a node that could not listen is told so before its folder becomes anything.
+    /// Binds and releases the port, so that an unusable address fails before the data folder is initialized.
     static func check(_ address: HostPort, option: String) async throws(StartError) {
         // The system chooses one that is free.
         guard address.port != 0 else { return }
@@ -25,7 +25,7 @@ enum ListeningPort {
 }
 
 extension StartError {
-    /// The system does not let a node listen there.
+    /// The error for a failed bind.
     static func listening(on address: HostPort, option: String, _ error: any Error) -> StartError {
         let another = "choose another \(option)"
         guard let error = error as? IOError else {

@@ -3,9 +3,10 @@ import Coordinator
 import HashRing
 import ShardStore
 
-/// Between the consensus' entries and the log's records.
+/// Converts between Raft entries and log records.
 ///
-/// A record's kind says what its payload is; a configuration is four counted lists of replica ids, eight bytes each, big endian.
+/// A record's kind gives the type of its payload. A configuration is four counted lists of replica ids, each id eight
+/// bytes, big-endian.
 enum LogCodec {
     private enum Kind: UInt8 {
         case empty = 0
@@ -13,7 +14,7 @@ enum LogCodec {
         case configuration = 2
     }
 
-    /// The log's number of a group.
+    /// A group's id in the log.
     static func group(_ key: GroupKey) -> GroupID {
         switch key {
         case .registry: GroupID(rawValue: 0)
@@ -21,7 +22,7 @@ enum LogCodec {
         }
     }
 
-    /// What the log writes for one piece of a persist effect.
+    /// Converts one group's write for the log.
     static func encode(_ write: GroupWrite) -> LogWrite {
         LogWrite(
             group: group(write.group),
@@ -42,7 +43,7 @@ enum LogCodec {
         )
     }
 
-    /// A replica that knows nothing yet.
+    /// The stored state of a new, empty replica.
     static func created(_ key: GroupKey, replica: ReplicaID, generation: UInt64) -> StoredGroup {
         StoredGroup(
             group: group(key), replica: replica.rawValue,
@@ -60,7 +61,7 @@ enum LogCodec {
         return LogRecord(index: entry.index.rawValue, term: entry.term.rawValue, kind: kind.rawValue, payload: payload)
     }
 
-    /// The entry behind a record; `nil` when it is none that this program writes.
+    /// Decodes a record; `nil` if it is malformed or of an unknown kind.
     static func entry(_ record: LogRecord) -> Entry? {
         let payload: Entry.Payload
         switch Kind(rawValue: record.kind) {
@@ -84,7 +85,7 @@ enum LogCodec {
         return bytes
     }
 
-    /// The configuration behind the bytes; `nil` when they are not four whole lists.
+    /// Decodes a configuration; `nil` unless the bytes are exactly four lists.
     static func configuration(_ bytes: [UInt8]) -> Configuration? {
         var rest = bytes[...]
         var lists: [[ReplicaID]] = []

@@ -1,7 +1,7 @@
 import NIOCore
 import ShardStore
 
-/// Keeps the write-ahead file of `node.db` short from a thread of its own, so that no write ever waits for a long checkpoint.
+/// Checkpoints the write-ahead file of `node.db` on a separate thread, so that writes never wait for a checkpoint.
 actor LogKeeper {
     /// Bytes of the write-ahead file from which a checkpoint is worth its fsync.
     static let worthwhile = 8 << 20
@@ -19,8 +19,7 @@ actor LogKeeper {
         checkpointer = try LogCheckpointer(path: path)
     }
 
-    /// Copies what the log writer has committed, if there is enough of it; a log that has come to rest gives the
-    /// write-ahead file's space back.
+    /// Checkpoints the write-ahead file if it is large. Truncates it if the log has been idle since the last call.
     func keep() throws {
         guard let checkpointer else { return }
         let bytes = WriteAheadFile.bytes(of: path)

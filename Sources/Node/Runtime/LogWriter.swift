@@ -4,7 +4,7 @@ import HashRing
 import NIOCore
 import ShardStore
 
-/// Turns everything that waits for the disk into one transaction of `node.db` and one fsync: group commit over all shards.
+/// Writes all pending log data in one transaction of `node.db` with one fsync: group commit across all shards.
 actor LogWriter {
     enum Job: Sendable {
         case write(PersistTicket, GroupWrite)
@@ -36,15 +36,15 @@ actor LogWriter {
         log = try open()
     }
 
-    /// From now on, what is durable goes to `post`.
+    /// Sets the receiver of `.persisted` notifications.
     func connect(_ post: @escaping @Sendable (Input) -> Void) { self.post = post }
 
-    /// Hands in work; written in order.
+    /// Queues jobs. Writes are committed in order.
     nonisolated func put(_ jobs: [Job]) {
         if mailbox.put(contentsOf: jobs) { Task { await self.work() } }
     }
 
-    /// The last thing at a clean stop: nothing is left in the write-ahead file.
+    /// Checkpoints and closes the log at a clean stop.
     func close() throws {
         defer { log = nil }
         if !failed { try log?.checkpoint() }
@@ -71,7 +71,7 @@ actor LogWriter {
                     let records = writes.map(LogCodec.encode)
                     for write in writes {
                         try place(write)
-                        // What was to be compacted is another replica's, or behind a snapshot.
+                        // A pending compaction is obsolete once the replica is replaced or installs a snapshot.
                         if write.create != nil || write.remove || write.install != nil {
                             compactions[write.group] = nil
                         }
@@ -91,14 +91,14 @@ actor LogWriter {
                     mayTidy = true
                 }
             } catch {
-                // Nobody knows what the disk holds after a failed commit: the process ends, it never retries.
+                // After a failed commit the disk's state is unknown, so stop the process instead of retrying.
                 failed = true
                 observer.fail(error)
             }
         }
     }
 
-    /// A snapshot that is to be installed gets its place before the transaction that refers to it.
+    /// Moves a received snapshot to its final path before the transaction that refers to it.
     private func place(_ write: GroupWrite) throws {
         guard let install = write.install, let path = install.path, case .shard(let shard) = write.group else { return }
         try ShardFolder.place(path, shard: shard.rawValue, generation: install.generation, in: folder.shards)

@@ -1,9 +1,9 @@
 import Synchronization
 
-/// Messages on their way to one consumer that works in bursts: whoever puts the first message into an empty box wakes it.
+/// A message queue for one consumer that works in batches. A producer that finds the consumer idle must wake it.
 ///
-/// One of the few locks of the program (N11): it is held for an append or a swap, never across work or I/O. Unbounded by
-/// itself; what bounds it is the limit on requests under way, and that each of them has a bounded number of messages.
+/// The lock is held for an append or a swap, never across I/O (requirement N11). The queue has no limit of its own. It
+/// is bounded because pending requests are limited and each causes a bounded number of messages.
 final class Mailbox<Message: Sendable>: Sendable {
     private struct State: Sendable {
         var messages: [Message] = []
@@ -32,7 +32,7 @@ final class Mailbox<Message: Sendable>: Sendable {
         }
     }
 
-    /// Everything that has come; empty means that the consumer is asleep from now on.
+    /// Takes all messages. An empty result marks the consumer as idle.
     func takeAll() -> [Message] {
         state.withLock { state in
             if state.messages.isEmpty { state.awake = false }

@@ -3,21 +3,20 @@ import HashRing
 import Logging
 import ServiceLifecycle
 
-/// Brings a member back that finds none of the others. It says what an operator can do, and with a token it asks the addresses of
-/// `--join` where the present members are.
+/// Reconnects a member that cannot reach any other. It logs advice for the operator. With a join token, it also asks
+/// the `--join` addresses for the current members.
 ///
-/// Without a token it is enough that members whom this node knows are at those addresses: ``PeerNetwork/look(at:)`` finds them.
+/// No token is needed if known members are at those addresses: ``PeerNetwork/look(at:)`` finds them.
 struct MemberReturn: Service {
     let network: ClusterNetwork
     let host: CoordinatorHost
     let node: NodeID
     let configuration: NodeConfiguration
-    /// With the node's key.
+    /// A certificate for the node's key.
     let certificate: NodeCertificate
     let logger: Logger
 
-    /// How long nobody may answer before something is done about it, and how often that is repeated: members that were started
-    /// together have found each other by then.
+    /// Delay before the first attempt and between attempts. Members that start together connect within this time.
     private static let patience = Duration.seconds(5)
 
     func run() async throws {
@@ -28,7 +27,7 @@ struct MemberReturn: Service {
                 isFirst = false
                 await ask()
             }
-            // The first of the services to end would end the node.
+            // Do not return early: the node stops when any service returns.
             try? await gracefulShutdown()
         }
     }

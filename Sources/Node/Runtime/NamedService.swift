@@ -1,10 +1,10 @@
 import ServiceLifecycle
 
-/// A service that is described by its name alone.
+/// Wraps a service so that its description is only its type name.
 ///
-/// The service group puts the descriptions of its services into its log lines, and makes them whether a line is written or not. A
-/// struct's own description is everything it holds: for a node its secrets, and the log that it was restored from, which
-/// took seconds after a crash.
+/// The service group builds descriptions for its log lines, even for lines that it does not write. A struct's default
+/// description includes all its contents. For a node, that exposes secrets and can take seconds for a long restored
+/// log.
 struct NamedService<Wrapped: Service>: Service, CustomStringConvertible {
     let service: Wrapped
 

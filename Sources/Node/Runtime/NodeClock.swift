@@ -8,9 +8,9 @@ import Synchronization
     import Foundation
 #endif
 
-/// Where the runtime gets its time, so that tests can bring their own.
+/// The runtime's source of time. Tests replace it.
 package protocol NodeClock: Sendable {
-    /// Both clocks, now.
+    /// The current monotonic and wall-clock time.
     func now() -> Moment
     /// Returns when the monotonic clock has reached `deadline`; throws when the task is cancelled.
     func sleep(until deadline: Duration) async throws
@@ -34,7 +34,7 @@ package struct SystemClock: NodeClock {
     }
 }
 
-/// A clock that stands still until it is told to go on: virtual time for tests against a whole node.
+/// A manually advanced clock, for testing a whole node in virtual time.
 package final class ManualClock: NodeClock {
     private struct Sleeper {
         let id: UInt64
@@ -46,7 +46,7 @@ package final class ManualClock: NodeClock {
         var moment: Moment
         var nextID: UInt64 = 0
         var sleepers: [Sleeper] = []
-        /// Cancelled before they went to sleep.
+        /// Sleeps that were cancelled before they were registered.
         var cancelled: Set<UInt64> = []
     }
 
@@ -59,7 +59,7 @@ package final class ManualClock: NodeClock {
 
     package func now() -> Moment { state.withLock { $0.moment } }
 
-    /// Moves both clocks on and wakes whoever slept until then.
+    /// Advances both clocks and wakes the sleepers that are due.
     package func advance(by duration: Duration) {
         let woken = state.withLock { state in
             let milliseconds =

@@ -1,32 +1,32 @@
 import Checks
 import Coordinator
 
-/// What a node is started with. Everything has a default: one machine and no configuration is a cluster of one.
+/// The settings of a node. The defaults give a single-node cluster on this machine.
 public struct NodeConfiguration: Sendable {
-    /// Where everything is kept.
+    /// The path of the data folder.
     public var dataFolder: String
-    /// The node's name, for people.
+    /// The node's display name.
     public var name: String
-    /// Where clients reach it.
+    /// The listen address for clients.
     public var http: HostPort
-    /// Where peers reach it: TCP for links and UDP for gossip on the same port number.
+    /// The listen address for peers: TCP for links and UDP for gossip, on the same port number.
     public var peer: HostPort
-    /// The host that others are told.
+    /// The host name or address advertised to clients and peers.
     public var advertise: String
     /// Replicas of a shard go to different zones where there are enough.
     public var zone: String
-    /// Its share of the shards, against other nodes'.
+    /// The node's share of the shards, relative to other nodes.
     public var weight: Int
-    /// Shards of the cluster; counts when it is founded, 1 to 1024.
+    /// The number of shards, 1 to 1024. Used only when founding a cluster.
     public var shards: Int
     /// Replicas of a shard.
     public var replicas: Int
-    /// Plain HTTP, which is refused but on loopback.
+    /// Whether to serve plain HTTP. Allowed only on loopback.
     public var insecureHTTP: Bool
-    /// Members' peer addresses: where a new node asks to be taken in, and where one that has a folder looks for members that it
-    /// does not find elsewhere. Empty: an empty folder founds a cluster.
+    /// Peer addresses of members. A new node joins through them, and an existing node probes them for unreachable
+    /// members. If there are none, an empty folder founds a new cluster.
     public var join: [HostPort]
-    /// The join token's text: needed the first time, and by a member that knows none of the present ones any more.
+    /// The join token. Needed to join, and to reconnect a member that knows none of the current members.
     public var joinToken: String?
     /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
     package var publicCertificate: PublicCertificate.Files?
@@ -34,12 +34,12 @@ public struct NodeConfiguration: Sendable {
     package var trustedProxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.
     public var protectPages = false
-    /// What it does wrong on purpose: nothing, but in tests.
+    /// Deliberate faults; empty except in tests.
     package var plantedFaults: PlantedFaults = []
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = PlatformAddress.bluesky
 
-    /// A configuration.
+    /// Creates a configuration.
     public init(
         dataFolder: String = "./dmcheck-data", name: String, http: HostPort = HostPort(host: "127.0.0.1", port: 7480),
         peer: HostPort = HostPort(host: "127.0.0.1", port: 7481), advertise: String = "127.0.0.1", zone: String = "",
@@ -62,23 +62,23 @@ public struct NodeConfiguration: Sendable {
 }
 
 extension NodeConfiguration {
-    /// Whether a node may be called so.
+    /// Whether `text` is a valid node name.
     public static func isName(_ text: String) -> Bool { Registry.Member.isName(text) }
 
-    /// What names are made of, for people.
+    /// The rule for node names, for error messages.
     public static let nameRule =
         "1 to \(Registry.Member.longestName) letters, digits and . - _, a letter or digit first"
 
-    /// The name of a node that is given none: its host's, as far as that is one.
+    /// The default node name: the host name without invalid characters.
     public static func name(ofHost host: String) -> String {
         let allowed = host.unicodeScalars.filter { isName("a\($0)") }.drop { !isName("\($0)") }
         let name = String(String.UnicodeScalarView(allowed.prefix(Registry.Member.longestName)))
         return name.isEmpty ? "node" : name
     }
 
-    /// Where clients are told to reach it.
+    /// The address advertised to clients.
     var advertisedHTTP: HostPort { HostPort(host: advertise, port: http.port) }
-    /// Where peers are told to reach it.
+    /// The address advertised to peers.
     var advertisedPeer: HostPort { HostPort(host: advertise, port: peer.port) }
 }
 
@@ -89,13 +89,13 @@ public struct HostPort: Hashable, Sendable, CustomStringConvertible {
     /// 0 lets the system choose.
     public var port: Int
 
-    /// A pair.
+    /// Creates an address.
     public init(host: String, port: Int) {
         self.host = host
         self.port = port
     }
 
-    /// The longest name that DNS knows, brackets, a colon and a port.
+    /// Maximum text length: a DNS name, brackets, a colon and a port.
     private static let longestText = 253 + 2 + 6
 
     /// `nil` when it is not `HOST:PORT` with a port of 0 to 65535.
@@ -114,6 +114,6 @@ public struct HostPort: Hashable, Sendable, CustomStringConvertible {
         self.init(host: host, port: port)
     }
 
-    /// As it is written for people.
+    /// The `HOST:PORT` form.
     public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

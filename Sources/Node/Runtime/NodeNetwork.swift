@@ -6,19 +6,19 @@ import Logging
 import NIOPosix
 import ShardStore
 
-/// The network of a node as it starts: listening, with what the registry on disk says of the others.
+/// The peer network of a starting node: listening, and initialized from the stored registry.
 struct NodeNetwork {
     let network: ClusterNetwork
-    /// The port that was taken for links and gossip.
+    /// The bound port for links and gossip.
     let port: Int
     /// SHA-256 of the node's public key.
     let key: [UInt8]
-    /// What the founding writes into the registry for members only; unused later.
+    /// The initial secrets of a new cluster. Unused once the registry exists.
     let secrets: ClusterSecrets
-    /// Whether no other node has a voice here yet.
+    /// Whether this node is the only member.
     let isAlone: Bool
 
-    /// A program that is put back to an older one than the cluster has agreed on would meet commands that it cannot apply.
+    /// Refuses a downgrade below the cluster's state version, because the program could not apply newer commands.
     private static func refuseIfTooOld(for registry: Registry) throws {
         guard registry.stateVersion > StateVersion.newest else { return }
         throw StartError(

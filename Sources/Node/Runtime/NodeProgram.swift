@@ -8,9 +8,9 @@ import Logging
 
 /// The program `dmcheck start`.
 public enum NodeProgram {
-    /// Runs a node until SIGTERM, SIGINT or SIGHUP (``StopSignal``): then it refuses what is new, answers what is under way and returns.
+    /// Runs a node until a ``StopSignal`` arrives. It then rejects new requests, finishes pending ones and returns.
     ///
-    /// - Throws: an error whose `description` is the one line to print: what, why, what to do.
+    /// - Throws: an error whose `description` is the line to print.
     public static func run(_ configuration: NodeConfiguration, logger: Logger) async throws {
         PrivateFile.makePrivateByDefault()
         if configuration.insecureHTTP, !configuration.http.isLoopback {

@@ -8,7 +8,7 @@ import NIOPosix
 import ServiceLifecycle
 import ShardStore
 
-/// The part of a node behind its HTTP face: coordinator, log and appliers, from opening to a clean stop.
+/// Runs the coordinator, the log and the shard appliers, from opening to a clean stop.
 struct NodeServices: ServiceLifecycle.Service {
     let host: CoordinatorHost
     let observer: RuntimeObserver
@@ -81,12 +81,12 @@ struct NodeServices: ServiceLifecycle.Service {
             clock: clock, logger: logger)
     }
 
-    /// Returns once every group has a leader that has taken up what was left, so that the first call finds a node that knows its
-    /// operators; for a node that is alone in its cluster: where others vote too, it serves what it can from the start.
+    /// Waits until every group has a ready leader, so that the first call can be authenticated and served. Used only in
+    /// a single-node cluster; with other members, a node serves what it can from the start.
     ///
-    /// It asks again and again, with a pause: what it waits for (log entries read and applied) needs the processor itself.
+    /// It sleeps between polls, because replaying the log needs the processor.
     ///
-    /// - Throws: the fault that keeps it from that, or ``StartError`` with the reasons after ``officeTurns`` questions.
+    /// - Throws: a fatal fault, or ``StartError`` with the reasons after ``readinessPolls`` polls.
     func takeOffice() async throws {
         var reasons: [String] = []
         for _ in 0..<Self.officeTurns {
@@ -102,12 +102,12 @@ struct NodeServices: ServiceLifecycle.Service {
         )
     }
 
-    /// Short beside what a start costs anyway (70 ms).
+    /// The poll interval; short compared with the 70 ms that a start takes.
     private static let officePause = Duration.milliseconds(2)
-    /// Ten minutes: many times what the longest log takes.
+    /// Ten minutes of polls; far longer than replaying the longest log.
     private static let officeTurns = 300_000
 
-    /// Runs until a graceful shutdown, then drains, or until a fault, then throws it.
+    /// Runs the node's core. Drains on graceful shutdown, and throws on a fatal fault.
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await checkpointer.run() }
@@ -116,7 +116,7 @@ struct NodeServices: ServiceLifecycle.Service {
                 for await fault in observer.faults { throw fault }
             }
             group.addTask { try await gracefulShutdown() }
-            // The first to end says why: a fault throws, a shutdown returns.
+            // The first task to finish decides: a fault throws, a shutdown returns.
             while let ended = await group.nextResult() {
                 if case .failure(let error) = ended {
                     group.cancelAll()

@@ -3,13 +3,13 @@ import Logging
 import NIOPosix
 import ServiceLifecycle
 
-/// Lets the owner of the data folder change operators on this machine without a token: through a Unix socket in the folder, and by
-/// what was asked for while the node was stopped.
+/// Lets the data folder's owner manage operators without a token. It serves the operator endpoints, and no others, on a
+/// Unix socket in the folder. It also commits changes that were queued while the node was stopped.
 ///
-/// The socket's file is `0600` in a `0700` folder, and to connect one needs the right to write the file: the system lets in the
-/// folder's owner and root, who can read the node's keys there anyway. It knows the calls about operators and no others.
+/// The socket has mode `0600`, and connecting needs write permission. So only the owner and root can connect, and they
+/// can read the node's keys anyway.
 struct OwnerAccess: Service {
-    /// When a change is tried again that found no leader.
+    /// Retry delay while the registry has no leader.
     private static let retry = Duration.seconds(1)
 
     let folder: DataFolder
@@ -21,7 +21,7 @@ struct OwnerAccess: Service {
             group.addTask { await cancelWhenGracefulShutdown { await commitKeptChanges() } }
             group.addTask { await serve() }
         }
-        // The node ends with the first of its services that does.
+        // Do not return early: the node stops when any service returns.
         try await gracefulShutdown()
     }
 
@@ -31,7 +31,7 @@ struct OwnerAccess: Service {
             let path = folder.socket
             var configuration = HTTPFaceConfiguration(host: "", port: 0, node: node, certificate: nil)
             configuration.socket = socket.path
-            // People type these commands.
+            // A few connections are enough for interactive commands.
             configuration.limits.connections = 16
             var environment = environment
             environment.anonymous = .node
@@ -52,7 +52,7 @@ struct OwnerAccess: Service {
         }
     }
 
-    /// Commits what was asked for while the node was stopped, in its order; what is refused by now is told and dropped.
+    /// Commits the queued changes in order. A refused change is logged and dropped.
     private func commitKeptChanges() async {
         let kept = KeptChanges(path: folder.operatorChanges)
         do {
@@ -71,7 +71,7 @@ struct OwnerAccess: Service {
                 try kept.write(Array(try kept.read().dropFirst()))
             }
         } catch is CancellationError {
-            // They stay for the next start.
+            // The remaining changes stay queued for the next start.
         } catch {
             environment.logger.error("changes of operators are not committed", metadata: ["error": "\(error)"])
         }

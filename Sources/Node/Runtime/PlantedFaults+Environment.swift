@@ -7,8 +7,8 @@ import Checks
 #endif
 
 extension NodeConfiguration {
-    /// With the fault that `DMCHECK_PLANTED_FAULT` names: only in a program that was built with the package's trait
-    /// `PlantedFaults`. No other knows the variable.
+    /// Adds the fault named by `DMCHECK_PLANTED_FAULT`. Only a build with the package trait `PlantedFaults` reads the
+    /// variable.
     func withPlantedFault() throws(StartError) -> NodeConfiguration {
         #if PlantedFaults
             guard let name = ProcessInfo.processInfo.environment["DMCHECK_PLANTED_FAULT"], !name.isEmpty else {

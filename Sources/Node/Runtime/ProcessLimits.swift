@@ -9,24 +9,24 @@ import NIOCore
     import Darwin
 #endif
 
-/// What the system grants the process, and how a node shares it out.
+/// The process's open file limit, and how a node divides it.
 package struct ProcessLimits: Sendable {
     /// Files and sockets that may be open at once.
     let openFiles: Int
 
-    /// What a node can use: the places of its ports, and 1024 shards with their files.
+    /// More descriptors than a node needs for all its connections and 1024 shards.
     private static let usefulFiles = 65_536
-    /// Logs, certificates, event loops, snapshots on their way, and links to some dozen members.
+    /// Descriptors reserved for logs, certificates, event loops, snapshots and links to a few dozen members.
     private static let ownFiles = 96
     /// A shard's database, its write-ahead log and index, and one more while a copy of it is made.
     private static let filesPerShard = 4
-    /// With fewer connections a node is of no use.
+    /// The minimum number of connections for a usable node.
     private static let fewestConnections = 16
 
     init(openFiles: Int) { self.openFiles = openFiles }
 
-    /// Raises the soft limit of open files as far as the system allows and a node can use, and forbids core dumps: one would
-    /// hold the cluster's keys.
+    /// Raises the soft open file limit up to the hard limit or ``usefulFiles``. Disables core dumps, which would
+    /// contain the cluster's keys.
     static func prepare() -> ProcessLimits {
         forbidCoreDumps()
         var limit = limit(of: RLIMIT_NOFILE)
@@ -39,8 +39,8 @@ package struct ProcessLimits: Sendable {
         return ProcessLimits(openFiles: Int(clamping: limit.rlim_cur))
     }
 
-    /// Connections of clients, and of peers that have not said yet who they are. What the node itself opens comes first: a
-    /// shard's file that cannot be opened costs more than a connection that must wait.
+    /// The limits for HTTP connections and unauthenticated peer connections. The node's own files are reserved first,
+    /// because failing to open a shard is worse than delaying a connection.
     func connections(shards: Int) -> (http: Int, peers: Int) {
         let free = max(openFiles - Self.ownFiles - shards * Self.filesPerShard, 2 * Self.fewestConnections)
         let peers = min(free / 4, PeerLimits.unidentifiedConnections)
@@ -48,7 +48,7 @@ package struct ProcessLimits: Sendable {
         return (http, peers)
     }
 
-    /// Says when the limit costs places.
+    /// Warns if the open file limit reduces the connection limit.
     func report(shards: Int, to logger: Logger) {
         let http = connections(shards: shards).http
         guard http < HTTPLimits().connections else { return }
@@ -63,7 +63,7 @@ package struct ProcessLimits: Sendable {
     private static func forbidCoreDumps() {
         set(RLIMIT_CORE, rlimit(rlim_cur: 0, rlim_max: 0))
         #if os(Linux)
-            // A system that pipes dumps to a program does so whatever the limit: then no memory goes into them.
+            // The limit does not apply to dumps piped to a program, so also exclude all memory from them.
             if let filter = fopen("/proc/self/coredump_filter", "w") {
                 fputs("0", filter)
                 fclose(filter)
@@ -93,10 +93,10 @@ package struct ProcessLimits: Sendable {
     }
 }
 
-/// Stands at a listening socket. When the system has no file left for another connection, it accepts none for a second and says
-/// so; connections wait in the kernel meanwhile.
+/// Pauses a listening socket for a second, with a warning, when file descriptors or memory run out. New connections
+/// wait in the kernel's backlog.
 ///
-/// Without it NIO tries again at once, and a connection that waits keeps a whole processor busy.
+/// Without it NIO retries at once, and one pending connection keeps a processor busy.
 final class AcceptingPause: ChannelDuplexHandler {
     typealias InboundIn = any Channel
     typealias InboundOut = any Channel
@@ -104,7 +104,7 @@ final class AcceptingPause: ChannelDuplexHandler {
     typealias OutboundOut = Never
 
     private static let pause = TimeAmount.seconds(1)
-    /// Pauses between two lines of the log.
+    /// The warning is logged once per this many pauses.
     private static let pausesPerMinute = 60
 
     private let option: String
@@ -112,7 +112,7 @@ final class AcceptingPause: ChannelDuplexHandler {
     private var isPaused = false
     private var pauses = 0
 
-    /// - Parameter option: the one that names the socket's port.
+    /// - Parameter option: the command-line option of the port, for the log.
     init(option: String, logger: Logger) {
         self.option = option
         self.logger = logger
@@ -137,7 +137,7 @@ final class AcceptingPause: ChannelDuplexHandler {
                 metadata: ["port": "\(option)", "error": "\(error)"])
         }
         pauses += 1
-        // Takes the socket out of what the event loop looks at; an error alone does not.
+        // Turning autoRead from on to off stops the event loop from polling the socket. An error alone does not.
         let options = context.channel.syncOptions
         let readsByItself = (try? options?.getOption(.autoRead)) ?? false
         if !readsByItself { try? options?.setOption(.autoRead, value: true) }

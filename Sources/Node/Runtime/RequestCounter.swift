@@ -5,7 +5,7 @@ import Synchronization
 final class RequestCounter: Sendable {
     private let count = Atomic<UInt64>(0)
 
-    /// A number that no request had before.
+    /// Returns a new, unique id.
     func next() -> RequestID {
         RequestID(rawValue: count.wrappingAdd(1, ordering: .relaxed).newValue)
     }

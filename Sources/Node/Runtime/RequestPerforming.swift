@@ -1,7 +1,7 @@
 import Coordinator
 import HashRing
 
-/// Whoever answers requests: the node's runtime, or what a test puts in its place.
+/// Executes coordinator requests. The node's runtime and test doubles implement it.
 package protocol RequestPerforming: Sendable {
     /// Answers once the request's outcome is known; a mutation's answer means that it is durable and applied.
     ///
@@ -9,15 +9,15 @@ package protocol RequestPerforming: Sendable {
     func perform(_ request: Request) async -> Performed
 }
 
-/// What became of a request.
+/// The outcome of a request.
 package enum Performed: Sendable {
     case answered(Result<Response, Refusal>)
-    /// That node leads what the request is about: the whole call is to be passed on to it.
+    /// The call must be forwarded to this node, which is the responsible leader.
     case elsewhere(NodeName)
 }
 
-/// A node's id as text. What is awaited while a call is passed on holds no 128-bit integer: frames of asynchronous functions
-/// that do were found broken by this compiler's optimiser (decision 0017).
+/// A node's id as text. Forwarding uses it instead of `NodeID`, because the optimiser miscompiles async functions that
+/// hold a 128-bit integer across an `await` (decision 0017).
 package typealias NodeName = String
 
 extension Performed {
@@ -32,12 +32,12 @@ extension Performed {
     }
 }
 
-/// The call belongs to another node.
+/// The call must be forwarded to another node.
 package struct Redirected: Error, Hashable {
     package let node: NodeName
 }
 
-/// Performs the requests of calls that another node passed on: they are never passed on again.
+/// Executes the requests of forwarded calls. They are never forwarded a second time.
 struct PassedOnPerformer: RequestPerforming {
     let host: CoordinatorHost
 

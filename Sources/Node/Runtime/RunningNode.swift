@@ -15,12 +15,12 @@ import ShardStore
     import Foundation
 #endif
 
-/// One node, serving: everything between the data folder and the HTTP port.
+/// A running node with all its services.
 package final class RunningNode: Sendable {
     /// Threads that may wait for a disk: the log writer's, the log keeper's, and two that apply shards.
     private static let diskThreads = 4
 
-    /// Where clients reach it: the port that was really taken.
+    /// The HTTP address, with the port that was actually bound.
     package let http: HostPort
     private let group: ServiceGroup
     private let serving: Task<Void, any Error>
@@ -31,9 +31,9 @@ package final class RunningNode: Sendable {
         self.serving = serving
     }
 
-    /// Opens or founds the folder, takes office and listens; returns once it serves.
+    /// Opens or initializes the data folder and starts all services. Returns once the node is listening.
     ///
-    /// - Throws: ``StartError`` or a `StoreError` with what to do; nothing is damaged then.
+    /// - Throws: ``StartError`` or `StoreError`, with a remedy. A failed start damages no data.
     package static func start(
         _ wanted: NodeConfiguration, clock: any NodeClock = SystemClock(), logger: Logger,
         handlesSignals: Bool = false,
@@ -109,7 +109,7 @@ package final class RunningNode: Sendable {
                     service: NamedService(
                         OwnerAccess(folder: folder, node: configuration.name, environment: services.environment))),
                 .init(service: NamedService(face)),
-                // The last to begin is the first to end.
+                // Services stop in reverse order, so this one stops first.
                 .init(service: NamedService(LeadershipHandover(host: services.host))),
             ],
             gracefulShutdownSignals: handlesSignals ? StopSignal.all : [], logger: logger)
@@ -120,7 +120,7 @@ package final class RunningNode: Sendable {
             do {
                 try await group.run()
             } catch {
-                // The fault that ended the node says more than the service group's word for it.
+                // The node's own fault is more informative than the service group's error.
                 throw services.observer.firstFault ?? error
             }
             withExtendedLifetime(lock) {}
@@ -141,7 +141,7 @@ package final class RunningNode: Sendable {
         return RunningNode(http: HostPort(host: configuration.http.host, port: port), group: group, serving: serving)
     }
 
-    /// Answers what is under way and stops; everything acknowledged is durable.
+    /// Finishes pending requests and stops. All acknowledged writes are durable.
     package func stop() async throws {
         await group.triggerGracefulShutdown()
         try await serving.value

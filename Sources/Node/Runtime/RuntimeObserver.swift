@@ -6,20 +6,20 @@ import Metrics
 import ShardStore
 import Synchronization
 
-/// What the runtime tells the rest of the node: figures, alarms, the settings in force, and the fault that ends it.
+/// Collects the runtime's statistics, alarms, current settings and fatal fault for the rest of the node.
 package final class RuntimeObserver: Sendable {
     private struct State {
         var settings = ClusterSettings()
         var fault: (any Error)?
         var log = LogFigures()
         var shards: [ShardID: StoreCost] = [:]
-        /// Of shard files that are closed.
+        /// The totals of closed shard files.
         var closed = StoreCost()
         var shardCheckpoints: UInt64 = 0
         var results = 0
     }
 
-    /// What one file of a shard has cost since it was opened.
+    /// The counters of one shard file since it was opened.
     private struct StoreCost {
         var statements: UInt64 = 0
         var rows: UInt64 = 0
@@ -34,7 +34,7 @@ package final class RuntimeObserver: Sendable {
 
     private let state = Mutex(State())
     private let logger: Logger
-    /// The fault that ends the node; nothing comes as long as there is none.
+    /// Yields the fatal fault, if one occurs.
     let faults: AsyncStream<any Error>
     private let faulted: AsyncStream<any Error>.Continuation
     private let bursts: Counter
@@ -63,7 +63,7 @@ package final class RuntimeObserver: Sendable {
 
     func burst(_ count: Int) { bursts.increment(by: count) }
 
-    /// One transaction of the log was committed: one fsync. `figures` are the log's since it was opened.
+    /// Records one log transaction, which is one fsync. `figures` are the totals since the log was opened.
     func logged(entries count: Int, bytes size: Int, figures: LogFigures) {
         transactions.increment()
         entries.increment(by: count)
@@ -71,12 +71,11 @@ package final class RuntimeObserver: Sendable {
         state.withLock { $0.log = figures }
     }
 
-    /// A shard has stored so many further results, and has run so many statements and changed so many rows since its file
-    /// was opened.
+    /// Records an applied batch. `results` is an increment; `statements` and `rows` are totals of the open file.
     func applied(_ shard: ShardID, results: Int, statements: UInt64, rows: UInt64) {
         state.withLock { state in
             state.results += results
-            // Fewer than before: another file took its place, and figures only rise.
+            // A lower total means that the file was replaced. Keep its counts, so that the sums never decrease.
             if let last = state.shards[shard], last.statements > statements { state.closed = state.closed + last }
             state.shards[shard] = StoreCost(statements: statements, rows: rows)
         }
@@ -85,7 +84,7 @@ package final class RuntimeObserver: Sendable {
     /// A shard's file was checkpointed.
     func checkpointed() { state.withLock { $0.shardCheckpoints += 1 } }
 
-    /// What the stores have done since the process started (N7).
+    /// Storage counters since the process started (requirement N7).
     var storeFigures: StoreFigures {
         state.withLock { state in
             let checkpoints = state.log.checkpoints + state.shardCheckpoints
@@ -123,7 +122,8 @@ package final class RuntimeObserver: Sendable {
         alarms.increment()
     }
 
-    /// A write failed: the process must end, never retry, since nobody knows what the disk holds now.
+    /// Reports a fatal fault, which stops the node. A failed write is never retried, because the disk's state is
+    /// unknown.
     func fail(_ error: any Error) {
         state.withLock { if $0.fault == nil { $0.fault = error } }
         faulted.yield(error)

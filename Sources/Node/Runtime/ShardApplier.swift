@@ -7,15 +7,15 @@ import NIOCore
 import NIOPosix
 import ShardStore
 
-/// Runs one shard's state machine on its own thread of execution: entries in order, queries between them.
+/// Runs the state machine of one shard. It applies entries in order and answers queries between them.
 ///
-/// The apply transaction spans batches: it is committed every ``commitEvery`` entries and before a checkpoint, since the log
-/// holds everything and a restart replays the tail.
+/// The apply transaction spans batches. It is committed every ``commitEvery`` entries and before a checkpoint. This is
+/// safe because the log holds all entries, and a restart replays them.
 actor ShardApplier {
     enum Job: Sendable {
         case apply([CommittedEntry])
         case query(QueryID, Query, at: Timestamp)
-        /// Close what is open and open the file of that generation, an empty one if there is none.
+        /// Switch to the file of this generation, creating it if needed.
         case open(generation: UInt64)
         /// Close the file and delete it.
         case drop
@@ -35,7 +35,7 @@ actor ShardApplier {
     private nonisolated let executor: any SerialExecutor
     private let observer: RuntimeObserver
     private let crashPoints: CrashPoints
-    /// None, but in tests.
+    /// Deliberate faults; empty except in tests.
     private let faults: PlantedFaults
     /// `nil` once it is closed.
     private var machine: ShardMachine?
@@ -63,7 +63,7 @@ actor ShardApplier {
         self.faults = faults
     }
 
-    /// Opens the file of that generation, in place of what was open, and says what is in it.
+    /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
     func open(generation: UInt64) throws -> ShardSummary {
         let before = self.generation
         machine = nil
@@ -89,7 +89,7 @@ actor ShardApplier {
         generation = 0
     }
 
-    /// A snapshot that cannot be written is no reason to end: the disk may be full for a moment, and it is asked for again.
+    /// Takes a snapshot for a transfer. A failure is not fatal: the disk may be full only briefly, and Raft retries.
     private func snapshot(_ transfer: TransferID, into path: String) {
         Task {
             let index = try? await snapshot(into: path)
@@ -100,7 +100,7 @@ actor ShardApplier {
     /// From now on results go to `post`.
     func connect(_ post: @escaping @Sendable (Input) -> Void) { self.post = post }
 
-    /// Hands in work; done in order.
+    /// Queues a job. Jobs run in order.
     nonisolated func put(_ job: Job) {
         if mailbox.put(job) { Task { await self.work() } }
     }
@@ -120,7 +120,7 @@ actor ShardApplier {
                     case .snapshot(let transfer, let path): snapshot(transfer, into: path)
                     }
                 } catch {
-                    // What the file holds is unknown from here on: nothing more is applied, and the process ends.
+                    // The file's state is now unknown, so stop applying and end the process.
                     failed = true
                     observer.fail(error)
                 }
@@ -144,10 +144,10 @@ actor ShardApplier {
         post?(.applied(shard, batch))
     }
 
-    /// Writes everything applied into a new file, durably, while the shard goes on. One after the other: a snapshot is as new as
-    /// its call.
+    /// Writes all applied entries durably to a new file while the shard keeps running. Concurrent calls run in turn, so
+    /// each snapshot includes everything applied before its call.
     ///
-    /// - Returns: the last entry in it; `nil` when this node holds nothing of the shard, or not any more.
+    /// - Returns: the snapshot's last index; `nil` if the replica is absent or was replaced during the copy.
     func snapshot(into path: String) async throws -> UInt64? {
         while let copying { _ = await copying.result }
         guard !failed, let frozen = try machine?.freeze() else { return nil }
@@ -158,7 +158,7 @@ actor ShardApplier {
         copying = copy
         let result = await copy.result
         copying = nil
-        // What is open by now may be another file, or none.
+        // The file may have been replaced or dropped during the copy.
         let isSame = generation == frozenGeneration && machine?.isFrozen == true
         if isSame { machine?.thaw() }
         try result.get()
@@ -191,9 +191,9 @@ actor ShardApplier {
         post?(.checkpointed(shard, durable: LogIndex(durable)))
     }
 
-    /// The last thing at a clean stop: everything is durable in the file, and the file is closed.
+    /// Checkpoints and closes the file at a clean stop.
     func close() {
-        // A snapshot that is being written has no use any more.
+        // Abandon a snapshot in progress.
         machine?.thaw()
         checkpoint()
         machine = nil

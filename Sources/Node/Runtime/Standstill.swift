@@ -1,36 +1,34 @@
 import Synchronization
 
-/// Notices that the whole process stood still: it was stopped, or its machine was suspended.
+/// Detects a pause of the whole process, such as SIGSTOP or a suspended machine.
 ///
-/// Calls that came meanwhile wait in the buffers of their connections. Their callers have given up, and may have done the
-/// opposite at another node since. So a call that may have waited changes nothing any more.
-///
-/// One of the few locks: held for a comparison.
+/// Calls that arrive during a pause wait in socket buffers. Their clients may have timed out and sent the opposite call
+/// to another node since. So a call that may have waited must not change anything.
 package final class Standstill: Sendable {
     private struct State {
         /// When the process was last known to run.
         var lastBeat: ContinuousClock.Instant?
-        /// When the last standstill was over.
+        /// When the last pause ended.
         var end: ContinuousClock.Instant?
     }
 
-    /// Longer than a thread waits for a processor on a busy machine, shorter than any caller waits for an answer.
+    /// The shortest gap that counts as a pause: longer than scheduling delays, shorter than client timeouts.
     private static let shortest = Duration.seconds(2)
-    /// How long it may take after a standstill to read what had come by then.
+    /// Time allowed after a pause for reading the calls buffered during it.
     private static let reading = Duration.seconds(1)
 
     private let clock: @Sendable () -> ContinuousClock.Instant
     private let state = Mutex(State())
 
-    /// - Parameter clock: goes on while the process stands still.
+    /// - Parameter clock: a clock that keeps running while the process is paused.
     package init(clock: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) { self.clock = clock }
 
     var now: ContinuousClock.Instant { clock() }
 
-    /// The process runs. To be called several times in ``shortest``, by something that nothing holds up.
+    /// Records a heartbeat. Call it several times per ``shortest``, from a thread that never blocks.
     func beat() { state.withLock { beat(&$0) } }
 
-    /// Whether a call that was read then may have waited for the end of a standstill, before it was read or since.
+    /// Whether a call read at `instant` may have been delayed by a pause, before or after it was read.
     func mayHaveHeldUp(callReadAt instant: ContinuousClock.Instant) -> Bool {
         state.withLock { state in
             beat(&state)

@@ -1,12 +1,9 @@
 import Checks
 import Coordinator
 
-/// Who a caller says it is: `Bearer ID.SECRET`.
-///
-/// Only the secret's hash is carried on; the secret itself is dropped here.
+/// Parses the identity that a caller claims with `Bearer ID.SECRET`. Only the secret's hash is kept.
 extension Caller {
-    /// - Parameter authorization: the value of the header field. The scheme's case does not matter.
-    /// - Returns: ``Caller/nobody`` for anything that is not of the form.
+    /// Parses an `Authorization` value. The scheme is case-insensitive. A malformed value gives ``Caller/nobody``.
     package init(authorization: String) {
         self = Self.parse(authorization) ?? .nobody
     }

@@ -1,11 +1,11 @@
 import Coordinator
 import Synchronization
 
-/// Callers that were confirmed a short time ago: the bodies of clients are read without asking their homes again, and nobody
-/// takes them for strangers.
+/// A cache of recently authenticated callers. Their bodies are read without first querying their home shard, and the
+/// rate limit for unknown tokens does not apply to them.
 ///
-/// That is all it is good for. Every call is authenticated where it is answered, so a client that was reset since only
-/// gets a body read before it is refused. It holds hashes of secrets, never a secret.
+/// The cache grants nothing else. Every call is still authenticated when it is executed, so a client that was reset is
+/// refused after its body is read. Only hashes of secrets are stored.
 final class ConfirmedCallers: Sendable {
     private struct State {
         var recent: Set<Caller> = []
@@ -13,7 +13,7 @@ final class ConfirmedCallers: Sendable {
         var since: Int64 = 0
     }
 
-    /// Callers of a generation, of which there are two: about 100 bytes each.
+    /// Maximum number of callers in each of the two generations. An entry takes about 100 bytes.
     private static let limit = 32_768
     /// How long a generation lasts. A volunteer works on a list for up to 20 minutes before it sends the next body.
     private static let milliseconds: Int64 = 30 * 60_000

@@ -1,10 +1,10 @@
 import Checks
 import Coordinator
 
-/// What an operator shows: `op-NAME.SECRET`. It is shown once, where it is made; the cluster keeps the secret's hash.
+/// An operator's token, `op-NAME.SECRET`. It is displayed once, on creation; the cluster stores only its hash.
 struct OperatorToken: Sendable {
     let text: String
-    /// Of the secret.
+    /// The hash of the secret.
     let hash: SecretHash
 
     /// A new token, of 32 random bytes.
@@ -18,7 +18,7 @@ struct OperatorToken: Sendable {
         self.hash = hash
     }
 
-    /// As it is answered.
+    /// The response of `POST /v1/operators`.
     func answer(for name: String) -> Answer {
         .json(201) {
             $0.field("name", name)
@@ -26,6 +26,6 @@ struct OperatorToken: Sendable {
         }
     }
 
-    /// As its file has it.
+    /// The contents of a token file.
     var line: [UInt8] { Array((text + "\n").utf8) }
 }

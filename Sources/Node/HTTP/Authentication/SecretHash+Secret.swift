@@ -1,10 +1,9 @@
 import Checks
 import Cryptography
 
-/// A plain hash of the secret is enough because the secret has at least 43 characters of a random source: there is
-/// nothing to guess.
+/// An unsalted, fast hash is enough, because a secret has at least 43 random characters and cannot be guessed.
 extension SecretHash {
-    /// `nil` when it is not of the form: 43 to 128 of `A-Z a-z 0-9 - _`.
+    /// Returns `nil` unless the secret has 43 to 128 characters of `A-Z a-z 0-9 - _`.
     package init?(ofSecret secret: some Collection<UInt8>) {
         guard (43...128).contains(secret.count), secret.allSatisfy(Self.isURLSafe) else { return nil }
         self.init(Array(SHA256.hash(Array(secret))))

@@ -1,10 +1,10 @@
 import NIOCore
 
-/// Stands between TLS and the HTTP decoder. It tells when bytes of a request begin to arrive, and it is the way out for
-/// a last answer: after it, output is closed, what still arrives is dropped for a moment, and then the connection goes.
+/// The handler between TLS and the HTTP decoder. It reports incoming bytes and performs a lingering close: after the
+/// last response it closes the output, discards input for a short time, and then closes the connection.
 ///
-/// Closing at once would lose the answer: a socket closed with unread input is reset, and a reset discards what the
-/// peer has not read yet.
+/// Closing at once could lose the response. A socket closed with unread input sends a reset, and the reset discards
+/// data that the peer has not read yet.
 final class ConnectionGate: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -22,7 +22,7 @@ final class ConnectionGate: ChannelDuplexHandler {
     private var context: ChannelHandlerContext?
     /// Called before each batch of bytes is handed to the decoder.
     var bytesArrive: (() -> Void)?
-    /// Called when the server shuts down gracefully; the handlers above never hear of it.
+    /// Called on graceful shutdown. The event does not reach the later handlers.
     var quiesces: (() -> Void)?
 
     init(linger: TimeAmount) {
@@ -41,19 +41,19 @@ final class ConnectionGate: ChannelDuplexHandler {
         state = .closed
     }
 
-    /// Whether nothing is handed on or taken any more.
+    /// Whether the connection is closing or closed.
     var isFinished: Bool {
         if case .open = state { false } else { true }
     }
 
-    /// Ends the connection after an answer that is not an HTTP part to the encoder.
+    /// Writes a raw response, bypassing the HTTP encoder, and closes the connection.
     func finish(answering bytes: [UInt8]) {
         guard let context, case .open = state else { return }
         context.writeAndFlush(wrapOutboundOut(context.channel.allocator.buffer(bytes: bytes)), promise: nil)
         finish()
     }
 
-    /// Ends the connection after everything that was written before.
+    /// Flushes pending writes and starts the lingering close.
     func finish() {
         guard let context, case .open = state else { return }
         state = .lingering(closing: context.eventLoop.makePromise())

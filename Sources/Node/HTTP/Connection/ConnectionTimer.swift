@@ -1,7 +1,7 @@
 import NIOCore
 
-/// One deadline that moves often and passes seldom: the timer of the event loop is only set again when it fires too
-/// early, so that a request costs no timer. Bound to its event loop.
+/// A deadline that is moved often and rarely expires. Moving it later schedules nothing: the event loop timer is set
+/// again only when it fires too early. Use it only on its event loop.
 final class ConnectionTimer {
     private let eventLoop: any EventLoop
     private let passed: () -> Void
@@ -26,7 +26,7 @@ final class ConnectionTimer {
         deadline = nil
     }
 
-    /// Clears the deadline and lets go of the event loop.
+    /// Clears the deadline and cancels the scheduled task.
     func cancel() {
         deadline = nil
         scheduled?.task.cancel()

@@ -3,7 +3,7 @@ import Logging
 import NIOCore
 import NIOHTTP1
 
-/// Hummingbird's HTTP/1.1 connection with ours around its decoder:
+/// Hummingbird's HTTP/1.1 channel with additional handlers around its decoder:
 ///
 ///     TLS | ConnectionGate | encoder, decoder | HTTPServerPipelineHandler | RequestGuard | Hummingbird
 struct GuardedHTTP1: ServerChildChannel {
@@ -20,7 +20,7 @@ struct GuardedHTTP1: ServerChildChannel {
     private let connections: OpenConnections
     private let isStream: @Sendable (HTTPRequestHead) -> Bool
 
-    /// - Parameter isStream: whether the body of a request is a stream, which may last.
+    /// - Parameter isStream: whether a request's body is a stream, which has no overall deadline.
     init(
         limits: HTTPLimits, node: String, connections: OpenConnections,
         isStream: @escaping @Sendable (HTTPRequestHead) -> Bool,

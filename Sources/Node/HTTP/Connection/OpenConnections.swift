@@ -6,13 +6,13 @@ import Logging
 import NIOCore
 import Synchronization
 
-/// The open connections of the HTTP port: where each comes from, and whether there is a place for another one.
+/// Tracks the connections of the HTTP port and limits their number.
 ///
-/// Each source has a share and each client a smaller one. Beyond a share, or when all places are taken, the connection that
-/// has idled longest is closed; a wait for work counts as idling. So nobody is locked out behind one address: what is closed
-/// has nothing under way.
+/// Each source has a quota, and each client a smaller one. When a quota or the total limit is reached, the connection
+/// that has been idle longest is closed. A long poll counts as idle. So clients behind one address are not locked out,
+/// and no request is interrupted while it executes.
 ///
-/// One of the few locks: held for a look-up, and beyond a limit for a look at every connection.
+/// The lock is held for one look-up or, at a limit, for one scan of all connections.
 final class OpenConnections: Sendable {
     private struct Connection {
         let channel: any Channel
@@ -44,7 +44,7 @@ final class OpenConnections: Sendable {
                 clients: Places(limit: limits.connections, share: limits.connectionsPerClient)))
     }
 
-    /// Takes a new connection in, or closes it when there is no place for it.
+    /// Registers a new connection, or closes it if no slot can be freed.
     func add(_ channel: any Channel) throws {
         let address = channel.remoteAddress?.ipAddress.flatMap { InternetAddress($0) }
         let isProxy = address.map(proxies.contains) ?? false
@@ -84,7 +84,7 @@ final class OpenConnections: Sendable {
             state.connections[id] = nil
             state.sources.leave(id)
             state.clients.leave(id)
-            // Told again only after it has been otherwise for a while.
+            // Warn again only after the count has fallen below half of the limit.
             if state.sources.count < limit / 2 { state.isFull = false }
         }
     }
@@ -96,13 +96,13 @@ final class OpenConnections: Sendable {
         }
     }
 
-    /// The connection serves this client, which has been authenticated on it.
+    /// Counts the connection against the quota of a client that authenticated on it.
     func serve(_ client: Caller, on channel: any Channel) {
         let id = ObjectIdentifier(channel)
         let loser = state.withLock { state -> (any Channel)? in
             guard state.connections[id] != nil, state.clients.owner(of: id) != client else { return nil }
             let entry = state.clients.enter(id, of: client)
-            // Its answer is still to be written.
+            // The response has not been written yet.
             state.clients.set(id, isIdle: false)
             guard case .instead(of: let other) = entry else { return nil }
             state.sources.leave(other)
@@ -115,7 +115,7 @@ final class OpenConnections: Sendable {
         state.withLock { $0.connections[id]?.hasShownWrongToken = hasShownWrongToken }
     }
 
-    /// Whom a request is from.
+    /// Determines the origin of a request.
     func peer(of request: HTTPRequest, on channel: any Channel) -> HTTPPeer {
         let connection = state.withLock { $0.connections[ObjectIdentifier(channel)] }
         guard let connection, let near = connection.address else { return HTTPPeer(address: "") }
@@ -127,8 +127,7 @@ final class OpenConnections: Sendable {
         return peer
     }
 
-    /// Whether a request from this machine was made for this machine: not by a page that has its own name point here (DNS
-    /// rebinding), and not by a proxy for somebody else.
+    /// Whether a loopback request is really local. Rejects a foreign `Host` (DNS rebinding) and proxy headers.
     private static func isDirect(_ request: HTTPRequest) -> Bool {
         guard let authority = request.authority, !request.headerFields.contains(where: { passedOn.contains($0.name) })
         else { return false }
@@ -138,13 +137,13 @@ final class OpenConnections: Sendable {
         return host.lowercased() == "localhost" || InternetAddress(host)?.isLoopback == true
     }
 
-    /// What proxies add to a request.
+    /// Headers that proxies add.
     private static let passedOn = Set(
         ["X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via"]
             .compactMap { HTTPField.Name($0) })
 }
 
-/// Another kind of connection, with a place among the open ones.
+/// Wraps a child channel and registers it with ``OpenConnections``.
 struct CountedConnection<Base: ServerChildChannel>: ServerChildChannel {
     let base: Base
     let connections: OpenConnections

@@ -1,9 +1,8 @@
 import Synchronization
 
-/// Whether the peer still listens and the node still serves, for work that is only worth doing as long as both do: a
-/// long poll.
+/// Signals that the peer has disconnected or the node is shutting down, so that a long poll can end early.
 ///
-/// One of the few locks: held for an assignment.
+/// The lock is held only for an assignment.
 package final class PeerPresence: Sendable {
     private struct State {
         var isGone = false
@@ -11,7 +10,7 @@ package final class PeerPresence: Sendable {
     }
 
     private let state = Mutex(State())
-    /// Told when the peer begins to wait for work, and when that is over.
+    /// Called with `true` when a long poll begins and with `false` when it ends.
     private let waits: @Sendable (Bool) -> Void
 
     /// The presence of the peer whose request the current task answers.
@@ -19,7 +18,8 @@ package final class PeerPresence: Sendable {
 
     package init(waits: @escaping @Sendable (Bool) -> Void = { _ in }) { self.waits = waits }
 
-    /// Calls `body` once when the peer has closed its side or the node shuts down, at once if that has happened; replaces what was to be called before.
+    /// Sets the callback to run once when the peer closes its side or the node shuts down. Runs it immediately if that
+    /// has already happened. Replaces the previous callback.
     package func whenGone(_ body: (@Sendable () -> Void)?) {
         waits(body != nil)
         let isGone = state.withLock { state in

@@ -1,9 +1,9 @@
 import NIOCore
 
-/// Answers plain HTTP on a port that speaks TLS with what to write instead. A failed handshake would tell the caller only that
+/// Answers plain HTTP on a TLS port with a hint to use `https://`. A failed handshake would only tell the caller that
 /// the connection was closed.
 ///
-/// The first byte decides: a TLS greeting begins with 0x16, a request with a letter.
+/// The first byte decides: a TLS handshake begins with 0x16, an HTTP request with a letter.
 final class PlainRequestHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -36,7 +36,7 @@ final class PlainRequestHandler: ChannelInboundHandler, RemovableChannelHandler 
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        // What still comes is dropped: a socket that is closed with unread input loses the answer.
+        // Keep reading and discarding: closing a socket with unread input can lose the response.
         if hasAnswered { context.read() } else { context.fireChannelReadComplete() }
     }
 }

@@ -1,8 +1,9 @@
 import NIOHTTP1
 
-/// What a head must be beyond what the decoder checks: there must be only one way to read it (RFC 9112, 6.3 and 3.2).
+/// Checks that a request head is unambiguous (RFC 9112, sections 6.3 and 3.2).
 ///
-/// The decoder refuses `Content-Length` beside `Transfer-Encoding`, two lengths, bad chunks and folded fields by itself.
+/// The decoder already rejects `Content-Length` with `Transfer-Encoding`, duplicate lengths, bad chunks and folded
+/// fields.
 enum RequestFraming {
     /// - Returns: why the head is ambiguous, or `nil`.
     static func objection(to head: HTTPRequestHead) -> String? {
@@ -39,7 +40,8 @@ enum RequestFraming {
         return targetObjection(head)
     }
 
-    /// Fields that are compared with words. Comparing 8 KiB of combining marks takes a thousand times as long as reading them.
+    /// Fields whose values are compared as strings, and so must be ASCII. Comparing 8 KiB of combining marks takes a
+    /// thousand times as long as reading them.
     private static let interpreted: Set = [
         "connection", "content-encoding", "expect", "transfer-encoding", "upgrade",
     ]
@@ -59,7 +61,7 @@ enum RequestFraming {
         }
     }
 
-    /// Whether the connection ends after this request: it says so, or what would follow is not HTTP/1.1.
+    /// Whether the connection closes after this request: HTTP/1.0, `Connection: close` or a protocol upgrade.
     static func isLast(_ head: HTTPRequestHead) -> Bool {
         head.version == .http1_0 || !head.isKeepAlive || head.headers.contains(name: "Upgrade")
     }

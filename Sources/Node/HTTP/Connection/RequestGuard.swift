@@ -1,9 +1,10 @@
 import NIOCore
 import NIOHTTP1
 
-/// Watches one connection at the level of HTTP parts, after NIO's pipelining handler, so that it sees one request at a
-/// time: refuses ambiguous heads, keeps the deadlines of the Interface article, answers what the decoder could not read,
-/// and decides when the connection ends. Hummingbird's middleware comes too late for all of these.
+/// Enforces the rules of an HTTP connection. It rejects ambiguous heads, applies the timeouts of the Interface article,
+/// answers parser errors and decides when to close. Hummingbird's middleware runs too late for this.
+///
+/// It follows NIO's pipelining handler, so it sees one request at a time.
 final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart
@@ -13,7 +14,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     enum Phase: Equatable {
         /// Between two requests.
         case idle
-        /// Bytes of a head have come, or the first request of the connection is awaited.
+        /// Reading a head, or waiting for the connection's first request.
         case head(isFirst: Bool)
         case body(isStream: Bool)
         /// The request is complete, the answer is not.
@@ -21,8 +22,8 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         /// The last answer has been written.
         case ended
 
-        /// Whether the connection makes room for newcomers. A request that is still coming does not change that: else a byte
-        /// now and then would keep a place. ``NodeResponder`` makes an exception for operators.
+        /// Whether the connection may be evicted for a new one. An incomplete request counts as idle; otherwise a slow
+        /// sender could hold a slot. ``NodeResponder`` makes an exception for operators.
         var isIdle: Bool {
             switch self {
             case .idle, .head, .body, .ended: true
@@ -38,12 +39,12 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     private let presence: PeerPresence
     private let idles: (Bool) -> Void
     var phase = Phase.head(isFirst: true) {
-        // Each phase begins anew: the connection that has done nothing for longest goes first.
+        // Each phase change restarts the idle time, which decides the eviction order.
         didSet { if phase != oldValue { idles(phase.isIdle) } }
     }
     private(set) var timer: ConnectionTimer?
     private var unreadTimer: ConnectionTimer?
-    /// Whether a read has been asked for and nothing has come: only then a pause is the peer's.
+    /// Whether a read is pending. Only then is a pause caused by the peer and not by back pressure.
     var awaitsBytes = false
     private var head: HTTPRequestHead?
     private var isLastRequest = false
@@ -134,7 +135,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if let event = event as? ChannelEvent, event == .inputClosed {
-            // Whoever closes its half after a whole request still gets the answer.
+            // A peer that half-closes after a complete request still gets the response.
             isLastRequest = true
             presence.end()
             if phase != .answering, !answerBegun {
@@ -177,7 +178,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
                 context.write(data, promise: promise)
                 gate.finish()
             } else {
-                // Set before the write: it may hand over a request that is already waiting.
+                // Set before the write, which may deliver the next pipelined request.
                 phase = .idle
                 timer?.set(in: limits.keepAlive)
                 context.write(data, promise: promise)
@@ -190,15 +191,15 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         response.headers.replaceOrAdd(name: "X-Dmcheck-Node", value: node)
         guard response.status.code >= 200 else { return response }
         answerBegun = true
-        // What is refused before its trace was read begins one.
+        // A request that was rejected before its trace was read gets a new trace.
         if !response.headers.contains(name: "traceparent") {
             response.headers.add(name: "traceparent", value: TraceContext.new().traceparent)
         }
-        // An answer before the request's end: the rest would have to be read to find the next request.
+        // Close after an early response. Otherwise the rest of the body must be read to find the next request.
         if case .body = phase { isLastRequest = true }
         if response.headers[canonicalForm: "Connection"].contains("close") { isLastRequest = true }
         if head?.method == .HEAD, !response.headers.contains(name: "Content-Length") {
-            // The encoder would frame a body in chunks, and there is none.
+            // Prevent chunked encoding: a HEAD response has no body.
             response.version = .http1_0
             isLastRequest = true
         }
@@ -207,7 +208,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         return response
     }
 
-    /// Answers outside the encoder and ends the connection; whoever is at work on the request is told so.
+    /// Writes an error response, bypassing the encoder, and closes the connection. Notifies a running request handler.
     func refuse(_ problem: Problem, context: ChannelHandlerContext) {
         let wasAtWork = head != nil
         let trace = head?.headers.first(name: "traceparent").flatMap(TraceContext.init(traceparent:)) ?? .new()
@@ -222,5 +223,5 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     }
 }
 
-/// The rest of this request will not come; the connection has been answered already.
+/// The request was aborted, and the connection has already been answered or closed.
 struct RequestCutShort: Error {}

@@ -4,8 +4,7 @@ import NIOCore
 import NIOSSL
 import Synchronization
 
-/// The certificate that clients are shown: a renewed one to every new connection, while those that are open keep the one
-/// that they have seen.
+/// The certificate of the HTTP port. A renewal affects only new connections.
 package final class ServedCertificate: Sendable {
     private let context: Mutex<NIOSSLContext>
     /// Replaces the cluster's certificate for the server names that it covers.
@@ -17,9 +16,9 @@ package final class ServedCertificate: Sendable {
         context = Mutex(try Self.makeContext(configuration, publicCertificate))
     }
 
-    /// From now on new connections see this one.
+    /// Uses `configuration` for new connections.
     ///
-    /// - Throws: what NIOSSL says of certificate or key; then the one before is still shown.
+    /// - Throws: an NIOSSL error for an invalid certificate or key. The previous certificate stays in use.
     package func renew(_ configuration: TLSConfiguration) throws {
         let renewed = try Self.makeContext(configuration, publicCertificate)
         context.withLock { $0 = renewed }
@@ -40,11 +39,11 @@ package final class ServedCertificate: Sendable {
     }
 }
 
-/// TLS around another kind of connection, with the certificate of the moment at which it is accepted.
+/// Wraps a child channel in TLS, using the certificate that is current when the connection is accepted.
 struct TLSConnection<Base: ServerChildChannel>: ServerChildChannel {
     let base: Base
     let certificate: ServedCertificate
-    /// The node's name, and how long it waits after an answer to a caller that does not speak TLS.
+    /// `node` and `linger` configure the ``PlainRequestHandler``.
     let node: String
     let linger: TimeAmount
 

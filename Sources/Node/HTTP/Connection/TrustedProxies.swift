@@ -1,7 +1,7 @@
 import Checks
 import NIOCore
 
-/// The proxies whose word counts when they say for whom a connection or a request is (`--trusted-proxy`).
+/// The proxies that are trusted to report a client's address (`--trusted-proxy`).
 package struct TrustedProxies: Sendable {
     private let ranges: [AddressRange]
 
@@ -15,11 +15,11 @@ package struct TrustedProxies: Sendable {
 
     package func contains(_ address: InternetAddress) -> Bool { ranges.contains { $0.contains(address) } }
 
-    /// Whom a request is from: the right-most address of `X-Forwarded-For` that is no trusted proxy's. What is further to the
-    /// left anybody can have written.
+    /// The client's address: the right-most entry of `X-Forwarded-For` that is not a trusted proxy. Entries further
+    /// left can be forged.
     ///
     /// - Parameters:
-    ///   - peer: Where the connection comes from.
+    ///   - peer: The remote address of the connection.
     ///   - fields: The values of `X-Forwarded-For`, in order.
     package func client(behind peer: InternetAddress, forwardedFor fields: [String]) -> InternetAddress {
         var client = peer
@@ -32,7 +32,7 @@ package struct TrustedProxies: Sendable {
         return client
     }
 
-    /// An address with blanks around it, and with a port as some proxies write it: `192.0.2.7:51000`, `[2001:db8::7]:51000`.
+    /// Parses an address with optional blanks and port, such as `192.0.2.7:51000` or `[2001:db8::7]:51000`.
     private static func address(_ entry: Substring.UTF8View) -> InternetAddress? {
         let text = Substring(entry).drop { $0 == " " || $0 == "\t" }.prefix { $0 != " " && $0 != "\t" }
         if let address = InternetAddress(text) { return address }
@@ -41,9 +41,9 @@ package struct TrustedProxies: Sendable {
     }
 }
 
-/// Reads the PROXY protocol's header (haproxy.org, proxy-protocol.txt; versions 1 and 2) in front of everything else on a
-/// connection from a trusted proxy, and then steps aside. A connection may do without: then the proxy speaks HTTP, or asks
-/// for itself.
+/// Reads the PROXY protocol header (haproxy.org, proxy-protocol.txt; versions 1 and 2) at the start of a connection
+/// from a trusted proxy, then removes itself. The header is optional: the proxy may use `X-Forwarded-For` or send its
+/// own requests.
 final class ProxyHeaderReader: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -52,7 +52,7 @@ final class ProxyHeaderReader: ChannelInboundHandler, RemovableChannelHandler {
     private var isDone = false
     private let found: (InternetAddress) -> Void
 
-    /// - Parameter found: called with the address for which the proxy has connected.
+    /// - Parameter found: called with the client's address.
     init(found: @escaping (InternetAddress) -> Void) { self.found = found }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -70,21 +70,21 @@ final class ProxyHeaderReader: ChannelInboundHandler, RemovableChannelHandler {
     }
 }
 
-/// What stands at the beginning of a connection from a proxy.
+/// The result of parsing a PROXY protocol header.
 package enum ProxyHeader: Hashable, Sendable {
-    /// More bytes must come before this can be told.
+    /// More bytes are needed.
     case incomplete
-    /// Something else begins at once.
+    /// The connection does not start with a header.
     case absent
-    /// `nil`: the proxy connects for itself, or does not say for whom.
+    /// The client's address; `nil` for the proxy's own connection or an unknown client.
     case client(InternetAddress?)
     case malformed
 
     private static let text = Array("PROXY ".utf8)
     private static let signature: [UInt8] = [13, 10, 13, 10, 0, 13, 10, 81, 85, 73, 84, 10]
-    /// The longest line of version 1, as its specification counts it.
+    /// Maximum line length of version 1, from the specification.
     private static let longestLine = 107
-    /// Addresses and whatever a proxy adds to them in version 2.
+    /// Maximum size of the addresses and extensions in version 2.
     private static let longestBody = 1024
 
     /// Takes the header off the buffer if there is one.
@@ -118,7 +118,7 @@ package enum ProxyHeader: Hashable, Sendable {
         guard buffer.readableBytes >= signature.count + 4 + Int(length) else { return .incomplete }
         buffer.moveReaderIndex(to: start + 4)
         guard var body = buffer.readSlice(length: Int(length)) else { return .malformed }
-        // A check of the proxy's own, or a socket that has no address.
+        // The LOCAL command: the proxy's own connection, such as a health check.
         guard command & 15 == 1 else { return .client(nil) }
         switch family >> 4 {
         case 1: return body.readInteger(as: UInt32.self).map { .client(InternetAddress(ipv4: $0)) } ?? .malformed

@@ -2,10 +2,8 @@ import Checks
 import Coordinator
 import Synchronization
 
-/// The lease requests that wait for work on this node. Each source has a share and each client a smaller one; beyond it the
-/// request that has waited longest is answered.
-///
-/// One of the few locks: held for a look-up.
+/// Limits the long polls on this node. Each source has a quota, and each client a smaller one. Beyond a quota, the
+/// oldest poll is ended.
 final class LongPolls: Sendable {
     private struct State {
         var number: UInt64 = 0
@@ -13,7 +11,7 @@ final class LongPolls: Sendable {
         var sources = Places<UInt64, Source>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerSource)
         var clients = Places<UInt64, Caller>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerClient)
 
-        /// Takes the place of a wait away; how to end it, if it still had one.
+        /// Frees a poll's slot. Returns its cancel function, or `nil` if it was already removed.
         mutating func remove(_ number: UInt64) -> (@Sendable () -> Void)? {
             sources.leave(number)
             clients.leave(number)
@@ -23,9 +21,9 @@ final class LongPolls: Sendable {
 
     private let state = Mutex(State())
 
-    /// Waits for `work`, which is cancelled when another wait takes its place.
+    /// Runs `work`, and cancels it if a newer poll evicts it.
     ///
-    /// - Returns: what it came to, and whether it was cancelled for that.
+    /// - Returns: the result, and whether the poll was evicted.
     func wait<Value: Sendable>(
         for client: Caller, from source: Source, _ work: @escaping @Sendable () async -> Value
     ) async -> (value: Value, madeRoom: Bool) {

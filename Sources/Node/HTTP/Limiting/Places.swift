@@ -1,17 +1,17 @@
-/// A number of places, and a share of them for each owner. When there is none left, the holder that has idled longest makes
-/// room. Pure: the order of the calls is its only clock.
+/// A fixed number of slots with a quota per owner. When no slot is free, the holder that has been idle longest is
+/// evicted. Idle time is measured by the order of calls, not by a clock.
 package struct Places<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: Sendable {
     package enum Entry: Hashable, Sendable {
         case free
-        /// This holder lost its place to the newcomer.
+        /// This holder was evicted to free the slot.
         case instead(of: Holder)
-        /// Nobody idles: there is no place.
+        /// No slot is free and no holder is idle.
         case full
     }
 
     private struct Place {
         var owner: Owner?
-        /// `nil` while it is at work.
+        /// `nil` while the holder is busy.
         var idleSince: UInt64?
     }
 
@@ -22,8 +22,8 @@ package struct Places<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: 
     private var turn: UInt64 = 0
 
     /// - Parameters:
-    ///   - limit: All places.
-    ///   - share: Those that one owner may have.
+    ///   - limit: The total number of slots.
+    ///   - share: The quota per owner.
     package init(limit: Int, share: Int) {
         self.limit = max(1, limit)
         self.share = max(1, share)
@@ -31,9 +31,9 @@ package struct Places<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: 
 
     package var count: Int { places.count }
 
-    /// Takes a place; the holder idles at first. Constant time, and linear in the number of places when there is none left.
+    /// Takes a slot; the holder starts idle. O(1), or O(slots) if an eviction is needed.
     ///
-    /// - Parameter owner: `nil` for whoever speaks for many: it has no share of its own, only a part of the whole.
+    /// - Parameter owner: `nil` if only the total limit applies, as for a proxy.
     package mutating func enter(_ holder: Holder, of owner: Owner?) -> Entry {
         leave(holder)
         let isShareTaken = owner.map { taken[$0, default: 0] >= share } ?? false
@@ -49,7 +49,7 @@ package struct Places<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: 
         return entry
     }
 
-    /// Says whether the holder idles from now on. A holder without a place has none afterwards either.
+    /// Marks a holder as idle or busy. Ignores a holder without a slot.
     package mutating func set(_ holder: Holder, isIdle: Bool) {
         turn += 1
         places[holder]?.idleSince = isIdle ? turn : nil

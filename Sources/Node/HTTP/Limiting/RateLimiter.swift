@@ -1,5 +1,5 @@
-/// Token buckets by key in a table of fixed size: the key that has been silent longest makes room. Pure: the time is
-/// given. A key that lost its place starts with a full bucket, which is what it would have had after its silence.
+/// A fixed-size table of token buckets that evicts the least recently used key. The caller supplies the time. An
+/// evicted key starts again with a full bucket, as it would after a long idle time.
 package struct RateLimiter<Key: Hashable & Sendable>: Sendable {
     private struct Entry {
         var key: Key

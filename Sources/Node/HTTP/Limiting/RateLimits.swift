@@ -2,9 +2,9 @@ import Checks
 import Coordinator
 import Synchronization
 
-/// The limits of one node: registrations by source, requests by client.
+/// A node's rate limits: registrations and unknown tokens per source, requests per client.
 ///
-/// One of the few locks of the program: held for the few hundred nanoseconds of one look-up, never across a wait.
+/// Each lock is held for one look-up.
 package final class RateLimits: Sendable {
     /// Sources and clients remembered: at about 150 bytes each, 10 MB together.
     package static let keys = 32_768
@@ -15,7 +15,7 @@ package final class RateLimits: Sendable {
 
     private let strangers = Mutex(RateLimiter<Source>(limit: keys))
 
-    /// Calls a second from one source that may be about made-up tokens: guessing costs other nodes little.
+    /// Calls per second with unverified tokens from one source. This limits the load that guessing puts on other nodes.
     package static let strangersPerSecond = 500
 
     package init() {}

@@ -8,7 +8,7 @@ struct RatePolicy: Sendable {
     /// `"client";q=100;w=1`
     var policyField: String { "\"\(name)\";q=\(quota);w=\(windowSeconds)" }
 
-    /// `"client";r=99;t=1`: left, and until there is more.
+    /// `"client";r=99;t=1`: remaining requests, and seconds until more are allowed.
     var limitField: String { "\"\(name)\";r=\(verdict.remaining);t=\(waitSeconds)" }
 
     var waitSeconds: Int { max(1, Int((verdict.waitMilliseconds + 999) / 1000)) }

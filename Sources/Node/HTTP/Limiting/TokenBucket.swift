@@ -1,10 +1,10 @@
-/// A bucket of tokens that fills at a steady rate: one token a request, bursts up to its capacity.
+/// A token bucket that refills at a steady rate. Each request takes one token; the capacity limits bursts.
 package struct TokenBucket: Equatable, Sendable {
-    /// How much and how fast.
+    /// Capacity and refill rate.
     package struct Policy: Hashable, Sendable {
         /// Tokens of a full bucket; at least 1.
         package var capacity: Int
-        /// In which an empty bucket fills up.
+        /// Time to refill an empty bucket.
         package var windowMilliseconds: Int64
 
         package init(capacity: Int, windowMilliseconds: Int64) {
@@ -13,11 +13,11 @@ package struct TokenBucket: Equatable, Sendable {
         }
     }
 
-    /// What a request was told.
+    /// The decision for one request.
     package struct Verdict: Equatable, Sendable {
         package var isAllowed: Bool
         package var remaining: Int
-        /// Until there is a token again; 0 when there is one.
+        /// Time until the next token; 0 if one is available.
         package var waitMilliseconds: Int64
     }
 
@@ -31,7 +31,7 @@ package struct TokenBucket: Equatable, Sendable {
         updated = milliseconds
     }
 
-    /// A time that went back counts as no time passed.
+    /// Takes a token if there is one. A clock that moved backwards counts as no elapsed time.
     package mutating func take(_ policy: Policy, at milliseconds: Int64) -> Verdict {
         let full = Int64(policy.capacity) * policy.windowMilliseconds
         let elapsed = min(max(0, milliseconds - updated), policy.windowMilliseconds)

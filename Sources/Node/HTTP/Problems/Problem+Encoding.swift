@@ -28,8 +28,8 @@ extension Problem {
         return fields
     }
 
-    /// The whole answer as it goes over the wire, for a connection on which no request could be read: there the
-    /// encoder of HTTP parts cannot be used, because to it nothing is to be answered.
+    /// The complete HTTP response as bytes. It is used when no request could be parsed, because the HTTP pipeline does
+    /// not allow a response without a request.
     package func wireBytes(node: String, trace: TraceContext) -> [UInt8] {
         let body = json
         var head = "HTTP/1.1 \(status) \(slug.reasonPhrase)\r\n"

@@ -1,7 +1,7 @@
 import Coordinator
 
 extension Problem {
-    /// What the coordinator refused, in the words of the interface.
+    /// Maps a refusal of the coordinator to an API error.
     package init(_ refusal: Refusal, trace: String) {
         self =
             switch refusal {
@@ -24,7 +24,7 @@ extension Problem {
                     outcome: Outcome(outcome))
             case .timeout(let outcome): .timeout(outcome: Outcome(outcome))
             case .internalError: .internalError(trace: trace)
-            // Said between nodes only: whoever passed the request on looks for the leader again.
+            // Occurs only between nodes. The forwarding node looks up the leader again.
             case .elsewhere:
                 .unavailable("Another node leads this now.", retryAfterSeconds: 1, outcome: .notApplied)
             }

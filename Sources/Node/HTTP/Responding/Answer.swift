@@ -1,12 +1,13 @@
 import HummingbirdCore
 import NIOCore
 
-/// What a call is answered.
+/// The response to a call.
 package struct Answer: Sendable {
     package enum Body: Sendable {
         case none
         case bytes(contentType: String, [UInt8])
-        /// Written piece by piece. An error thrown cuts the connection, so that a part is never taken for the whole.
+        /// A streamed body. A thrown error aborts the connection, so that a client cannot mistake a partial body for a
+        /// complete one.
         case stream(contentType: String, @Sendable (inout any ResponseBodyWriter) async throws -> Void)
     }
 

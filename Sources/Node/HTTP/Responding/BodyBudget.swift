@@ -1,10 +1,8 @@
 import Checks
 import Synchronization
 
-/// Bytes of request bodies that a node holds at a time, with a share for each source: whoever sends much, or slowly,
-/// takes no memory from others.
-///
-/// One of the few locks: held for an addition.
+/// Limits the bytes of request bodies held in memory. Each source has a quota, so that large or slow uploads cannot
+/// starve other sources.
 package final class BodyBudget: Sendable {
     private struct Held {
         var total = 0
@@ -16,15 +14,15 @@ package final class BodyBudget: Sendable {
     private let held = Mutex(Held())
 
     /// - Parameters:
-    ///   - total: bytes of all bodies.
-    ///   - share: bytes of one source's.
+    ///   - total: the limit for all bodies, in bytes.
+    ///   - share: the quota per source, in bytes.
     package init(total: Int, share: Int) {
         self.total = total
         self.share = share
     }
 
-    /// Takes room for `bytes` more; `false` when there is none now. A source that holds next to nothing always finds
-    /// some, so that a few others that hold all the rest cannot keep it out.
+    /// Reserves `bytes` more; returns `false` if the budget is exhausted. A source may always hold up to
+    /// ``HTTPLimits/smallBody``, so that others cannot lock it out.
     package func take(_ bytes: Int, for source: Source) -> Bool {
         held.withLock { held in
             let own = held.bySource[source, default: 0] + bytes

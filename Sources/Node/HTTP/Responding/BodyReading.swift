@@ -2,22 +2,22 @@ import HTTPTypes
 import HummingbirdCore
 import NIOCore
 
-/// A body and what is wrong with it, if anything: the caller is authenticated before it is told.
+/// The result of reading a body. A problem is returned, not thrown, because the caller must be authenticated first.
 enum ReadBody {
     case none
-    /// As it is, and as it came.
+    /// The parsed value and the original bytes.
     case json(JSONValue, [UInt8])
     case rows(RowStream)
     case refused(Problem)
 }
 
 extension IncomingRequest {
-    /// Whether a body follows the head. Two lengths, or a length that is no number, have been refused by then.
+    /// Whether a body follows the head. ``RequestFraming`` has already rejected invalid lengths.
     var hasBody: Bool { headers[.transferEncoding] != nil || (contentLength ?? 0) > 0 }
 
     var contentLength: Int? { headers[.contentLength].flatMap { Int($0) } }
 
-    /// Whether the client sends the body only when it is told to go on.
+    /// Whether the client waits for `100 Continue` before sending the body.
     var waitsForContinue: Bool { hasBody && headers[.expect]?.lowercased() == "100-continue" }
 }
 
@@ -36,7 +36,7 @@ extension Route.Body {
         if case .jsonOrRows = self { type == .ndjson || type == .csv } else { false }
     }
 
-    /// What the head says against the body.
+    /// The problem to answer if the head announces an unsupported encoding or too large a body.
     func objection(to request: IncomingRequest) -> Problem? {
         if let coding = request.headers[.contentEncoding], coding.lowercased() != "identity" {
             return .unsupportedMediaType(expected: ["a body without Content-Encoding"]).closing()
@@ -46,20 +46,20 @@ extension Route.Body {
         return tooLarge
     }
 
-    /// Whether the body of a request is read. That of a `GET` has no meaning: nobody waits for it.
+    /// Whether the request has a body that must be read. The body of a `GET` or `HEAD` is ignored.
     func isRead(of request: IncomingRequest) -> Bool {
         guard case .none = self else { return request.hasBody }
         return request.hasBody && request.method != .get && request.method != .head
     }
 
-    /// Bytes that the head announces; none for a body in chunks.
+    /// The bytes to reserve from the head alone: a fixed amount for a row stream, otherwise `Content-Length` or 0.
     func announcedBytes(of request: IncomingRequest) -> Int {
         isStream(MediaType(request.headers[.contentType])) ? HTTPLimits.streamMemory : request.contentLength ?? 0
     }
 
-    /// Reads the body of a request as this route wants it.
+    /// Reads a request's body in the form that the route expects.
     ///
-    /// - Parameter hold: finds room for so many bytes in all.
+    /// - Parameter hold: reserves memory for the given total of bytes.
     func read(_ request: IncomingRequest, hold: (Int) throws(Problem) -> Void) async throws -> ReadBody {
         let type = MediaType(request.headers[.contentType])
         if isStream(type) { return .rows(RowStream(format: type == .csv ? .csv : .ndjson, chunks: request.body)) }
@@ -80,7 +80,7 @@ extension Route.Body {
         switch self {
         case .none:
             if bytes.isEmpty { return .none }
-            // A body that says something was meant for another call.
+            // A route without a body accepts only an empty object.
             schema = .object([])
         case .json(let expected, _, _), .jsonOrRows(let expected, _):
             if bytes.isEmpty { return .refused(.invalidRequest("The body must be JSON; there is none.")) }

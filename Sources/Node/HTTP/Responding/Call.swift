@@ -4,7 +4,7 @@ import HTTPTypes
 import HummingbirdCore
 import Logging
 
-/// A call whose form has been checked, as its route sees it.
+/// A validated request, as passed to its route.
 package struct Call: Sendable {
     package var caller: Caller
     /// The values of the path's parameters, in order.
@@ -19,7 +19,6 @@ package struct Call: Sendable {
     package var trace: TraceContext
     package var logger: Logger
 
-    /// Puts one together.
     package init(
         caller: Caller, parameters: [String], query: QueryValues, headers: HTTPFields, json: JSONValue? = nil,
         rows: RowStream? = nil, peer: HTTPPeer, trace: TraceContext, logger: Logger
@@ -35,10 +34,10 @@ package struct Call: Sendable {
         self.logger = logger
     }
 
-    /// A parameter of the path in the type that it must have.
+    /// Parses a path parameter.
     ///
-    /// - Parameter shape: what it looks like, in words.
-    /// - Throws: `not-found` when it is malformed: then it names nothing.
+    /// - Parameter shape: the expected format, for the error message.
+    /// - Throws: `not-found` if the parameter is malformed.
     package func parameter<Value>(
         _ position: Int, _ shape: String, as make: (String) -> Value?
     ) throws(MalformedCall) -> Value {
@@ -59,8 +58,8 @@ package struct Call: Sendable {
     }
 }
 
-/// What a route finds wrong with a call's form. It is told only after the caller has been authenticated, so that
-/// `401` comes before everything else under `/v1`.
+/// A validation error found by a route. It is reported only after authentication, so that `401` takes precedence under
+/// `/v1`.
 package struct MalformedCall: Error {
     package var problem: Problem
 
@@ -69,13 +68,13 @@ package struct MalformedCall: Error {
     }
 }
 
-/// Whom a call is from.
+/// The origin of a call.
 package struct HTTPPeer: Sendable {
-    /// The address, without the port; behind a trusted proxy the one that it names.
+    /// The IP address. Behind a trusted proxy, the client address that the proxy reports.
     package let address: String
-    /// What limits count it by.
+    /// The key for per-source limits.
     package let source: Source
-    /// Whether somebody on this machine asks for himself: he needs no token for the dashboard and the metrics.
+    /// Whether the request is local and not proxied. It then needs no token for the dashboard and the metrics.
     package var isLoopback: Bool
     /// Whether a call with a wrong token came over the same connection before.
     var hasShownWrongToken = false
@@ -88,7 +87,7 @@ package struct HTTPPeer: Sendable {
     }
 }
 
-/// A body of rows that arrives as it is read.
+/// A request body that is read row by row as it arrives.
 package struct RowStream: Sendable {
     package enum Format: Sendable { case ndjson, csv }
 

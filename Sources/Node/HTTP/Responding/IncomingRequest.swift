@@ -1,4 +1,4 @@
 import HummingbirdCore
 
-/// A request as Hummingbird hands it over; a *request* without more is one to the coordinator.
+/// Hummingbird's request type. Plain `Request` is a request to the coordinator.
 typealias IncomingRequest = HummingbirdCore.Request

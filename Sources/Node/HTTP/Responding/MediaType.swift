@@ -1,18 +1,18 @@
-/// The `Content-Type` of a request, as far as it decides anything.
+/// The request content types that the server distinguishes.
 package enum MediaType: Equatable, Sendable {
     case json, ndjson, csv
     /// None was sent.
     case absent
     case other
 
-    /// - Parameter field: `type/subtype; parameter=value`. JSON in another character set than UTF-8 is another type; what a
-    ///   list of users is written in is found out from the list, since programs that send files rarely know it.
+    /// Parses `type/subtype; parameter=value`. JSON in a charset other than UTF-8 gives `.other`. The charset of CSV
+    /// and NDJSON is ignored and detected from the data, because senders rarely know it.
     package init(_ field: String?) {
         guard let field else {
             self = .absent
             return
         }
-        // A long one is none of those below, and comparing it could take long.
+        // No known type is this long, and comparing long strings can be slow.
         guard field.utf8.count <= Self.longestField else {
             self = .other
             return

@@ -5,12 +5,10 @@ import HummingbirdCore
 import Logging
 import NIOCore
 
-/// Answers a request in three steps: the head decides whether it is admitted, then its body is read, then its route is
-/// performed.
+/// Answers a request in three steps: admit it from its head, read its body, and run its route.
 ///
-/// So nothing is read for a caller that the node does not know, or has no room for. The order in which a call is
-/// refused is fixed: no path at all, no or a wrong token, too many requests, a wrong path or method, a wrong form, and
-/// then whatever the coordinator says.
+/// So no body is read for an unknown caller or beyond the memory budget. Errors have a fixed order: invalid target,
+/// missing or wrong token, rate limit, unknown path or method, malformed input, and the coordinator's refusals.
 struct NodeResponder: Sendable {
     let table: RouteTable
     let environment: HTTPEnvironment
@@ -18,7 +16,7 @@ struct NodeResponder: Sendable {
     let bodies: BodyBudget
     let metrics: HTTPMetrics
     let connections: OpenConnections
-    /// It answers calls that other nodes passed on: these have been counted where they came in.
+    /// Whether this responder serves forwarded calls. The forwarding node has already applied the rate limits.
     var isPassedOn = false
     private let confirmed = ConfirmedCallers()
 
@@ -35,7 +33,7 @@ struct NodeResponder: Sendable {
         self.isPassedOn = isPassedOn
     }
 
-    /// One request while it is answered.
+    /// The state of one request.
     private struct Exchange {
         let request: IncomingRequest
         let peer: HTTPPeer
@@ -43,12 +41,12 @@ struct NodeResponder: Sendable {
         let trace: TraceContext
         let logger: Logger
         let readAt: ContinuousClock.Instant
-        /// Of its route, once that is known.
+        /// The route's index in the table, once it is matched.
         var position: Int?
         var policy: RatePolicy?
-        /// What it has taken of ``NodeResponder/bodies``.
+        /// Bytes reserved in ``NodeResponder/bodies``.
         var heldBytes = 0
-        /// A confirmed operator sends a body.
+        /// Whether an authenticated operator is sending the body.
         var isOperatorsUpload = false
 
         init(_ request: IncomingRequest, from peer: HTTPPeer, _ environment: HTTPEnvironment) {
@@ -63,7 +61,7 @@ struct NodeResponder: Sendable {
         }
     }
 
-    /// A call that its head admits, without its body.
+    /// A call that passed the checks of its head. Its body is not read yet.
     private struct AdmittedCall {
         let route: Route
         var call: Call
@@ -91,7 +89,7 @@ struct NodeResponder: Sendable {
         try await write(answer.with("traceparent", exchange.trace.traceparent), policy: exchange.policy, to: writer)
     }
 
-    /// Answers a call that another node passed on; `nil` when this one does not lead what it is about.
+    /// Answers a forwarded call; `nil` if this node is not the responsible leader.
     func answered(_ request: IncomingRequest, body: [UInt8], from peer: String) async -> Answer? {
         var exchange = Exchange(request, from: HTTPPeer(address: peer), environment)
         do {
@@ -109,7 +107,7 @@ struct NodeResponder: Sendable {
 
     // MARK: The head
 
-    /// Finds the route, and whether its caller may make the call now and send what it announces.
+    /// Matches the route, applies rate limits, checks the query, and authenticates a caller that sends a body.
     private func admit(_ exchange: inout Exchange) async throws -> AdmittedCall {
         let request = exchange.request
         let target = try RequestTarget(request.head.path ?? "/")
@@ -146,8 +144,8 @@ struct NodeResponder: Sendable {
         }
         if route.body.isRead(of: request), case .token(let role) = route.access {
             try await confirm(exchange.caller, as: role)
-            // Anybody can be a client. So only an operator's word counts for how much will come: what others send takes room as it
-            // comes, and their connections make room for newcomers until it is complete.
+            // Anyone can register as a client, so only an operator may reserve the announced size in advance. Other
+            // bodies are charged as they arrive, and their connections can be evicted until they are complete.
             if case .operator = exchange.caller {
                 exchange.isOperatorsUpload = true
                 try hold(route.body.announcedBytes(of: request), &exchange)
@@ -156,13 +154,13 @@ struct NodeResponder: Sendable {
         return AdmittedCall(route: route, call: call)
     }
 
-    /// Counts the request against its caller's limit; the policy is told with a refusal, too.
+    /// Applies the caller's rate limit and records the policy for the response headers.
     private func countRequest(_ exchange: inout Exchange) async throws(Problem) {
         guard exchange.caller != .nobody else { throw .unauthenticated }
-        // The node that the client called has counted it.
+        // The forwarding node has already counted the request.
         guard !isPassedOn else { return }
         try await countStranger(&exchange)
-        // The limit protects against volunteers' programs; an operator's import or script is not one of them.
+        // Operators' imports and scripts are not rate limited.
         guard case .client = exchange.caller else { return }
         let perSecond = environment.settings().requestsPerSecondPerClient
         let verdict = limits.request(
@@ -175,15 +173,15 @@ struct NodeResponder: Sendable {
         }
     }
 
-    /// Made-up tokens use up the turns of their source, for connections over which one has come before. The first token of a
-    /// connection is always looked at: so nobody is refused for what others at his address send, and who tries many tokens
-    /// needs a handshake for each, which costs more than the question to a client's home.
+    /// Limits unverified tokens per source, but only on connections that already sent a wrong token. So a client is not
+    /// refused because of others at its address. An attacker can avoid the limit only with one handshake per guess,
+    /// which costs more than the query to a home shard.
     private func countStranger(_ exchange: inout Exchange) async throws(Problem) {
         let now = environment.monotonicMilliseconds()
         guard exchange.peer.hasShownWrongToken, !confirmed.contains(exchange.caller, at: now) else { return }
         let verdict = limits.stranger(from: exchange.peer.source, at: now)
         guard !verdict.isAllowed else { return }
-        // Behind a proxy many share a connection. This node knows the operators itself.
+        // Many callers share a proxy's connection. Operators can be verified locally, so let them through.
         if case .operator = exchange.caller, (try? await authenticate(exchange.caller, as: .either)) != nil { return }
         let policy = RatePolicy(
             name: "source", quota: RateLimits.strangersPerSecond, windowSeconds: 1, verdict: verdict)
@@ -211,8 +209,7 @@ struct NodeResponder: Sendable {
         _ = try await environment.performer.perform(.authenticate(caller, as: role)).get()
     }
 
-    /// Authenticates whoever wants to send a body. A client that was confirmed a short time ago is not asked about
-    /// again.
+    /// Authenticates a caller before its body is read. Skips the query for a recently authenticated client.
     private func confirm(_ caller: Caller, as role: Role) async throws {
         let now = environment.monotonicMilliseconds()
         if case .client = caller, role != .operator, confirmed.contains(caller, at: now) { return }
@@ -220,8 +217,7 @@ struct NodeResponder: Sendable {
         confirmed.insert(caller, at: now)
     }
 
-    /// Authenticates the caller of a call that is wrong in form, and counts that where the route wants it counted: only
-    /// then is the caller told.
+    /// Authenticates the caller before a malformed call is rejected. Also records the fault if the route asks for that.
     private func authenticateMalformed(_ caller: Caller, _ route: Route) async throws {
         if let request = route.whenMalformed?(caller) {
             _ = try await environment.performer.perform(request).get()
@@ -232,7 +228,7 @@ struct NodeResponder: Sendable {
 
     // MARK: The body
 
-    /// Finds room for a body of so many bytes, or for as much of it as there is.
+    /// Raises the request's reservation in the body budget to cover `bytes` in total.
     private func hold(_ bytes: Int, _ exchange: inout Exchange) throws(Problem) {
         let missing = bytes - HTTPLimits.uncountedBody - exchange.heldBytes
         guard missing > 0 else { return }
@@ -262,7 +258,7 @@ struct NodeResponder: Sendable {
             throw problem
         }
         if exchange.request.method == .head, let contentType = route.streams {
-            // A stream is not produced only to be thrown away.
+            // Do not produce the stream for a HEAD request.
             try await authenticateMalformed(caller, route)
             return .stream(contentType) { _ in }
         }
@@ -282,10 +278,11 @@ struct NodeResponder: Sendable {
         }
     }
 
-    /// Who waits for a node that stands still gives up, and may do the opposite at another one.
+    /// Refuses a write that may have waited through a process pause. Its client may have timed out and sent the
+    /// opposite call to another node since.
     private func refuseIfHeldUp(_ exchange: Exchange) throws {
         guard environment.standstill.mayHaveHeldUp(callReadAt: exchange.readAt) else { return }
-        // The other node asks again if it still waits.
+        // The forwarding node retries if its client is still waiting.
         if isPassedOn { throw Refusal.elsewhere }
         throw Problem.unavailable(
             "The node stood still, and this call may have waited for it.", retryAfterSeconds: 1, outcome: .notApplied)
@@ -293,7 +290,7 @@ struct NodeResponder: Sendable {
 
     // MARK: The answer
 
-    /// Whoever got what only a known caller gets is known.
+    /// Updates the authentication cache and the connection's state from the response status.
     private func remember(_ exchange: Exchange, _ answer: Answer, on channel: any Channel) {
         if answer.status == 401 {
             confirmed.remove(exchange.caller)
@@ -303,26 +300,26 @@ struct NodeResponder: Sendable {
         guard let position = exchange.position, answer.status < 300 else { return }
         switch table.routes[position].access {
         case .token: confirmed.insert(exchange.caller, at: environment.monotonicMilliseconds())
-        // Its token is right from now on.
+        // After a registration the client's token is valid.
         case .registration: connections.set(ObjectIdentifier(channel), hasShownWrongToken: false)
         case .anyone, .operatorUnlessLoopback: break
         }
     }
 
-    /// What a failure is answered with.
+    /// Converts an error into a response.
     ///
-    /// - Throws: what ends the connection instead.
+    /// - Throws: errors that close the connection without a response.
     private func answer(to error: any Error, _ exchange: Exchange) throws -> Answer {
         switch error {
         case let problem as Problem: return Answer(problem)
         case let refusal as Refusal: return Answer(Problem(refusal, trace: exchange.trace.traceID))
         case let error as JSONFieldError: return Answer(Problem(error))
         case is RequestCutShort:
-            // The connection has been answered where the request broke off.
+            // RequestGuard has already answered.
             throw RequestCutShort()
         case let error as CancellationError: throw error
         case let error as ChannelError:
-            // The client is gone: nobody reads an answer.
+            // The client has disconnected.
             throw error
         default:
             exchange.logger.error(

@@ -1,17 +1,17 @@
 import Synchronization
 
-/// A call whose caller takes what any replica says, while it is answered: whatever is asked of the coordinator meanwhile is
-/// asked so, and how old the parts of the answer may be comes together here.
+/// The task-local state of a call with `consistency=stale`. All its coordinator requests become stale reads, and their
+/// staleness bounds are collected here.
 final class StaleRead: Sendable {
-    /// The present call's; `nil` where everything is to be read linearizably.
+    /// The state of the current call; `nil` for linearizable reads.
     @TaskLocal static var current: StaleRead?
 
     private let seconds = Mutex(0)
 
-    /// A part of the answer is so old at most; the oldest part counts.
+    /// Records the staleness bound of one part of the response. The maximum is kept.
     func note(_ seconds: Int) { self.seconds.withLock { $0 = max($0, seconds) } }
 
-    /// The answer with the bound as its header.
+    /// Adds the staleness header to a response.
     func marked(_ answer: Answer) -> Answer {
         answer.with("X-Dmcheck-Staleness-Seconds", String(seconds.withLock { $0 }))
     }

@@ -1,4 +1,5 @@
-/// Base64 with the URL-safe alphabet and without padding (RFC 4648, section 5); only the one canonical spelling is read.
+/// Base64 with the URL-safe alphabet and without padding (RFC 4648, section 5); only the one canonical spelling is
+/// read.
 package enum Base64URL {
     private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
     private static let values: [UInt8] = alphabet.enumerated().reduce(into: Array(repeating: 0xFF, count: 256)) {

@@ -1,6 +1,6 @@
 import Checks
 
-/// A query parameter that a route knows. What it does not know is refused.
+/// A query parameter that a route accepts. Unknown parameters are rejected.
 package struct QueryParameter: Sendable {
     package enum Form: Sendable {
         case text(JSONStringRule)
@@ -72,7 +72,7 @@ extension JSONStringRule {
     package static let lane = JSONStringRule.oneOf(Lane.allCases.map(\.name))
 }
 
-/// The query of a call, checked against what its route knows.
+/// The query of a call, validated against its route's parameters.
 package struct QueryValues: Sendable {
     private let values: [(name: String, value: String)]
 

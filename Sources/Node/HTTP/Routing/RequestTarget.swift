@@ -1,15 +1,13 @@
-/// The target of a request, taken apart once: the segments of its path and its query, both percent-decoded.
+/// A parsed request target: path segments and query, both percent-decoded.
 ///
-/// What is not ASCII stays as it was written. No name in a path or a query has such characters, and comparing strings of
-/// them can take quadratic time.
+/// Non-ASCII text stays encoded. No valid name contains it, and comparing such strings can take quadratic time.
 ///
-/// Nothing is normalized: a dot segment, an empty segment or an encoded slash is a segment like any other, and matches
-/// no route.
+/// Paths are not normalized. Dot segments, empty segments and encoded slashes have no special meaning.
 package struct RequestTarget: Equatable, Sendable {
     package var segments: [String]
     package var query: [(name: String, value: String)]
 
-    /// - Throws: `invalid-request` for a bad percent-escape or what is not UTF-8 when decoded.
+    /// - Throws: `invalid-request` for a bad percent-escape, invalid UTF-8, or duplicate or too many parameters.
     package init(_ target: String) throws(Problem) {
         let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         segments = []
@@ -34,7 +32,7 @@ package struct RequestTarget: Equatable, Sendable {
         }
     }
 
-    /// More than any call has.
+    /// Maximum number of query parameters; more than any route has.
     private static let parameters = 16
 
     package static func == (left: RequestTarget, right: RequestTarget) -> Bool {

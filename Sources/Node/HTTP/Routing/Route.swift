@@ -1,8 +1,8 @@
 import Coordinator
 import HTTPTypes
 
-/// One call of the interface: what it takes, who may make it, and what it does. The router and the OpenAPI document are
-/// both made from these, so that they cannot drift apart.
+/// One API endpoint: its input, access rule and handler. The router and the OpenAPI document are both built from
+/// routes, so they always agree.
 package struct Route: Sendable {
     /// Whose token is needed.
     package enum Access: Sendable {
@@ -15,9 +15,9 @@ package struct Route: Sendable {
     }
 
     package enum Body: Sendable {
-        /// None; an empty object is taken for none.
+        /// No body. An empty JSON object is accepted too.
         case none
-        /// - Parameter wrongType: what a field of the wrong type is answered.
+        /// - Parameter wrongType: the problem to answer for a field of the wrong type.
         case json(JSONSchema, limit: Int, wrongType: Problem.Slug = .invalidRequest)
         /// JSON, or a stream of rows that the route reads itself.
         case jsonOrRows(JSONSchema, limit: Int)
@@ -28,7 +28,7 @@ package struct Route: Sendable {
         package var status: Int
         var meaning: String
         package var contentType: String?
-        /// Of the whole, or of each line where lines are streamed.
+        /// The shape of the body, or of each line of a stream.
         var shape: AnswerShape?
 
         package static func json(_ status: Int = 200, _ meaning: String, _ shape: AnswerShape? = nil) -> Reply {
@@ -53,13 +53,13 @@ package struct Route: Sendable {
     /// Header fields that the call reads, beyond those of every call.
     package var headers: [String] = []
     package var replies: [Reply]
-    /// What may be answered besides what holds for every call of its kind.
+    /// Possible problems, besides those common to all routes of this kind.
     package var problems: [Problem.Slug] = []
-    /// Asked of the coordinator before a call that is wrong in form is told so: `401` comes first.
+    /// The coordinator request that authenticates the caller of a malformed call and records the fault.
     package var whenMalformed: (@Sendable (Caller) -> Request)?
     package var perform: @Sendable (Call) async throws -> Answer
 
-    /// Whether its caller may take what any replica says.
+    /// Whether the route accepts `consistency=stale`.
     var mayReadStale: Bool { method == .get && path.text.hasPrefix("/v1/") }
 
     /// The media type of an answer that is streamed.

@@ -23,7 +23,7 @@ package struct RoutePath: Hashable, Sendable, ExpressibleByStringLiteral {
         }
     }
 
-    /// The values of its parameters, or `nil` when the path is another.
+    /// The parameter values, or `nil` if the path does not match.
     func match(_ path: [String]) -> [String]? {
         guard path.count == segments.count else { return nil }
         var values: [String] = []

@@ -1,11 +1,11 @@
 import Metrics
 import NIOCore
 
-/// Hands on what comes by UDP. What is too large for a datagram of ours is nobody's.
+/// Delivers received UDP datagrams. Drops empty and oversized ones.
 final class DatagramReceiver: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
-    /// One byte more than is allowed tells a larger one from the largest.
+    /// The extra byte reveals an oversized datagram.
     static let bufferBytes = PeerLimits.datagramBytes + 1
 
     private let events: any PeerEvents
@@ -26,6 +26,6 @@ final class DatagramReceiver: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        // A fault of one datagram; when it closes the socket, that is noticed where the socket was bound.
+        // The error concerns one datagram. If it closes the socket, the code that bound the socket binds it again.
     }
 }

@@ -8,17 +8,18 @@ import NIOCore
     import Darwin
 #endif
 
-/// Addresses of the hosts to which datagrams go, and what waits for them. Pure but for ``resolve(_:_:)``: the time is given.
+/// A DNS cache for datagram destinations, with the datagrams that wait for a look-up. Only ``resolve(_:_:)`` does I/O;
+/// the caller supplies the time.
 struct HostCache {
     /// What to do with a datagram.
     enum Route: Equatable {
         case send(SocketAddress)
-        /// Known, but for some time: to be sent there, and looked up again.
+        /// The cached address has expired: send to it and refresh it.
         case sendAndResolve(SocketAddress)
-        /// To be looked up; it waits until ``found(_:for:at:)``.
+        /// Start a look-up. The datagram is queued until ``found(_:for:at:)``.
         case resolve
         case wait
-        /// Too much waits.
+        /// The queue or the cache is full.
         case full
     }
 
@@ -50,10 +51,10 @@ struct HostCache {
         return name.isResolving ? .wait : .resolve
     }
 
-    /// What a look-up found.
+    /// Records the result of a look-up.
     ///
-    /// - Parameter address: `nil` when it found nothing; an address known from before stays then.
-    /// - Returns: what has waited for it.
+    /// - Parameter address: `nil` if the look-up failed. A previous address is then kept.
+    /// - Returns: the datagrams queued for the host.
     mutating func found(_ address: SocketAddress?, for host: HostPort, at now: NIODeadline) -> [[UInt8]] {
         let waited = waiting.removeValue(forKey: host) ?? []
         waitingCount -= waited.count
@@ -65,9 +66,9 @@ struct HostCache {
         return waited
     }
 
-    /// Asks the system, which may take seconds: to be called on a thread that may wait.
+    /// Resolves a name. It can block for seconds, so do not call it on an event loop.
     ///
-    /// - Parameter family: of the socket that will send, since it reaches no other.
+    /// - Parameter family: the address family of the sending socket.
     static func resolve(_ host: HostPort, _ family: NIOBSDSocket.ProtocolFamily) -> SocketAddress? {
         var hints = addrinfo()
         hints.ai_family = CInt(family.rawValue)

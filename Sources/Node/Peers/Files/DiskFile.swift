@@ -9,14 +9,14 @@ import NIOPosix
     import Darwin
 #endif
 
-// The system's calls, under names that the methods below do not hide.
+// Aliases for system calls that the methods below would shadow.
 private let systemOpen: @Sendable (String, Int32, mode_t) -> Int32 = { open($0, $1, $2) }
 private let systemClose: @Sendable (Int32) -> Int32 = { close($0) }
 private let systemRead: @Sendable (Int32, UnsafeMutableRawPointer?, Int) -> Int = { read($0, $1, $2) }
 private let systemReadAt: @Sendable (Int32, UnsafeMutableRawPointer?, Int, off_t) -> Int = { pread($0, $1, $2, $3) }
 private let systemWrite: @Sendable (Int32, UnsafeRawPointer?, Int) -> Int = { write($0, $1, $2) }
 
-/// The system refused something about a file.
+/// A failed file operation.
 struct DiskError: Error, CustomStringConvertible {
     let path: String
     let code: Int32
@@ -24,7 +24,7 @@ struct DiskError: Error, CustomStringConvertible {
     var description: String { "\(path): \(String(cString: strerror(code)))" }
 }
 
-/// An open file whose calls wait for the disk on NIO's threads for that, not on an event loop.
+/// An open file whose blocking calls run on NIO's thread pool, not on an event loop.
 struct DiskFile: Sendable {
     let path: String
     private let descriptor: Int32
@@ -34,12 +34,12 @@ struct DiskFile: Sendable {
         try await open(path, O_RDONLY | O_CLOEXEC, 0)
     }
 
-    /// Makes a new file, this user's alone.
+    /// Creates a new file with mode `0600`.
     static func creating(_ path: String) async throws -> DiskFile {
         try await open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     }
 
-    /// Makes what happened to a folder's files durable.
+    /// Syncs a folder, which makes renames and new files in it durable.
     static func syncFolder(_ path: String) async throws {
         let folder = try await open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)
         defer { folder.close() }
@@ -54,14 +54,14 @@ struct DiskFile: Sendable {
         }
     }
 
-    /// Up to so many bytes; empty at the end.
+    /// Reads up to `count` bytes; empty at the end of the file.
     func read(_ count: Int) async throws -> ByteBuffer {
         try await Self.onDiskThread {
             var buffer = ByteBuffer()
             let read = buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { space in
                 max(0, systemRead(descriptor, space.baseAddress, min(count, space.count)))
             }
-            // Told apart by asking again at the end: an error repeats itself, the end stays the end.
+            // Read again to distinguish an error, which repeats, from the end of the file.
             if read == 0 {
                 var byte: UInt8 = 0
                 if systemRead(descriptor, &byte, 1) < 0 { throw DiskError(path: path, code: errno) }
@@ -70,7 +70,7 @@ struct DiskFile: Sendable {
         }
     }
 
-    /// Up to so many bytes from a place in the file, wherever ``read(_:)`` stands; empty at the end.
+    /// Reads up to `count` bytes at `offset`, without moving the file position; empty at the end of the file.
     func read(_ count: Int, at offset: Int) async throws -> ByteBuffer {
         try await Self.onDiskThread {
             var buffer = ByteBuffer()
@@ -105,7 +105,7 @@ struct DiskFile: Sendable {
         }
     }
 
-    /// To be called once.
+    /// Closes the file. Call it exactly once.
     func close() { _ = systemClose(descriptor) }
 
     private static func onDiskThread<Result: Sendable>(_ body: @escaping @Sendable () throws -> Result) async throws

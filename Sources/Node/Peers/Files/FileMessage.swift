@@ -1,6 +1,6 @@
 import NIOCore
 
-/// What the sender of a file says, each a frame of its kind and the bytes: a header, chunks in order, the end.
+/// The sender's frames in a file transfer: a header, the chunks and an end marker. Each starts with a kind byte.
 package enum FileMessage: Equatable {
     case header(ByteBuffer)
     case chunk(ByteBuffer)
@@ -13,7 +13,7 @@ package enum FileMessage: Equatable {
         case end = 3
     }
 
-    /// `nil` when it is none.
+    /// Returns `nil` for a malformed frame.
     package init?(_ frame: ByteBuffer) {
         var frame = frame
         switch frame.readInteger(as: UInt8.self).flatMap(Kind.init) {
@@ -24,7 +24,7 @@ package enum FileMessage: Equatable {
         }
     }
 
-    /// As a frame, with its length.
+    /// The length-prefixed frame.
     package var framed: ByteBuffer {
         let (kind, payload): (Kind, ByteBuffer) =
             switch self {
@@ -41,18 +41,18 @@ package enum FileMessage: Equatable {
     }
 }
 
-/// What the receiver of a file says, each a frame of one byte.
+/// The receiver's one-byte frames in a file transfer.
 enum FileAnswer: UInt8 {
-    /// Before the header: it may come.
+    /// The sender may start.
     case ready = 1
-    /// Instead: another file is on its way.
+    /// Another transfer is in progress.
     case busy = 2
-    /// After the end: it is whole and synced, and the node was told.
+    /// The file is complete, synced and delivered to the node.
     case stored = 3
-    /// Instead: it could not be kept.
+    /// The file could not be stored.
     case refused = 4
 
-    /// `nil` when it is none.
+    /// Returns `nil` for a malformed frame.
     init?(_ frame: ByteBuffer) {
         guard frame.readableBytes == 1, let byte = frame.getInteger(at: frame.readerIndex, as: UInt8.self) else {
             return nil
@@ -60,6 +60,6 @@ enum FileAnswer: UInt8 {
         self.init(rawValue: byte)
     }
 
-    /// As a frame, with its length.
+    /// The length-prefixed frame.
     var framed: ByteBuffer { .frame([rawValue]) }
 }

@@ -2,7 +2,7 @@ import HashRing
 import Metrics
 import NIOCore
 
-/// Takes one file from a peer.
+/// Receives one file from a peer.
 struct FileReceiver: Sendable {
     let inbox: Inbox
     let events: any PeerEvents
@@ -10,7 +10,7 @@ struct FileReceiver: Sendable {
 
     private typealias Inbound = NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator
 
-    /// Whatever goes wrong ends the connection and leaves nothing behind; the sender tries again.
+    /// On failure, closes the connection and deletes the partial file. The sender retries.
     func receive(_ channel: NIOAsyncChannel<ByteBuffer, ByteBuffer>, from node: NodeID) async {
         do {
             try await channel.executeThenClose { inbound, outbound in

@@ -6,7 +6,7 @@ package enum FileTransferError: Error, Equatable, CustomStringConvertible {
     case busy
     /// It cannot be read here.
     case unreadable(String)
-    /// The receiver could not keep it, or what came had another digest.
+    /// The receiver could not store the file, or the digest did not match.
     case refused
     /// The header or the file is larger than the limit.
     case tooLarge

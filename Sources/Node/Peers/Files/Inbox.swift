@@ -9,8 +9,7 @@ import NIOCore
     import Darwin
 #endif
 
-/// The folder into which files from peers come: `NAME.part` until they are whole, then `NAME`, with names that are never used
-/// again.
+/// The folder for files received from peers. A file gets a unique random name, with `.part` until it is complete.
 struct Inbox: Sendable {
     let folder: String
 
@@ -33,7 +32,7 @@ struct Inbox: Sendable {
         return Incoming(folder: folder, path: path, file: try await .creating(path + Self.unfinished))
     }
 
-    /// A file on its way in. Ends with ``keep(digest:)`` or ``discard()``, one of them, once.
+    /// A file being received. Finish with a successful ``keep(digest:)`` or with ``discard()``.
     struct Incoming {
         private let folder: String
         private let path: String
@@ -54,9 +53,9 @@ struct Inbox: Sendable {
             try await file.write(chunk)
         }
 
-        /// Compares the digest and makes the file durable under its name.
+        /// Verifies the digest, then syncs and renames the file.
         ///
-        /// - Returns: where it is.
+        /// - Returns: the final path.
         func keep(digest: ByteBuffer) async throws -> String {
             guard digest.readableBytesView.elementsEqual(hash.finalize()) else { throw FileTransferError.refused }
             try await file.sync()
@@ -69,7 +68,7 @@ struct Inbox: Sendable {
         func discard() {
             file.close()
             unlink(file.path)
-            // The name is there already when only the folder could not be synced.
+            // The file has its final name if only the folder sync failed.
             unlink(path)
         }
     }

@@ -1,4 +1,4 @@
-/// Keeps a transfer at so many bytes a second on average since its start. Pure: the time is given.
+/// Limits the average rate of a transfer since its start. The caller supplies the time.
 struct Pace: Sendable {
     private let bytesPerSecond: Int
     private var bytes = 0
@@ -7,7 +7,7 @@ struct Pace: Sendable {
         self.bytesPerSecond = bytesPerSecond
     }
 
-    /// How long to wait after these bytes, when so much time has passed since the start.
+    /// Records `count` sent bytes and returns the delay before the next chunk.
     mutating func wait(after count: Int, elapsed: Duration) -> Duration {
         bytes += count
         let due = Duration.nanoseconds(Int64(Double(bytes) / Double(bytesPerSecond) * 1e9))

@@ -1,18 +1,18 @@
 import NIOCore
 import Synchronization
 
-/// What waits for one consumer on an event loop, bounded by number and bytes. Whoever puts something into a queue whose
-/// consumer sleeps wakes it; nobody ever waits.
+/// A non-blocking queue for one consumer on an event loop, bounded by count and bytes. A producer that finds the
+/// consumer idle must wake it.
 ///
-/// One of the few locks of the program (N11): held for an append, or for taking one batch.
+/// The lock is held for one append or one batch (requirement N11).
 final class BoundedQueue<Element: Sendable>: Sendable {
     enum Outcome: Equatable {
         /// The caller must wake the consumer.
         case wake
-        /// The consumer will come by itself.
+        /// The consumer is already awake.
         case queued
         case full
-        /// Nobody will ever take it.
+        /// The queue is closed and the element was dropped.
         case closed
     }
 
@@ -45,7 +45,7 @@ final class BoundedQueue<Element: Sendable>: Sendable {
         }
     }
 
-    /// Elements in order, up to so many bytes but at least one; none means that the consumer sleeps from now on.
+    /// Takes elements up to `limit` bytes, but at least one. An empty result marks the consumer as idle.
     func take(bytes limit: Int) -> [Element] {
         state.withLock { state in
             var batch: [Element] = []
@@ -61,7 +61,7 @@ final class BoundedQueue<Element: Sendable>: Sendable {
         }
     }
 
-    /// From now on things may be put in.
+    /// Starts accepting elements.
     func open() {
         state.withLock { state in
             state.isOpen = true
@@ -69,9 +69,9 @@ final class BoundedQueue<Element: Sendable>: Sendable {
         }
     }
 
-    /// Forgets what waits and refuses what comes.
+    /// Drops the queued elements and rejects new ones.
     ///
-    /// - Returns: how much was forgotten.
+    /// - Returns: the number of dropped elements.
     func close() -> Int {
         state.withLock { state in
             defer { state = State(isOpen: false) }

@@ -1,5 +1,5 @@
-/// What the accepting side says instead of a welcome.
+/// The frame that the accepting side of a link sends to a removed node instead of the welcome frame.
 enum Farewell {
-    /// The node that dials was removed from the cluster, for good.
+    /// The dialling node was permanently removed from the cluster.
     static let removed: [UInt8] = [1]
 }

@@ -1,29 +1,28 @@
 import NIOCore
 
-/// What is wrong with what a peer sent.
+/// A framing error.
 package enum FrameError: Error, Equatable {
-    /// It says that it is longer than the limit.
+    /// The declared length exceeds the limit.
     case long(UInt32)
-    /// The connection ended within it.
+    /// The connection closed in the middle of a frame.
     case truncated
 }
 
-/// Cuts a connection's bytes into frames: four bytes of length, big endian, and so many bytes.
+/// Splits a byte stream into frames: a four-byte big-endian length, then the payload.
 package struct FrameDecoder: ByteToMessageDecoder {
     package typealias InboundOut = ByteBuffer
 
-    /// Bytes of a frame's payload.
+    /// Maximum payload size.
     let limit: Int
 
-    /// The bytes of the length.
+    /// Size of the length prefix.
     package static let headBytes = 4
 
-    /// Cuts frames of at most `limit` bytes.
     package init(limit: Int) { self.limit = limit }
 
     package mutating func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
         guard let length = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self) else { return .needMoreData }
-        // Checked before anything is kept for it: a length alone costs no memory.
+        // Check the length before buffering the payload.
         guard length <= limit else { throw FrameError.long(length) }
         guard buffer.readableBytes >= Self.headBytes + Int(length) else { return .needMoreData }
         buffer.moveReaderIndex(forwardBy: Self.headBytes)
@@ -52,7 +51,7 @@ extension ByteBuffer {
         writeBytes(payload)
     }
 
-    /// A frame by itself.
+    /// A buffer that contains one frame.
     static func frame(_ payload: some Collection<UInt8>) -> ByteBuffer {
         var buffer = ByteBuffer()
         buffer.reserveCapacity(FrameDecoder.headBytes + payload.count)

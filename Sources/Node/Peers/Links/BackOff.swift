@@ -1,5 +1,5 @@
-/// How long to wait before a peer is dialled again: doubling from 50 ms to a second, each wait shortened by up to half at
-/// random, so that nodes that lost the same peer do not come back to it together.
+/// Redial delay. It doubles from 50 ms to one second. Random jitter shortens it by up to half, so that nodes do not
+/// redial a peer at the same moment.
 struct BackOff: Sendable {
     static let first = Duration.milliseconds(50)
     static let longest = Duration.seconds(1)
@@ -13,6 +13,6 @@ struct BackOff: Sendable {
         return full * Double.random(in: 0.5...1, using: &random)
     }
 
-    /// A link was up: the next failure is a new one.
+    /// Returns to the shortest delay after a successful connection.
     mutating func reset() { self = BackOff() }
 }

@@ -2,10 +2,10 @@ import NIOCore
 import NIOSSL
 
 extension Channel {
-    /// Closes the connection without the farewell of TLS, which may wait for seconds for a peer that does not answer. Frames
-    /// say how long they are, so that a cut one is noticed all the same.
+    /// Closes the connection without the TLS shutdown, which can wait seconds for an unresponsive peer. Length prefixes
+    /// still reveal a truncated frame.
     ///
-    /// Happens in the event loop's next turn: what calls it may be in the middle of a record.
+    /// It runs in the next event loop tick, because the caller may be in the middle of a TLS record.
     func abort() {
         eventLoop.execute {
             if let tls = try? self.pipeline.syncOperations.context(handlerType: NIOSSLHandler.self) {

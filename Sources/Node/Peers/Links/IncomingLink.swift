@@ -2,7 +2,7 @@ import HashRing
 import Metrics
 import NIOCore
 
-/// This side of a connection that a peer dialled: hands its frames on.
+/// The accepting side of a peer link. It delivers received frames.
 final class IncomingLink: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -11,7 +11,7 @@ final class IncomingLink: ChannelInboundHandler {
     private let switchboard: Switchboard
     private let events: any PeerEvents
     private let metrics: PeerMetrics
-    /// Nothing is handed on any more: a newer connection of the peer has taken over, or this one has failed.
+    /// Whether delivery has stopped, because the link failed or a newer one replaced it.
     private var isOver = false
 
     init(from node: NodeID, switchboard: Switchboard, events: any PeerEvents, metrics: PeerMetrics) {
@@ -21,7 +21,7 @@ final class IncomingLink: ChannelInboundHandler {
         self.metrics = metrics
     }
 
-    /// Ends it at once; what has come and was not handed on yet is lost, as it is when a connection breaks.
+    /// Closes the link at once. Undelivered frames are lost, as on a broken connection.
     func end(_ channel: any Channel) {
         isOver = true
         channel.abort()
@@ -29,7 +29,7 @@ final class IncomingLink: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let frame = unwrapInboundIn(data)
-        // An empty one is a sign of life.
+        // An empty frame is a keep-alive.
         guard frame.readableBytes > 0, !isOver else { return }
         metrics.framesIn.increment()
         metrics.bytesIn.increment(by: frame.readableBytes)

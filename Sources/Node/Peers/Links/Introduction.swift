@@ -2,14 +2,14 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Waits on a new connection for the end of its handshake and hands on who is there; until then it lets nothing through.
+/// Checks the peer's identity when the TLS handshake completes, and blocks all data until then.
 ///
-/// The handshake has proven that the other side holds its key; whether that is a member's is judged here.
+/// The handshake proves only that the peer holds its key. The `judge` closure decides whether to accept it.
 final class Introduction: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
 
-    /// Takes the connection on, or says why not.
+    /// Returns `nil` to accept the connection, or the reason to refuse it.
     typealias Judge = (ShownIdentity, PeerCertificates.Use?, any Channel) throws -> PeerMetrics.Refusal?
 
     private enum State {
@@ -22,7 +22,7 @@ final class Introduction: ChannelInboundHandler, RemovableChannelHandler {
     private let isDialling: Bool
     private var state: State
 
-    /// - Parameter isDialling: this side has dialled: then it has counted within the handshake why it gave up.
+    /// - Parameter isDialling: whether this side dialled. Its verification callback then counts handshake failures.
     init(metrics: PeerMetrics, isDialling: Bool = false, judge: @escaping Judge) {
         self.metrics = metrics
         self.isDialling = isDialling
@@ -42,7 +42,7 @@ final class Introduction: ChannelInboundHandler, RemovableChannelHandler {
             context.fireUserInboundEventTriggered(event)
             context.pipeline.syncOperations.removeHandler(self, promise: nil)
         } catch {
-            // A pipeline that closes takes no handler any more.
+            // Adding a handler fails if the pipeline is already closing.
             state = .refused
             context.channel.abort()
         }
@@ -67,7 +67,7 @@ final class Introduction: ChannelInboundHandler, RemovableChannelHandler {
         case .accepted: context.fireErrorCaught(error)
         case .refused: break
         case .waiting:
-            // A connection that only breaks is nobody's attempt.
+            // A broken connection does not count as a refused handshake.
             if error.isFailedHandshake, !isDialling {
                 refuse(.certificate, context)
             } else {

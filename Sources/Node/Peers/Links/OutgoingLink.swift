@@ -1,10 +1,10 @@
 import HashRing
 import NIOCore
 
-/// This side of a connection that this node dialled: waits for the welcome, then only listens for signs of life.
+/// The dialling side of a peer link. It waits for the welcome frame, and afterwards receives only keep-alives.
 ///
-/// The other side's handshake is over only after this one's, so that a link counts from the first empty frame on: by then
-/// the peer has verified this node and admits it.
+/// The server finishes its handshake after the client. So the link is up only with the first empty frame (the welcome),
+/// which shows that the peer has verified and admitted this node.
 final class OutgoingLink: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
@@ -43,7 +43,7 @@ final class OutgoingLink: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        // The accepting side sends empty frames only: a longer one is not for this side, and neither is garbage.
+        // The accepting side never sends data, so a framing error counts as an unexpected frame.
         if error is FrameError { metrics.refused(.unexpected) }
         context.channel.abort()
     }

@@ -2,7 +2,7 @@ import NIOCore
 import NIOSSL
 
 extension PeerMetrics {
-    /// Counts what was wrong with a connection's bytes. A connection that only broke is nobody's fault.
+    /// Counts a protocol error. A broken connection is not counted.
     func refused(_ error: any Error) {
         switch error {
         case FrameError.long: refused(.long)
@@ -16,7 +16,7 @@ extension PeerMetrics {
 }
 
 extension Error {
-    /// Whether this side gave up a handshake because of what the other side showed.
+    /// Whether a TLS handshake failed for a reason other than a closed connection.
     var isFailedHandshake: Bool {
         switch self as? NIOSSLError {
         case .handshakeFailed(.sslError([.eofDuringHandshake])): false

@@ -1,16 +1,14 @@
 import NIOCore
 
-/// Keeps a link alive and notices when the other side is not: says something every ``PeerLimits/ping`` (an empty frame) and
-/// closes the connection when nothing has come for ``PeerLimits/silence``, as when a cable is cut or the peer is paused.
+/// Sends an empty frame every ``PeerLimits/ping``, and closes the link if nothing arrives for ``PeerLimits/silence``.
 ///
-/// Sits between TLS and the frames and counts bytes, so that a large frame on a slow line is a sign of life too. Silence is
-/// counted in beats of this loop rather than by the clock: after a pause of this node's own, what has come meanwhile is read
-/// before anything is judged.
+/// It sits between TLS and the frame decoder, so part of a large frame also counts as activity. Silence is counted in
+/// timer ticks, not by the clock. After a pause of this process, pending input is therefore read before a timeout.
 final class Pulse: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// Beats in the silence that is allowed; more of them notice it sooner.
+    /// Timer ticks per timeout. More ticks make the timeout more precise.
     private static let beatsPerSilence = 6
 
     private let limits: PeerLimits
@@ -49,7 +47,7 @@ final class Pulse: ChannelInboundHandler {
     }
 
     private func passed(_ interval: TimeAmount, _ context: ChannelHandlerContext) {
-        // Cancelled in the turn in which it was due.
+        // The timer still fires if it was cancelled in the tick in which it was due.
         guard beat != nil else { return }
         silentBeats += 1
         wait(context)
@@ -60,7 +58,7 @@ final class Pulse: ChannelInboundHandler {
         sincePing = sincePing + interval
         guard sincePing >= limits.ping else { return }
         sincePing = .zero
-        // With bytes waiting to leave, one more would say nothing.
+        // A keep-alive is unnecessary while the write buffer is full.
         if context.channel.isWritable { context.writeAndFlush(wrapOutboundOut(.frame([])), promise: nil) }
     }
 }

@@ -27,7 +27,7 @@ extension Switchboard {
         return channel.localAddress?.port ?? 0
     }
 
-    /// A connection, before its first byte: the name that it asks for (SNI) says whether a newcomer is calling.
+    /// Sets up a new connection. Its SNI name distinguishes a joining node from a member.
     private func greet(_ channel: any Channel) throws {
         guard !isStopped else { throw ChannelError.operationUnsupported }
         let source = channel.source
@@ -56,14 +56,14 @@ extension Switchboard {
         channel.abort()
     }
 
-    /// Closes a connection that had to make room.
+    /// Closes an evicted connection.
     private func giveUp(_ channel: (any Channel)?) {
         guard let channel else { return }
         metrics.refused(.busy)
         channel.abort()
     }
 
-    /// Its time to say who it is has ended, one way or the other.
+    /// Stops tracking a connection as unauthenticated and cancels its timeout.
     func isIdentified(_ channel: any Channel) { _ = unidentified.remove(channel) }
 
     private func welcomePeer(_ channel: any Channel) throws {
@@ -76,13 +76,13 @@ extension Switchboard {
         ])
     }
 
-    /// Takes on a connection that has shown a member's key, or says why not.
+    /// Accepts a connection with a member's key, or returns the reason to refuse it.
     private func judge(_ shown: ShownIdentity, _ use: PeerCertificates.Use?, _ channel: any Channel) throws
         -> PeerMetrics.Refusal?
     {
         let peer = shown.peer
         guard let events, !isStopped, peer.cluster == identity.cluster else { return .cluster }
-        // Two nodes of one identity: a folder was copied.
+        // A peer with this node's identity means that a data folder was copied.
         guard peer.node != identity.node else { return .node }
         guard events.admits(peer.node, key: shown.key) else {
             if events.hasRemoved(peer.node) { channel.writeAndFlush(ByteBuffer.frame(Farewell.removed), promise: nil) }
@@ -110,7 +110,7 @@ extension Switchboard {
         channel.writeAndFlush(ByteBuffer.frame([]), promise: nil)
     }
 
-    /// Nothing more is taken from this connection.
+    /// Closes an incoming link and stops delivering its frames.
     func endIncoming(_ channel: any Channel, of node: NodeID) {
         if incoming[node]?.channel === channel { incoming[node] = nil }
         if let link = try? channel.pipeline.syncOperations.handler(type: IncomingLink.self) {
@@ -126,6 +126,6 @@ extension Switchboard {
 }
 
 extension Channel {
-    /// Where the other side is, as limits count it.
+    /// The remote address, as the key for per-source limits.
     var source: Source { remoteAddress?.ipAddress.flatMap { Source($0) } ?? .local }
 }

@@ -6,10 +6,10 @@ import NIOPosix
 typealias DatagramQueue = BoundedQueue<(bytes: [UInt8], address: HostPort)>
 
 extension Switchboard {
-    /// When a socket that failed is bound again.
+    /// Delay before a failed socket is bound again.
     private static let rebindDelay = TimeAmount.milliseconds(100)
 
-    /// Binds the UDP socket, again and again should it fail later.
+    /// Binds the UDP socket, and rebinds it whenever it fails later.
     func bindDatagrams(_ address: HostPort) -> EventLoopFuture<Void> {
         guard let events else { return loop.makeSucceededVoidFuture() }
         let metrics = metrics
@@ -32,7 +32,7 @@ extension Switchboard {
         channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.datagramsClosed(address) } }
     }
 
-    /// A write that the system refuses (no route, a packet filter) costs the whole socket, and gossip must outlive that.
+    /// Rebinds the socket. One failed write (no route, a packet filter) closes it, and gossip must continue.
     private func datagramsClosed(_ address: HostPort) {
         datagrams = nil
         guard !isStopped else { return }
@@ -49,7 +49,7 @@ extension Switchboard {
         }
     }
 
-    /// Sends all that waits: one flush for all that came in one turn of the loop.
+    /// Sends all queued datagrams with a single flush.
     func drainDatagrams() {
         while true {
             let batch = outbox.take(bytes: PeerLimits.batchBytes)

@@ -5,31 +5,30 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 
-/// A peer that this node dials, and how far it has come.
+/// The state of the outgoing link to a peer.
 struct Peer {
     enum Phase {
-        /// Until the next attempt.
+        /// Waiting for the next attempt.
         case waiting(UInt64, Scheduled<Void>)
-        /// Until the welcome; the time for it is limited.
+        /// Connecting or waiting for the welcome frame. `end` is the timeout.
         case dialing(UInt64, end: Scheduled<Void>, (any Channel)?)
         case up(UInt64, any Channel)
     }
 
     let address: HostPort
-    /// What waits for the link; open only while it is up.
+    /// The send queue; open only while the link is up.
     let queue: FrameQueue
     var phase: Phase
     var backOff = BackOff()
-    /// The key that it has shown.
+    /// The fingerprint of the key that the peer presented.
     var key: [UInt8]?
 }
 
 typealias FrameQueue = BoundedQueue<[UInt8]>
 
 extension Switchboard {
-    /// Dials these and no others. A link to another address, or from a node that is admitted no more, ends at once.
-    ///
-    /// - Parameter queues: for each peer the queue that its frames are put into.
+    /// Sets the peers to dial, with their send queues. Closes links to outdated addresses, and links with nodes that
+    /// are no longer admitted.
     func setPeers(_ wanted: [NodeID: (address: HostPort, queue: FrameQueue)]) {
         guard !isStopped else { return }
         for (node, peer) in peers where wanted[node]?.address != peer.address || !isStillAdmitted(node, peer.key) {
@@ -47,8 +46,8 @@ extension Switchboard {
         key.map { events?.admits(node, key: $0) ?? false } ?? true
     }
 
-    /// TLS to a node that must show its key. That is judged within the handshake: another one that answers in its place never
-    /// takes this node's connection for a link, which would end the one that it has.
+    /// Creates a TLS handler that verifies the peer's key during the handshake. If a different member answers at this
+    /// address, the handshake must fail. Otherwise that member would replace its working link from this node.
     nonisolated func handshake(
         _ context: NIOSSLContext, with node: NodeID, at address: HostPort
     ) throws -> NIOSSLClientHandler {
@@ -106,7 +105,7 @@ extension Switchboard {
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandlers([
                         try self.handshake(certificates.linking, with: node, at: address),
-                        // The accepting side has nothing to say but that it lives, or why not.
+                        // The accepting side sends only empty frames or a removal notice.
                         ByteToMessageHandler(FrameDecoder(limit: Farewell.removed.count)),
                         Introduction(metrics: metrics, isDialling: true) { _, use, channel in
                             guard use == .link else { return .use }
@@ -132,7 +131,7 @@ extension Switchboard {
     }
 
     private func connected(_ node: NodeID, _ dial: UInt64, _ channel: any Channel) {
-        // The welcome cannot be here already, but the end can.
+        // The welcome frame cannot have arrived yet, but the attempt may already have ended.
         guard case .dialing(dial, let end, _)? = peers[node]?.phase, channel.isActive else { return channel.abort() }
         peers[node]?.phase = .dialing(dial, end: end, channel)
     }
@@ -155,13 +154,13 @@ extension Switchboard {
         peers[node] = peer
     }
 
-    /// A timer that was cancelled in the turn in which it is due fires all the same: it must not undo what cancelled it.
+    /// Redials unless the timer is outdated. A timer cancelled in the tick in which it is due still fires.
     private func dialAgain(_ node: NodeID, _ dial: UInt64) {
         guard let peer = peers[node], case .waiting(dial, _) = peer.phase else { return }
         self.dial(node, peer.address, peer.queue, peer.backOff)
     }
 
-    /// The peer's welcome has come.
+    /// Handles the peer's welcome frame.
     func linkIsUp(to node: NodeID, dial: UInt64, _ channel: any Channel) {
         guard var peer = peers[node], case .dialing(dial, let end, _) = peer.phase else { return channel.abort() }
         end.cancel()
@@ -175,13 +174,13 @@ extension Switchboard {
         events?.connected(to: node)
     }
 
-    /// The peer says that this node is no member any more.
+    /// Handles the peer's removal notice.
     func wasRemoved(by node: NodeID, dial: UInt64) {
         guard case .dialing(dial, _, _)? = peers[node]?.phase else { return }
         events?.wasRemoved(by: node)
     }
 
-    /// The connection of this attempt is closed, whatever it had come to.
+    /// Handles the close of an outgoing connection in any phase.
     func linkIsDown(to node: NodeID, dial: UInt64) {
         switch peers[node]?.phase {
         case .up(dial, _)?:
@@ -199,8 +198,7 @@ extension Switchboard {
         events?.disconnected(from: node)
     }
 
-    /// Moves what waits for a peer into its connection, as far as that takes it: all that was sent in one turn of the loop
-    /// is one write.
+    /// Writes a peer's queued frames in batches while its connection is writable.
     func drain(_ node: NodeID) {
         guard let peer = peers[node], case .up(_, let channel) = peer.phase else { return }
         while channel.isWritable {

@@ -2,7 +2,7 @@ import HashRing
 import NIOCore
 
 extension Switchboard {
-    /// A connection on which a peer sends a file.
+    /// Accepts an incoming file transfer, or answers `busy`.
     func takeFile(_ node: NodeID, _ channel: any Channel) throws {
         guard filesIn < PeerLimits.filesAtOnce else {
             channel.writeAndFlush(FileAnswer.busy.framed).whenComplete { _ in channel.close(promise: nil) }
@@ -16,7 +16,7 @@ extension Switchboard {
 
     func fileInIsOver() { filesIn -= 1 }
 
-    /// Whether a file may be sent now; ``fileOutIsOver()`` must follow then.
+    /// Takes a slot for an outgoing transfer. On success, call ``endOutgoingFile()`` afterwards.
     func mayBeginFileOut() -> Bool {
         guard !isStopped, filesOut < PeerLimits.filesAtOnce else { return false }
         filesOut += 1

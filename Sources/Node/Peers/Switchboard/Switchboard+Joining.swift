@@ -3,7 +3,7 @@ import NIOCore
 import NIOSSL
 
 extension Switchboard {
-    /// A newcomer's connection: it has a key, and nobody has certified that yet.
+    /// Sets up a join connection. Its client has a key but no certificate from the authority.
     func welcomeNewcomer(_ channel: any Channel) throws {
         let now = NIODeadline.now().uptimeNanoseconds / 1_000_000
         guard joinGate.mayGreet(channel.source, at: Int64(clamping: now)) else {
@@ -35,6 +35,6 @@ extension Switchboard {
         jobQueue.yield(.join(channel, request: request, key: key))
     }
 
-    /// The newcomer has its answer; it may take its time to hang up.
+    /// Frees the join slot after the answer, without waiting for the client to close.
     func isAnswered(_ channel: any Channel) { joinGate.leave(ObjectIdentifier(channel)) }
 }

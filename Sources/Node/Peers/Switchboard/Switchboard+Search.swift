@@ -2,10 +2,10 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 
-/// Where peers are looked for that do not answer at the addresses that are known: each round asks who is there.
+/// The state of the search for unreachable peers. Each round probes a list of additional addresses.
 struct Search {
-    /// The first pause between two rounds, doubled after each one up to the longest: somebody waits for the first rounds, and
-    /// those to a member that is gone for good must cost nothing.
+    /// The delay between rounds, which doubles up to the maximum. Early rounds are fast for a quick recovery; later
+    /// ones are rare, because the member may be gone for good.
     static let pauses = (first: TimeAmount.milliseconds(250), longest: TimeAmount.seconds(5))
 
     var addresses: [HostPort] = []
@@ -19,7 +19,7 @@ struct Search {
 }
 
 extension Switchboard {
-    /// From now on peers that cannot be reached are looked for at these addresses, too.
+    /// Starts probing these addresses for unreachable peers.
     func look(at addresses: [HostPort]) {
         search.end()
         guard !isStopped, !addresses.isEmpty else { return }
@@ -38,7 +38,7 @@ extension Switchboard {
         search.pause = min(search.pause * 2, Search.pauses.longest)
     }
 
-    /// Looks which key is shown there, and breaks the handshake off: whoever answers learns nothing and takes up nothing.
+    /// Reads the certificate at an address, then aborts the handshake so that the other side sets up no link.
     private func ask(_ address: HostPort) {
         let (context, limits) = (certificates.linking, limits)
         ClientBootstrap(group: loop)
@@ -62,7 +62,7 @@ extension Switchboard {
             .whenComplete { _ in }
     }
 
-    /// Tells the node where a member is.
+    /// Reports the address if the certificate has another member's key.
     func recognise(_ shown: ShownIdentity, at address: HostPort) {
         guard let events, shown.peer.cluster == identity.cluster, shown.peer.node != identity.node,
             events.admits(shown.peer.node, key: shown.key)

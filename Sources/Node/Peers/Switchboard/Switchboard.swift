@@ -3,9 +3,9 @@ import HashRing
 import Logging
 import NIOCore
 
-/// Every connection between this node and its peers, on one event loop: what is open, what is being dialled, what is refused.
+/// Manages all connections between this node and its peers.
 ///
-/// One loop, because then the calls to ``PeerEvents`` have one order and nothing here needs a lock.
+/// It runs on one event loop, so ``PeerEvents`` calls are ordered and its state needs no lock.
 actor Switchboard {
     nonisolated let loop: any EventLoop
     nonisolated let executor: any SerialExecutor
@@ -13,14 +13,14 @@ actor Switchboard {
     nonisolated let limits: PeerLimits
     nonisolated let metrics: PeerMetrics
     nonisolated let logger: Logger
-    /// Work that waits for disks or answers, for ``PeerNetwork/run()``.
+    /// Asynchronous work, executed by ``PeerNetwork/run()``.
     nonisolated let jobs: AsyncStream<Job>
     nonisolated let jobQueue: AsyncStream<Job>.Continuation
     nonisolated let outbox = DatagramQueue(
         countLimit: PeerLimits.queuedDatagrams, byteLimit: PeerLimits.queuedDatagrams * PeerLimits.datagramBytes,
         isOpen: true)
 
-    /// What new handshakes use.
+    /// The certificates for new handshakes.
     var certificates: PeerCertificates
     /// `nil` before the start.
     var events: (any PeerEvents)?
@@ -30,18 +30,17 @@ actor Switchboard {
     var hosts = HostCache()
     /// The peers that are dialled.
     var peers: [NodeID: Peer] = [:]
-    /// Numbers attempts and waits, so that what an old one reports is known to be old.
+    /// A counter for dial attempts and timers, used to ignore outdated callbacks.
     var dials: UInt64 = 0
     var random = SystemRandomNumberGenerator()
     /// The newest connection of each peer that dialled this node.
     var incoming: [NodeID: Incoming] = [:]
-    /// Where peers that cannot be reached are looked for, and when next.
     var search = Search()
     var unidentified: UnidentifiedConnections
-    /// Where each peer was when a link to it or from it came up last: places are kept for those who come from there.
+    /// The source of each peer's latest link. Connections from these sources use reserved slots.
     var memberSources: [NodeID: Source] = [:]
     var joinGate = JoinGate()
-    /// Files on their way in, and on their way out.
+    /// The numbers of incoming and outgoing file transfers.
     var filesIn = 0
     var filesOut = 0
 
@@ -62,24 +61,24 @@ actor Switchboard {
         (jobs, jobQueue) = AsyncStream.makeStream()
     }
 
-    /// Something about a connection that takes its time.
+    /// Work that must not block the event loop.
     enum Job: Sendable {
         case file(NIOAsyncChannel<ByteBuffer, ByteBuffer>, from: NodeID)
         case join(any Channel, request: [UInt8], key: [UInt8]?)
     }
 
-    /// A peer's connection, and the key that it has shown.
+    /// An incoming link and the fingerprint of the peer's key.
     struct Incoming {
         let channel: any Channel
         let key: [UInt8]
     }
 
-    /// Does something in one of the loop's next turns; what is handed in first comes first.
+    /// Schedules `body` on the event loop, in order of submission.
     nonisolated func onLoop(_ body: @escaping @Sendable (isolated Switchboard) -> Void) {
         loop.execute { self.assumeIsolated(body) }
     }
 
-    /// Binds TCP and UDP on the same port; from then on everything is told to `events`.
+    /// Binds TCP and UDP on the same port, and starts reporting to `events`.
     func start(_ events: any PeerEvents, at address: HostPort) async throws -> Int {
         self.events = events
         var attempt = 1
@@ -91,7 +90,7 @@ actor Switchboard {
             } catch {
                 try? await listener?.close()
                 listener = nil
-                // Where the system chooses TCP's port, UDP's may be taken: another choice, another chance.
+                // The port that the system picked for TCP may be in use for UDP. Try another one.
                 guard address.port == 0, attempt < PeerLimits.portAttempts else { throw error }
                 attempt += 1
             }

@@ -1,21 +1,21 @@
 import Checks
 import NIOCore
 
-/// The connections to the peer port that have not said yet who they are, and their places.
+/// Limits the unauthenticated connections of the peer port.
 ///
-/// Any host may open one, so that places are scarce. Addresses of members have places of their own, which no other address can
-/// take. Beyond a share the oldest connection goes, and one that is silent never displaces one that has begun its handshake: so
-/// a member finds its way in even where somebody at its own address keeps opening silent connections.
+/// Any host can open one, so members' addresses have reserved slots. Beyond a quota the oldest connection is evicted. A
+/// silent connection never evicts one that has started its handshake. So a member can connect even during a flood of
+/// silent connections from its own address.
 struct UnidentifiedConnections {
     private struct Connection {
         var channel: any Channel
         var source: Source
         var isMember: Bool
-        /// When its time is over.
+        /// The authentication timeout.
         var end: Scheduled<Void>
     }
 
-    /// Who competes for the same places.
+    /// Connections of one kind share a pool of slots.
     private struct Kind: Hashable {
         var isMember: Bool
         var hasSpoken: Bool
@@ -35,7 +35,7 @@ struct UnidentifiedConnections {
 
     var channels: [any Channel] { connections.values.map(\.channel) }
 
-    /// - Returns: the connection that must go for this one.
+    /// - Returns: the evicted connection, which the caller must close.
     mutating func add(_ channel: any Channel, from source: Source, isMember: Bool, end: Scheduled<Void>) -> (
         any Channel
     )? {
@@ -44,9 +44,9 @@ struct UnidentifiedConnections {
         return place(channel, hasSpoken: false)
     }
 
-    /// The first message of its handshake has come.
+    /// Records that the connection has started its handshake.
     ///
-    /// - Returns: the connection that must go for this one.
+    /// - Returns: the evicted connection, which the caller must close.
     mutating func hasSpoken(_ channel: any Channel) -> (any Channel)? { place(channel, hasSpoken: true) }
 
     private mutating func place(_ channel: any Channel, hasSpoken: Bool) -> (any Channel)? {
@@ -59,9 +59,9 @@ struct UnidentifiedConnections {
         return loser
     }
 
-    /// It has said who it is, or is closed.
+    /// Removes a connection that has authenticated or closed.
     ///
-    /// - Returns: whether it was still expected to.
+    /// - Returns: whether it was still tracked.
     mutating func remove(_ channel: any Channel) -> Bool {
         let id = ObjectIdentifier(channel)
         guard let connection = connections.removeValue(forKey: id) else { return false }

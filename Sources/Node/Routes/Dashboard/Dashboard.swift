@@ -2,8 +2,8 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// `GET /`: one page for people, made whole by the node, without script and without anything from elsewhere; the
-/// browser loads it again every few seconds.
+/// `GET /`: the dashboard. It is rendered on the node, uses no scripts or external resources, and reloads every few
+/// seconds.
 extension Endpoints {
     @Sendable
     func dashboard(_ call: Call) async throws -> Answer {
@@ -22,7 +22,7 @@ extension Endpoints {
             .with("X-Content-Type-Options", "nosniff")
     }
 
-    /// How far the work is; `nil` while that is not to be had, for want of a leader.
+    /// The progress figures; `nil` if they are unavailable because a shard has no leader.
     private func work(_ caller: Caller) async throws -> DashboardPage.Work? {
         do {
             async let countsOfX = counts(caller)

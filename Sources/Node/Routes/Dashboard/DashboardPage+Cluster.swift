@@ -2,7 +2,7 @@ import Coordinator
 import Foundation
 import HashRing
 
-/// Where the work lies: nodes as a table, shards as a field of cells, because there may be a thousand.
+/// The cluster sections: a table of nodes and a compact grid of shards, because there may be a thousand.
 extension DashboardPage {
     var nodes: String {
         let heads = ["name", "state", "health", "shards", "leads", "arriving", "leaving", "clock", "zone", "address"]
@@ -36,17 +36,17 @@ extension DashboardPage {
         }
     }
 
-    /// How far a clock is off; nobody knows of one that does not answer.
+    /// A member's clock offset. It is unknown for a dead member.
     private static func clock(_ member: ClusterView.Member) -> String {
         guard member.health != .dead else { return "–" }
         let text = "\(member.clockOffsetMilliseconds) ms"
         return abs(member.clockOffsetMilliseconds) > tolerableOffset ? HTML.pill(text, "bad") : text
     }
 
-    /// Beyond it a node leads nothing, in milliseconds (the Architecture article).
+    /// The clock offset in milliseconds above which a node gives up leadership (see the Architecture article).
     private static let tolerableOffset = 500
 
-    /// A cell each, with its leader; the rest is told when it is pointed at. Then what moves, in words.
+    /// One cell per shard, with its leader and a tooltip with details, followed by the list of moves.
     var shards: String {
         let names = Dictionary(cluster.members.map { ($0.id, $0.name) }) { first, _ in first }
         func name(_ node: NodeID) -> String { HTML.escaped(names[node] ?? "?") }
@@ -76,7 +76,7 @@ extension DashboardPage {
         return "<ul class=\"legend\">\(lines.joined())\(more)</ul>"
     }
 
-    /// As many as stand in a few lines.
+    /// Maximum number of moves listed, so that the list takes only a few lines.
     private static let movesShown = 24
 
     private static func colour(_ shard: ClusterView.Shard) -> String {

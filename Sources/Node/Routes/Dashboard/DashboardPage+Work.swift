@@ -34,7 +34,7 @@ extension DashboardPage.Work {
             """
     }
 
-    /// What is left at the present rate; nothing where there is none.
+    /// The estimated time left at the current rate; empty if there is no estimate.
     private var timeLeft: String {
         let left = counts.pending + counts.bucketed + counts.leased
         let rate = statistics.rate.resultsPerSecond

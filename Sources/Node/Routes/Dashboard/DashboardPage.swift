@@ -1,10 +1,9 @@
 import Checks
 import Coordinator
 
-/// What the page shows, the most urgent first: whether the cluster is well, how far the work is, who does it, and where
-/// it lies.
+/// The dashboard's content, most important first: health, progress, clients, nodes and shards.
 struct DashboardPage {
-    /// How far the work is, and who does it.
+    /// Progress and client statistics.
     struct Work {
         var statistics: StatisticsReport
         var counts: ShardCounts
@@ -12,7 +11,7 @@ struct DashboardPage {
     }
 
     var cluster: ClusterView
-    /// `nil` while there is no leader for every shard.
+    /// `nil` while any shard has no leader.
     var work: Work?
     var now: Timestamp
 
@@ -25,7 +24,7 @@ struct DashboardPage {
         """
     }
 
-    /// Nodes and shards are shown all the same, as this node sees them.
+    /// Replaces the progress section when it is unavailable. Nodes and shards are still shown from the local view.
     private static let withoutWork = """
         <p class="share">Not every shard has a leader that this node reaches, so nobody can say how far the work is. \
         Below is what this node knows by itself and what the nodes that it reaches say.</p>

@@ -1,13 +1,13 @@
-/// Pieces of the page.
+/// HTML fragments and number formatting.
 enum HTML {
     static let none = "<p class=\"none\">none yet</p>"
 
-    /// A word in a colour that says how good it is.
+    /// A coloured status label.
     static func pill(_ text: String, _ colour: String) -> String {
         "<span class=\"pill \(colour)\">\(escaped(text))</span>"
     }
 
-    /// Names with their counts, each with a bar for its share; those without any are left out.
+    /// A table of counts with a bar for each share. Zero counts are omitted.
     static func shares(_ parts: [(name: String, count: Int, colour: String)], of total: Int) -> String {
         guard total > 0 else { return none }
         let rows = parts.filter { $0.count > 0 }.map { part in
@@ -20,7 +20,7 @@ enum HTML {
         return "<table><tbody>\(rows.joined())</tbody></table>"
     }
 
-    /// With one decimal, never more than it is.
+    /// A percentage, rounded down to one decimal.
     static func percent(_ part: Int, of whole: Int) -> String {
         let tenths = whole == 0 ? 0 : part * 1000 / whole
         return "\(tenths / 10).\(tenths % 10)%"
@@ -35,7 +35,7 @@ enum HTML {
         return (number < 0 ? "-" : "") + groups.filter { !$0.isEmpty }.joined(separator: ",")
     }
 
-    /// A mean, which may be far below one: with two digits that say something.
+    /// Formats a mean. Values below 10 get two significant digits, with at most four decimals.
     static func figure(_ mean: Double) -> String {
         guard mean > 0, mean < 10 else { return number(Int(mean.rounded())) }
         var (scale, decimals) = (10, 1)
@@ -51,7 +51,7 @@ enum HTML {
         return "\(tenths / 10).\(tenths % 10)"
     }
 
-    /// In the two largest units that matter.
+    /// Formats a duration in its two largest units.
     static func duration(_ seconds: Double) -> String {
         let seconds = Int(min(seconds, 1e9).rounded(.up))
         return switch seconds {

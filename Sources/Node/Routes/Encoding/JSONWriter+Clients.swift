@@ -36,7 +36,7 @@ extension JSONWriter {
             $0.field("malformed", statistics.malformed)
         }
         field("usersInWindow", statistics.usersInWindow)
-        // As long as nothing was judged, nothing disagreed.
+        // The rate is 1 until a result has been compared.
         let rate = statistics.judged == 0 ? 1 : Double(statistics.agreeing) / Double(statistics.judged)
         field("agreementRate", rate)
     }

@@ -53,7 +53,7 @@ extension JSONWriter {
         }
     }
 
-    /// `to` is left out while nothing but a replica is given up, `percent` while nothing is copied.
+    /// Omits `to` if the move only removes a replica, and `percent` unless a snapshot is being copied.
     private mutating func write(_ move: ClusterView.Move, _ node: String?) {
         object("move") {
             $0.field("to", ifPresent: node)

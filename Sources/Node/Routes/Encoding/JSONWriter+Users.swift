@@ -80,7 +80,7 @@ extension JSONWriter {
         field("deleted", counts.deleted)
     }
 
-    /// 0 when nothing waits.
+    /// Seconds since `moment`; 0 if it is `nil`.
     static func seconds(since moment: Timestamp?, now: Timestamp) -> Double {
         guard let moment else { return 0 }
         return Double(max(0, now.milliseconds - moment.milliseconds)) / 1000

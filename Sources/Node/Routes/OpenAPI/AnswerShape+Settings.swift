@@ -1,7 +1,7 @@
 import Checks
 import Coordinator
 
-/// What can be set, as it is answered; and whether a node serves.
+/// Response shapes for services, settings, invites and health.
 extension AnswerShape {
     static let service = AnswerShape(
         "Service",

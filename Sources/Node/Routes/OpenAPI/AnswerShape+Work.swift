@@ -1,6 +1,6 @@
 import Checks
 
-/// What adding, marking, rechecking and counting users is answered.
+/// Response shapes for adding, marking, rechecking and counting users.
 extension AnswerShape {
     static let addition = AnswerShape(
         "Addition",

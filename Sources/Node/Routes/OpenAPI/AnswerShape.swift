@@ -1,5 +1,4 @@
-/// An object that is answered, under its name in the OpenAPI document. Clients must expect fields beyond these: an
-/// answer may be added to.
+/// A named response object in the OpenAPI document. Clients must tolerate additional fields.
 package struct AnswerShape: Sendable {
     package let name: String
     let note: String
@@ -25,7 +24,7 @@ package struct AnswerShape: Sendable {
     }
 }
 
-/// A member of an object that is answered.
+/// A field of a response object.
 struct AnswerField: Sendable {
     let name: String
     let schema: AnswerSchema
@@ -40,10 +39,10 @@ struct AnswerField: Sendable {
     }
 }
 
-/// What a member of an answer may be.
+/// The type of a response field.
 indirect enum AnswerSchema: Sendable {
     case text
-    /// One of these.
+    /// An enumeration of strings.
     case words([String])
     /// RFC 3339 in UTC, with milliseconds.
     case time

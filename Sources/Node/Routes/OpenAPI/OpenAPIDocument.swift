@@ -192,7 +192,7 @@ enum OpenAPIDocument {
 }
 
 extension Route {
-    /// What any call of this kind may be answered.
+    /// The problems common to all routes with this access rule and method.
     fileprivate var commonProblems: [Problem.Slug] {
         var slugs: [Problem.Slug] = [.invalidRequest, .headersTooLarge, .requestTimeout, .internalError]
         if case .token = access { slugs += [.unauthenticated, .rateLimited, .unavailable, .timeout] }
