@@ -1,4 +1,4 @@
-/// The limits of this library, each with where its number comes from.
+/// The limits of this library, with the reasons for their values.
 package enum Limits {
     /// The longest answer that is read whole. A page of 1000 records with history stays below a tenth of it.
     package static let answerBytes = 16 << 20
@@ -8,17 +8,17 @@ package enum Limits {
     package static let streamSeconds = 3600.0
     /// How long a connection may take to be made; a node on the same continent needs less than one.
     package static let connectSeconds = 5.0
-    /// How often a volunteer asks who certifies the nodes: an earlier authority is believed for a day.
+    /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     package static let authorityCheckSeconds = 3600.0
-    /// The first pause after every node was tried in vain.
+    /// The first retry delay after all nodes have failed.
     package static let firstPauseSeconds = 0.25
-    /// The longest pause between attempts when no node said one.
+    /// The longest retry delay without a `Retry-After`.
     package static let longestPauseSeconds = 15.0
     /// The longest pause that a node may ask for: a day.
     package static let longestRetryAfterSeconds = 86400.0
-    /// How long a call is repeated before the caller hears of it, unless it says otherwise.
+    /// The default time for which a call is retried before it fails.
     package static let patienceSeconds = 10.0
-    /// Items a page: the interface's largest.
+    /// Page size; the API's maximum.
     package static let pageItems = 1000
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
@@ -31,55 +31,56 @@ package enum Limits {
     package static let lookupsPerWindow = 180
     /// The platform's window.
     package static let windowSeconds = 900.0
-    /// Part of a window that a lease waits for more users to go into one run: a minute.
+    /// A run waits at most this fraction (1/15, a minute) of a window to include more users.
     package static let shortWaitsPerWindow = 15.0
-    /// Users of a checker's first run, and of the next after a failure: three vain tries use a twelfth of the platform's limit.
+    /// Users in a checker's first run, and in the run after a failure. Three failed runs then use only a twelfth of the
+    /// platform's limit.
     package static let usersOfFirstRun = 5
-    /// Users of a run until the checker has answered for a whole window: what a failure may cost.
+    /// Users per run until the checker has returned a full window of results. This bounds the cost of a failure.
     package static let usersOfEarlyRun = 20
-    /// The next lease is asked for when the checker has so few users left: a lease request is over before they are.
+    /// The next lease is requested when this many users remain, so that it arrives before the checker runs out.
     package static let usersBeforeNextLease = 60
-    /// Rows that wait for one report before it leaves: a third of a default bucket.
+    /// A report is sent once this many rows are waiting: a third of a default bucket.
     package static let rowsPerReport = 60
-    /// The most rows in one report: the interface's limit of a bucket is larger, a megabyte of rows is not.
+    /// Maximum rows per report, to stay within the body limit of one megabyte. A bucket may be larger.
     package static let largestReport = 1000
-    /// How long a row may wait for others before its report leaves: what a crash may cost.
+    /// Maximum time that a result waits to be reported. This bounds the work lost in a crash.
     package static let reportAgeSeconds = 5.0
     /// How long a lease request may wait at the node: short, since a clean stop waits for its answer.
     package static let leaseWaitSeconds = 3
-    /// Workers of one volunteer: more leases than the interface's default cap of 10 allow a client nothing.
+    /// Maximum workers per volunteer; well above the default cap of 10 leases per client.
     package static let workers = 100
-    /// Failures of a checker in a row, without a result between them, before the lease goes back.
+    /// Consecutive checker failures after which the lease is given back.
     package static let checkerFailures = 3
-    /// The first rest of a checker that keeps failing; it doubles with each further failure.
+    /// The first back-off for a checker that keeps failing. It doubles with each further failure.
     package static let firstRestSeconds = 15.0
-    /// The longest rest: the platform's window, after which most things that were refused are allowed again.
+    /// The longest back-off: one platform window, after which most rate limits reset.
     package static let longestRestSeconds = 900.0
-    /// How long a checker that answered before may be silent, where leases are shorter than that.
+    /// Minimum timeout for a checker that has produced results before, even if leases are shorter.
     package static let shortestSilenceSeconds = 60.0
     /// How long a checker may take to end after its last result.
     package static let checkerExitSeconds = 30.0
-    /// Lines that a checker may write beyond two for each user: some remarks, but no stream without end.
+    /// Output lines allowed beyond two per user. This permits some remarks but stops endless output.
     package static let checkerLinesBeyond = 100
-    /// A checker's remarks that are shown of one lease, and refused rows of one report.
+    /// Maximum checker remarks shown per lease, and rejected rows shown per report.
     package static let shownRemarks = 3
-    /// A wait that is shorter than this is not worth a line.
+    /// Shorter waits are not announced.
     package static let shownWaitSeconds = 10.0
     /// How long a clean stop tries to deliver before it leaves the rest to expire.
     package static let stopSeconds = 15.0
-    /// A second wish to stop within this time is the first one told twice.
+    /// A second stop signal within this time is treated as a duplicate of the first.
     package static let secondStopSeconds = 1.0
     /// How long a refused client waits before it asks whether it may work again.
     package static let quarantinePauseSeconds = 60.0
     /// The longest line a checker may write: a result with its note is far below.
     package static let checkerLineBytes = 64 << 10
-    /// The profile file: four short fields.
+    /// Maximum size of a profile file.
     package static let profileBytes = 64 << 10
     /// A volunteer's saved work: a few hundred moments, a few leases, and ``paidResults`` of 150 bytes each.
     package static let savedWorkBytes = 4 << 20
     /// Processes on one machine that share a profile and keep saved work of their own.
     package static let processesOfProfile = 16
-    /// How fast the platform's limit may be exceeded: the demo's look-ups take no time.
+    /// Allowed multiples of the platform's rate limit. High values suit the demo checker, which needs no time.
     package static let speeds = 0.001...1_000_000
 
     /// How long a platform may take to answer. Generous, since an abandoned look-up may still be charged.

@@ -1,8 +1,8 @@
-/// What finds out about users.
+/// Looks up users on a platform.
 package protocol Checker: Sendable {
-    /// Checks users of one lease, and says what it finds as it finds it.
+    /// Checks users of one lease and passes each result to `say` as soon as it is known.
     ///
-    /// It returns when everything is said. Cancelled, it ends soon; what it says then is dropped.
+    /// Returns after the last result. It must return soon after cancellation; later output is dropped.
     ///
     /// - Throws: ``CheckerFailure`` or ``PlatformFailure`` when it cannot go on;
     ///   the users it said nothing about are handed to it again.
@@ -13,7 +13,7 @@ package protocol Checker: Sendable {
 }
 
 extension Checker {
-    /// Most checkers hold nothing.
+    /// Does nothing by default.
     package func close() async {}
 }
 
@@ -24,10 +24,10 @@ package struct CheckerFailure: Error, Hashable, CustomStringConvertible {
     package init(_ description: String) { self.description = description }
 }
 
-/// One thing that a checker says.
+/// One item of a checker's output.
 package enum CheckerLine: Hashable, Sendable {
     case result(CheckResult)
-    /// Something that is no result, as a sentence for the person who runs the volunteer.
+    /// A message for the person who runs the volunteer.
     case remark(String)
     /// The user cannot be judged, and asking again would not help.
     case skipped(screenName: String)

@@ -1,6 +1,6 @@
-/// A checker that asks nobody: its verdict follows from the name alone, so that two runs find the same.
+/// An offline checker with deterministic verdicts.
 ///
-/// The verdict is read from the FNV-1a hash (64 bits) of the name's bytes, folded to lower case, modulo 1000.
+/// The verdict is derived from the 64-bit FNV-1a hash of the lower-case name, modulo 1000.
 package struct DemoChecker: Checker {
     package init() {}
 

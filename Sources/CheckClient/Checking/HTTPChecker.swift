@@ -8,12 +8,12 @@ package struct HTTPChecker: Checker {
     private let http: HTTPClient
     private let seconds: Double
 
-    /// A checker at `url`, which the system trusts: the cluster's authority has no say there.
+    /// Creates a checker for `url`. TLS uses the system's trust roots, not the cluster's authority.
     ///
     /// - Parameters:
-    ///   - proxies: The way there, where it is not this machine.
-    ///   - seconds: How long one answer may take.
-    /// - Throws: ``ClientError/badInput(_:)`` when it is no `http` or `https` URL.
+    ///   - proxies: The proxy settings for a remote URL.
+    ///   - seconds: The timeout for one answer.
+    /// - Throws: ``ClientError/badInput(_:)`` unless it is an `http` or `https` URL.
     package init(
         url: String, proxies: ProxySettings = .none, seconds: Double = Limits.attemptSeconds
     ) throws(ClientError) {
@@ -26,17 +26,17 @@ package struct HTTPChecker: Checker {
         configuration.redirectConfiguration = .disallow
         configuration.timeout = .init(connect: .milliseconds(Int64(Limits.connectSeconds * 1000)))
         configuration.proxy = try proxies.proxy(to: url)?.configuration
-        // The volunteer repeats, and says so.
+        // The volunteer retries and reports the failure itself.
         configuration.connectionPool.retryConnectionEstablishment = false
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 
     package func close() async {
-        // Closing twice is the only error there is, and it changes nothing.
+        // The only possible error is a second shutdown, which is harmless.
         try? await http.shutdown()
     }
 
-    /// One user without an answer does not keep the others from theirs; several in a row are a failure of the checker.
+    /// Skips a user whose look-up fails. Throws after several failures in a row.
     package func check(
         _ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void
     ) async throws {

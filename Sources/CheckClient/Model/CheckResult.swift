@@ -4,7 +4,7 @@ import Foundation
 public enum Verdict: String, Codable, Hashable, Sendable, CaseIterable {
     /// Anyone may send the account direct messages.
     case dm
-    /// Not everyone may.
+    /// The account restricts who may send it direct messages.
     case nonDM = "non_dm"
     /// No conclusion; it ends the task like any other verdict.
     case unknown
@@ -18,20 +18,20 @@ public enum Verdict: String, Codable, Hashable, Sendable, CaseIterable {
 
 /// One row of a report.
 public struct CheckResult: Codable, Hashable, Sendable {
-    /// The user it is about.
+    /// The user that was checked.
     public var screenName: String
     /// The account that was found under the name.
     public var accountID: String?
     /// What was found.
     public var verdict: Verdict
-    /// The user follows the checker, so that a `dm` says nothing about others.
+    /// Whether the user follows the checking account. If so, a `dm` verdict may not hold for other senders.
     public var followsChecker: Bool?
     /// When it was looked up.
     public var checkedAt: Date?
     /// A remark.
     public var note: String?
 
-    /// A result.
+    /// Creates a result.
     public init(
         screenName: String, accountID: String? = nil, verdict: Verdict, followsChecker: Bool? = nil,
         checkedAt: Date? = nil, note: String? = nil
@@ -49,10 +49,10 @@ public struct CheckResult: Codable, Hashable, Sendable {
 public struct Report: Codable, Hashable, Sendable {
     /// The rows.
     public var results: [CheckResult]
-    /// Give back what is not reported.
+    /// Whether to give back the users that are not reported.
     public var release: Bool
 
-    /// A report.
+    /// Creates a report.
     public init(results: [CheckResult], release: Bool = false) {
         self.results = results
         self.release = release
@@ -63,13 +63,13 @@ public struct Report: Codable, Hashable, Sendable {
 public struct Receipt: Decodable, Hashable, Sendable {
     /// A row that was refused.
     public struct Rejected: Decodable, Hashable, Sendable {
-        /// Its place among the rows sent, from 0.
+        /// The row's index in the report, from 0.
         public let index: Int
-        /// The user it was about, as far as it could be read.
+        /// The row's screen name, if it could be read.
         public let screenName: String?
         /// Why: `notInBucket`, `accountMismatch`, `conflictsWithEarlier`, ...
         public let reason: String
-        /// The field that is at fault, where it is one.
+        /// The malformed field, if any.
         public let field: String?
 
         package init(index: Int, screenName: String?, reason: String, field: String? = nil) {

@@ -1,6 +1,6 @@
 import Foundation
 
-/// What a client can do, as it says so when it registers. What is left out takes the node's default.
+/// The capacity that a client declares when it registers. Omitted values use the node's defaults.
 public struct Capability: Codable, Hashable, Sendable {
     /// Users that it can check in a window.
     public var usersPerWindow: Int?
@@ -11,7 +11,7 @@ public struct Capability: Codable, Hashable, Sendable {
     /// The services it works for.
     public var services: [String]?
 
-    /// A capability.
+    /// Creates a capability.
     public init(
         usersPerWindow: Int? = nil, windowSeconds: Int? = nil, maxBuckets: Int? = nil, services: [String]? = nil
     ) {
@@ -30,10 +30,10 @@ public struct Registration: Codable, Hashable, Sendable {
     public var secret: String
     /// What the client can do.
     public var capability: Capability?
-    /// An invitation, where the cluster asks for one.
+    /// An invite, if the cluster requires one.
     public var invite: String?
 
-    /// A registration.
+    /// Creates a registration.
     public init(screenName: String, secret: String, capability: Capability? = nil, invite: String? = nil) {
         self.screenName = screenName
         self.secret = secret
@@ -52,15 +52,15 @@ public struct Client: Decodable, Hashable, Sendable {
     public let state: String
     /// Why it is throttled or quarantined.
     public let reason: String?
-    /// Set once.
+    /// The time of the first registration; it never changes.
     public let firstRegisteredAt: Date
-    /// The last registration.
+    /// The time of the latest registration.
     public let lastRegisteredAt: Date
-    /// The last call.
+    /// The time of the latest call.
     public let lastAccessAt: Date
-    /// What it can do.
+    /// Its declared capacity.
     public let capability: Capability
-    /// What it did.
+    /// Its work statistics.
     public let statistics: ClientStatistics
 }
 
@@ -82,6 +82,6 @@ public struct ClientStatistics: Decodable, Hashable, Sendable {
     public let faults: [String: Int]
     /// Users granted within the last window.
     public let usersInWindow: Int
-    /// The share of its results that agreed with the verdict several clients made; `nil` before there is one.
+    /// The share of its compared results that matched the agreed verdict. A node reports 1 before any comparison.
     public let agreementRate: Double?
 }

@@ -14,7 +14,7 @@ public struct Cluster: Decodable, Hashable, Sendable {
         public let state: String
         /// `alive`, `suspect` or `dead`.
         public let health: String
-        /// What it fails together with.
+        /// Its failure zone.
         public let zone: String
         /// Its share of the shards, relative to others.
         public let weight: Int
@@ -22,25 +22,25 @@ public struct Cluster: Decodable, Hashable, Sendable {
         public let shards: Int
         /// Shards that it leads.
         public let leaders: Int
-        /// Its clock less the others' median.
+        /// Its clock's offset from the median of the other nodes.
         public let clockOffsetSeconds: Double?
     }
 
     /// A replica of a shard.
     public struct Replica: Decodable, Hashable, Sendable {
-        /// Where it is.
+        /// The name of the node that holds it.
         public let node: String
         /// `voter` or `learner`.
         public let role: String
         /// The last log index that it applied.
         public let applied: Int
-        /// The digest of its contents, where it was asked for.
+        /// The digest of its contents, if requested.
         public let digest: String?
     }
 
-    /// A change of a shard's replicas or of its leader that is under way, or waits.
+    /// A running or waiting change of a shard's replicas or leader.
     public struct Move: Decodable, Hashable, Sendable {
-        /// The node that it goes to; `nil` while a replica is given up.
+        /// The destination node; `nil` if a replica is only being removed.
         public let to: String?
         /// `adding`, `copying`, `joint`, `leading`, `removing`, or `waiting` for a node that is not alive.
         public let stage: String
@@ -56,15 +56,15 @@ public struct Cluster: Decodable, Hashable, Sendable {
         public let leader: String?
         /// The term of its leader.
         public let term: Int
-        /// Where it lives.
+        /// Its current replicas.
         public let replicas: [Replica]
-        /// Where the ring wants it.
+        /// The nodes that the hash ring assigns it to.
         public let target: [String]
-        /// What is being changed now, if anything.
+        /// The current move, if any.
         public let move: Move?
     }
 
-    /// Its identity.
+    /// The cluster's id.
     public let id: String
     /// The version of the commands in use.
     public let stateVersion: Int
@@ -72,7 +72,7 @@ public struct Cluster: Decodable, Hashable, Sendable {
     public let members: [Member]
     /// The shards.
     public let shards: [Shard]
-    /// Every shard is where the ring wants it.
+    /// Whether every shard is on its target nodes.
     public let balanced: Bool
     /// Every shard is served.
     public let healthy: Bool

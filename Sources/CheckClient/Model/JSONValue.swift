@@ -1,4 +1,4 @@
-/// Any JSON, for what an answer carries beyond the fields that this library knows.
+/// An arbitrary JSON value, for response fields that this library does not model.
 public enum JSONValue: Hashable, Sendable, Codable {
     case null
     case bool(Bool)
@@ -8,7 +8,7 @@ public enum JSONValue: Hashable, Sendable, Codable {
     case array([JSONValue])
     case object([String: JSONValue])
 
-    /// Reads whatever stands there.
+    /// Decodes any JSON value.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         if container.decodeNil() {
@@ -28,7 +28,7 @@ public enum JSONValue: Hashable, Sendable, Codable {
         }
     }
 
-    /// Writes it as it was read.
+    /// Encodes the value.
     public func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         switch self {
@@ -42,7 +42,7 @@ public enum JSONValue: Hashable, Sendable, Codable {
         }
     }
 
-    /// How it is shown in a table: strings bare, the rest as JSON has it.
+    /// The value as a table cell, without quotes or brackets.
     public var text: String {
         switch self {
         case .null: "-"

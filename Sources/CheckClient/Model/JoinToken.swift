@@ -1,8 +1,8 @@
-/// What a new node needs besides an address: it carries the authority's fingerprint and a secret.
+/// A token that lets a new node join. It contains the authority's fingerprint and a secret.
 public struct JoinToken: Decodable, Hashable, Sendable {
     /// The text that `dmcheck start --join-token-file` reads; it is not shown again.
     public let token: String
-    /// When it ends, RFC 3339.
+    /// The expiry time, in RFC 3339 format.
     public let expiresAt: String
 }
 
@@ -13,7 +13,7 @@ public struct JoinTokenRequest: Codable, Hashable, Sendable {
     /// How long it lasts.
     public var expiresInSeconds: Int
 
-    /// A request.
+    /// Creates a request.
     public init(uses: Int, expiresInSeconds: Int) {
         self.uses = uses
         self.expiresInSeconds = expiresInSeconds

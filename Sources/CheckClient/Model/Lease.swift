@@ -1,20 +1,20 @@
 import Foundation
 
-/// A user, named. An account id is a string: 64-bit ids do not survive JSON numbers.
+/// Identifies a user. The account id is a string, because JSON numbers can lose digits of 64-bit ids.
 public struct UserReference: Codable, Hashable, Sendable {
     /// An X screen name, or a Bluesky handle. Only a handle has a dot.
     public var screenName: String
     /// The account's id, 1-19 digits (X) or a DID (Bluesky), where it is known.
     public var accountID: String?
 
-    /// A user.
+    /// Creates a reference to a user.
     public init(screenName: String, accountID: String? = nil) {
         self.screenName = screenName
         self.accountID = accountID
     }
 }
 
-/// An exclusive right, for a time, to report on the users of a bucket.
+/// An exclusive, time-limited right to report on the users of a bucket.
 public struct Lease: Decodable, Hashable, Sendable {
     /// Unguessable, compared as an exact string.
     public let id: String
@@ -28,11 +28,11 @@ public struct Lease: Decodable, Hashable, Sendable {
     public let state: String
     /// Half of its time has passed without a report.
     public let slow: Bool?
-    /// Which attempt at these users it is, from 1.
+    /// The attempt number for these users, from 1.
     public let attempt: Int?
     /// The users still to be reported.
     public let users: [UserReference]
-    /// How many they are.
+    /// The number of users still to be reported.
     public let remaining: Int
 
     package init(
@@ -60,7 +60,7 @@ public struct LeaseRequest: Codable, Hashable, Sendable {
     /// How long the node may wait for work, 0-30.
     public var waitSeconds: Int
 
-    /// A request.
+    /// Creates a request.
     public init(service: String? = nil, count: Int = 1, waitSeconds: Int = 0) {
         self.service = service
         self.count = count
@@ -76,7 +76,7 @@ public struct Grant: Decodable, Hashable, Sendable {
     public let granted: Int
     /// Leases that this client may hold at once.
     public let cap: Int
-    /// Leases that it holds now.
+    /// Leases of this service that the client held before the request.
     public let outstanding: Int
     /// The leases given.
     public let leases: [Lease]

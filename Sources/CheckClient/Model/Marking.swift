@@ -1,10 +1,10 @@
-/// Which users a marking or a re-check is about, as the body says it.
+/// The users to mark or recheck.
 public enum UserSelection: Hashable, Sendable {
     /// These users.
     case names([String])
     /// Every user that was never marked for the service (markings only).
     case unmarked
-    /// Every user whose verdict is older than so many seconds (re-checks only).
+    /// Every user whose verdict is older than `seconds` (rechecks only).
     case olderThan(seconds: Int)
 }
 
@@ -14,10 +14,10 @@ public struct Marking: Encodable, Hashable, Sendable {
     public var service: String?
     /// `normal` or `urgent`.
     public var priority: String?
-    /// Who.
+    /// The users to mark or recheck.
     public var selection: UserSelection
 
-    /// A marking.
+    /// Creates a request body.
     public init(service: String? = nil, priority: String? = nil, selection: UserSelection) {
         self.service = service
         self.priority = priority
@@ -26,7 +26,7 @@ public struct Marking: Encodable, Hashable, Sendable {
 
     private enum CodingKeys: String, CodingKey { case service, priority, users, olderThanSeconds }
 
-    /// Writes the fields that the selection stands for.
+    /// Encodes the selection as `users` or `olderThanSeconds`.
     public func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encodeIfPresent(service, forKey: .service)
@@ -39,25 +39,25 @@ public struct Marking: Encodable, Hashable, Sendable {
     }
 }
 
-/// What a marking did.
+/// The result of marking users.
 public struct MarkOutcome: Decodable, Hashable, Sendable {
     /// New tasks.
     public let marked: Int
     /// Users marked before, those raised to urgent included.
     public let already: Int
-    /// Names that nobody added.
+    /// Names that were never added.
     public let unknown: [String]
     /// Users of another platform than the service's; `nil` from a node that knows only X.
     public let unsuitable: [String]?
 }
 
-/// What a re-check did.
+/// The result of a recheck request.
 public struct RecheckOutcome: Decodable, Hashable, Sendable {
     /// Tasks that start again.
     public let requeued: Int
     /// Tasks that were waiting or running.
     public let running: Int
-    /// Names that nobody added.
+    /// Names that were never added.
     public let unknown: [String]
     /// Users of another platform than the service's; `nil` from a node that knows only X.
     public let unsuitable: [String]?

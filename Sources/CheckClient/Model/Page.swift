@@ -6,9 +6,9 @@ public struct Page<Item: Decodable & Sendable>: Decodable, Sendable {
     public let nextCursor: String?
 }
 
-/// The answer to a call that says nothing but that it was done (`204`).
+/// The answer to a call that returns no data, such as a `204`.
 public struct Done: Decodable, Sendable {
-    /// Reads nothing, so that any body will do.
+    /// Ignores the body.
     public init(from decoder: any Decoder) throws {}
 
     package init() {}

@@ -2,13 +2,13 @@
 public struct Service: Decodable, Hashable, Sendable {
     /// `[a-z][a-z0-9-]{0,31}`.
     public let name: String
-    /// What a result says.
+    /// The schema of its results.
     public let schema: String
     /// The platform whose users it checks: `x` or `bluesky`.
     public let platform: String
     /// `active`, `paused` or `revoked`.
     public let state: String
-    /// The numbers that can be set, by name.
+    /// The numeric settings, by name.
     public let settings: [String: Int]
 
     private struct Name: CodingKey {
@@ -35,7 +35,7 @@ public struct Service: Decodable, Hashable, Sendable {
 
 /// An invitation.
 public struct Invite: Decodable, Hashable, Sendable {
-    /// What a registration carries in `invite`.
+    /// The code to send in a registration's `invite` field.
     public let invite: String
     /// The addresses, the authority's fingerprint and the invite, for `dmcheck work` or a browser. Older nodes send none.
     public let link: String?
@@ -45,12 +45,12 @@ public struct Invite: Decodable, Hashable, Sendable {
 
 /// The body of a request for an invitation.
 public struct InviteRequest: Codable, Hashable, Sendable {
-    /// Registrations that it is good for.
+    /// The number of registrations that it allows.
     public var uses: Int
     /// How long it lasts.
     public var expiresInSeconds: Int
 
-    /// A request.
+    /// Creates a request.
     public init(uses: Int, expiresInSeconds: Int) {
         self.uses = uses
         self.expiresInSeconds = expiresInSeconds
@@ -62,6 +62,6 @@ public struct Quarantine: Codable, Hashable, Sendable {
     /// Shown to the client.
     public var reason: String
 
-    /// A reason.
+    /// Creates a request body.
     public init(reason: String) { self.reason = reason }
 }

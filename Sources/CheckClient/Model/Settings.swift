@@ -4,11 +4,11 @@ public struct Settings: Decodable, Hashable, Sendable {
     public struct Malfunction: Decodable, Hashable, Sendable {
         /// Whether the rules are applied.
         public let enabled: Bool
-        /// The share of ended buckets that may have died.
+        /// The largest allowed share of ended buckets that passed their deadline.
         public let deadShare: Double
-        /// Ended buckets before the share says anything.
+        /// The number of ended buckets needed before `deadShare` applies.
         public let minimumBuckets: Int
-        /// How many times its cap a client may ask in vain in a window.
+        /// Requests beyond `usersPerWindow` that are tolerated per window, as a multiple of the client's cap.
         public let windowFactor: Double
     }
 

@@ -1,12 +1,12 @@
-/// How many tasks of a service stand where.
+/// A service's task counts by state.
 public struct Counts: Decodable, Hashable, Sendable {
     /// Users that were never marked for the service.
     public let unmarked: Int
     /// Tasks that wait for a bucket.
     public let pending: Int
-    /// Tasks in a bucket that waits.
+    /// Tasks in a bucket that is not leased yet.
     public let bucketed: Int
-    /// Tasks in the hands of a client.
+    /// Tasks leased to a client.
     public let leased: Int
     /// Tasks with a verdict.
     public let done: Int
@@ -18,14 +18,14 @@ public struct Counts: Decodable, Hashable, Sendable {
     public let possiblyRenamed: Int?
     /// Current verdicts.
     public let byVerdict: [String: Int]
-    /// How long the oldest waiting task waits; `nil` when none does.
+    /// The age of the oldest waiting task; 0 or `nil` if there is none.
     public let oldestWaitingSeconds: Double?
 
     /// Tasks that are neither done nor failed.
     public var unfinished: Int { pending + bucketed + leased }
 }
 
-/// The cluster's figures.
+/// The cluster's statistics.
 public struct Stats: Decodable, Hashable, Sendable {
     /// Users known.
     public let users: Int
@@ -33,11 +33,11 @@ public struct Stats: Decodable, Hashable, Sendable {
     public let tasksByState: [String: Int]
     /// Clients by state.
     public let clientsByState: [String: Int]
-    /// Leases under way.
+    /// Live leases.
     public let leasesLive: Int
-    /// Leases granted a second, lately.
+    /// The recent rate of granted leases.
     public let grantsPerSecond: Double
-    /// Results taken a second, lately.
+    /// The recent rate of accepted results.
     public let resultsPerSecond: Double
     /// Database statements for each user checked.
     public let databaseStatementsPerUser: Double?
@@ -45,17 +45,17 @@ public struct Stats: Decodable, Hashable, Sendable {
     public let databaseBytesPerUser: Double?
     /// Flushes to disk for each user checked.
     public let fsyncsPerUser: Double?
-    /// How long the oldest waiting task waits; `nil` when none does.
+    /// The age of the oldest waiting task; 0 or `nil` if there is none.
     public let oldestWaitingSeconds: Double?
 }
 
 /// A limit that the cluster advertises.
 public struct AdvertisedLimit: Decodable, Hashable, Sendable {
-    /// What is limited.
+    /// The limit's name.
     public let name: String
     /// The limit.
     public let value: Double
-    /// What it counts.
+    /// The unit of `value`.
     public let unit: String
     /// Where the number comes from.
     public let source: String

@@ -1,48 +1,48 @@
 import Foundation
 
-/// A marking that goes with users being added.
+/// How to mark users while adding them.
 public struct Mark: Codable, Hashable, Sendable {
     /// The service to check them for.
     public var service: String
     /// `normal` (when left out) or `urgent`.
     public var priority: String?
 
-    /// A marking.
+    /// Creates a mark.
     public init(service: String, priority: String? = nil) {
         self.service = service
         self.priority = priority
     }
 }
 
-/// The body of an addition of users.
+/// The body of a request to add users.
 public struct Addition: Codable, Hashable, Sendable {
     /// The users.
     public var users: [UserReference]
-    /// What to check them for, if anything.
+    /// How to mark the users; `nil` leaves them unmarked.
     public var mark: Mark?
 
-    /// An addition.
+    /// Creates a request body.
     public init(users: [UserReference], mark: Mark? = nil) {
         self.users = users
         self.mark = mark
     }
 }
 
-/// What became of users that were added.
+/// The result of adding users.
 public struct ImportOutcome: Decodable, Hashable, Sendable {
-    /// A row that was not taken.
+    /// A rejected row.
     public struct InvalidRow: Decodable, Hashable, Sendable {
         /// The row's line, from 1; a CSV's header is line 1.
         public let line: Int
-        /// What stood there.
+        /// The rejected value, possibly shortened.
         public let value: String?
-        /// Why it was not taken.
+        /// Why the row was rejected.
         public let reason: String
     }
 
     /// New users.
     public let added: Int
-    /// Users that were known.
+    /// Users that already existed.
     public let existing: Int
     /// New tasks.
     public let marked: Int
@@ -50,7 +50,7 @@ public struct ImportOutcome: Decodable, Hashable, Sendable {
     public let unsuitableCount: Int?
     /// Rows that were not taken.
     public let invalidCount: Int
-    /// The first hundred of them.
+    /// The first 100 rejected rows.
     public let invalid: [InvalidRow]
 }
 
@@ -58,7 +58,7 @@ public struct ImportOutcome: Decodable, Hashable, Sendable {
 public struct UserRow: Decodable, Hashable, Sendable {
     /// The screen name.
     public let screenName: String
-    /// The account's number, where it is known.
+    /// The account id, if known.
     public let accountID: String?
     /// `unmarked`, `pending`, `bucketed`, `leased`, `done` or `failed`.
     public let state: String
@@ -70,7 +70,7 @@ public struct UserRow: Decodable, Hashable, Sendable {
     public let reason: String?
 }
 
-/// All that is known of a user.
+/// A user with its tasks and verdict history.
 public struct UserRecord: Decodable, Hashable, Sendable {
     /// A task of the user.
     public struct Task: Decodable, Hashable, Sendable {
@@ -86,55 +86,55 @@ public struct UserRecord: Decodable, Hashable, Sendable {
         public let reason: String?
     }
 
-    /// Another account than the known one, as a client found it under the user's name.
+    /// A client's report of an account id that differs from the stored one.
     public struct AccountMismatch: Decodable, Hashable, Sendable {
-        /// The account's number.
+        /// The reported account id.
         public let accountID: String
-        /// Who found it.
+        /// The id of the reporting client.
         public let client: String
-        /// When.
+        /// The time of the report.
         public let at: Date
     }
 
-    /// What the cluster believes, or believed, and whose word it is.
+    /// A verdict with its period of validity and its sources.
     public struct VerdictPeriod: Decodable, Hashable, Sendable {
         /// The service.
         public let service: String
-        /// What was found.
+        /// The verdict.
         public let verdict: String
-        /// The user follows the checker: no verdict about others.
+        /// Whether the user follows the checking account, so that the verdict may not hold for other senders.
         public let conditional: Bool
-        /// Since when it is believed.
+        /// The start of the period.
         public let validFrom: Date
-        /// `nil`: still valid.
+        /// The end of the period; `nil` if the verdict is still valid.
         public let validTo: Date?
-        /// The clients that said so.
+        /// The clients that reported the verdict.
         public let clients: [String]
-        /// The leases under which they said so.
+        /// The leases under which it was reported.
         public let leases: [String]
     }
 
     /// The screen name.
     public let screenName: String
-    /// The account's number, where it is known.
+    /// The account id, if known.
     public let accountID: String?
     /// When it was added.
     public let addedAt: Date
     /// Other accounts that clients found under the name; `nil` from older nodes.
     public let accountMismatches: [AccountMismatch]?
-    /// What it is checked for.
+    /// The user's tasks.
     public let tasks: [Task]
-    /// What is and was believed, oldest first.
+    /// Current and past verdicts, oldest first.
     public let verdicts: [VerdictPeriod]
 }
 
-/// A line of a log: a moment, a kind, and fields that depend on the kind.
+/// A log entry: a time, a kind, and fields that depend on the kind.
 public struct Event: Decodable, Hashable, Sendable {
     /// When it happened.
     public let at: Date
     /// What happened.
     public let kind: String
-    /// Everything else that is said about it.
+    /// The remaining fields.
     public let fields: [String: JSONValue]
 
     private enum CodingKeys: String, CodingKey { case at, kind }

@@ -1,12 +1,11 @@
-/// A value together with the whole JSON it came from, so that a program that prints answers drops no field that it does
-/// not know.
+/// A decoded value with its original JSON, so that a program can also print fields that it does not know.
 public struct Verbatim<Value: Decodable & Sendable>: Decodable, Sendable {
-    /// What was understood.
+    /// The decoded value.
     public let value: Value
-    /// Everything that was said.
+    /// The complete JSON.
     public let json: JSONValue
 
-    /// Reads both from one place.
+    /// Decodes both forms.
     public init(from decoder: any Decoder) throws {
         value = try Value(from: decoder)
         json = try JSONValue(from: decoder)

@@ -17,7 +17,7 @@ extension Call where Answer == Done {
     /// Unregisters a client; its leases end as if given back.
     public static func unregister(_ id: String) -> Call { Call(.DELETE, "v1", "clients", id) }
 
-    /// Lets a client take no more leases.
+    /// Stops a client from taking new leases.
     public static func quarantine(_ id: String, reason: String) -> Call {
         Call(.POST, "v1", "clients", id, "quarantine", body: Quarantine(reason: reason))
     }

@@ -1,5 +1,5 @@
 extension Call where Answer == Cluster {
-    /// Members, shards and how they are.
+    /// The status of members and shards.
     public static func cluster(digest: Bool = false) -> Call {
         Call(.GET, "v1", "cluster").asking("digest", digest ? true : nil)
     }
@@ -9,29 +9,29 @@ extension Call where Answer == Done {
     /// Moves everything away from a node; it stays a member.
     public static func drainNode(_ name: String) -> Call { Call(.POST, "v1", "nodes", name, "drain") }
 
-    /// Moves everything away from a node, and then takes it out of the cluster.
+    /// Drains a node and removes it from the cluster.
     ///
-    /// - Parameter isCompromised: others may have its disk: clients stop believing the cluster's present authority at once, instead
-    ///   of after a day.
+    /// - Parameter isCompromised: Whether others may have its disk. If so, clients need the new authority at once
+    ///   instead of after a day.
     public static func removeNode(_ name: String, isCompromised: Bool = false) -> Call {
         Call(.DELETE, "v1", "nodes", name).asking("compromised", isCompromised ? true : nil)
     }
 
-    /// Has a node lead a shard, with a replica there first if it must.
+    /// Moves a shard's leadership to a node, first adding a replica there if needed.
     public static func moveShard(_ id: String, to node: String) -> Call {
         Call(.POST, "v1", "shards", id, "move", body: ShardMove(to: node))
     }
 }
 
 extension Call where Answer == JoinToken {
-    /// Makes a token with which new nodes join.
+    /// Creates a join token.
     public static func createJoinToken(_ request: JoinTokenRequest) -> Call {
         Call(.POST, "v1", "join-tokens", body: request)
     }
 }
 
 extension Call where Answer == Stats {
-    /// The cluster's figures.
+    /// The cluster's statistics.
     public static var stats: Call { Call(.GET, "v1", "stats") }
 }
 
@@ -49,15 +49,15 @@ extension Call where Answer == Settings {
     /// The settings of the whole cluster.
     public static var settings: Call { Call(.GET, "v1", "settings") }
 
-    /// Changes the settings that are named, by their names in the interface; nested ones as objects.
+    /// Changes the given settings. Keys are the API's names; nested settings are objects.
     public static func changeSettings(_ changes: JSONValue) -> Call { Call(.PATCH, "v1", "settings", body: changes) }
 }
 
 extension Call where Answer == Done {
-    /// The process runs.
+    /// Succeeds if the process is running.
     public static var health: Call { Call(.GET, "healthz") }
 
-    /// The node can serve.
+    /// Succeeds if the node can serve requests.
     public static var readiness: Call { Call(.GET, "readyz") }
 }
 

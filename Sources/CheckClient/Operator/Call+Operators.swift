@@ -1,20 +1,20 @@
 import Foundation
 
-/// Someone who runs the cluster.
+/// An administrator of the cluster.
 public struct Operator: Decodable, Hashable, Sendable {
     /// `[a-z0-9][a-z0-9-]{0,31}`.
     public let name: String
     /// When it was made.
     public let createdAt: Date
-    /// Up to an hour too early; `nil`: never.
+    /// The time of the last use, up to an hour out of date; `nil` if never used.
     public let lastUsedAt: Date?
-    /// The founding node, for the operator that is revoked together with it.
+    /// For the founding operator, the node whose removal revokes it.
     public let node: String?
 }
 
 /// An operator's token; it is not shown again.
 public struct OperatorToken: Decodable, Hashable, Sendable {
-    /// Whose it is.
+    /// The operator's name.
     public let name: String
     /// `op-NAME.SECRET`, as ``Credential/init(token:)`` reads it.
     public let token: String
@@ -31,13 +31,13 @@ extension Call where Answer == Page<Operator> {
 }
 
 extension Call where Answer == OperatorToken {
-    /// Makes an operator. Made again before its first call, and within ten minutes, it gets another token.
+    /// Creates an operator. Repeating the call within ten minutes, before the token is used, returns a new token.
     public static func createOperator(_ name: String) -> Call {
         Call(.POST, "v1", "operators", body: OperatorRequest(name: name))
     }
 }
 
 extension Call where Answer == Done {
-    /// Revokes an operator: its token is worth nothing any more.
+    /// Revokes an operator and invalidates its token.
     public static func revokeOperator(_ name: String) -> Call { Call(.DELETE, "v1", "operators", name) }
 }

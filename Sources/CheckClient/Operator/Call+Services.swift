@@ -1,6 +1,6 @@
 /// The settings of a service that a call changes; those not named stay as they are.
 public struct ServiceChange: Encodable, Hashable, Sendable {
-    /// What a result says; said when the service is made.
+    /// The result schema. It can be set only when the service is created.
     public var schema: String?
     /// `x` or `bluesky`; said when the service is made.
     public var platform: String?
@@ -45,6 +45,6 @@ extension Call where Answer == Done {
     /// Leases of the service are granted again.
     public static func resumeService(_ name: String) -> Call { Call(.POST, "v1", "services", name, "resume") }
 
-    /// Ends a service; leases under way may finish, its past stays.
+    /// Ends a service. Live leases may finish, and its history is kept.
     public static func revokeService(_ name: String) -> Call { Call(.POST, "v1", "services", name, "revoke") }
 }

@@ -1,6 +1,8 @@
 extension Call where Answer == ImportOutcome {
-    /// Adds users, at most 18,000 in one call; ``ClusterClient/importUsers(_:format:mark:replaceAccountIDs:)`` takes any number.
-    /// - Parameter replaceAccountIDs: an account id that differs replaces the stored one; otherwise its row is invalid.
+    /// Adds up to 18,000 users. For more, use ``ClusterClient/importUsers(_:format:mark:replaceAccountIDs:)``.
+    ///
+    /// - Parameter replaceAccountIDs: Whether a different account id replaces the stored one. Otherwise its row is
+    ///   invalid.
     public static func addUsers(
         _ users: [UserReference], mark: Mark? = nil, replaceAccountIDs: Bool = false
     ) -> Call {
@@ -10,7 +12,7 @@ extension Call where Answer == ImportOutcome {
 }
 
 extension Call where Answer == Page<UserRow> {
-    /// The users, filtered by what is not `nil`.
+    /// Lists the users that match the given filters.
     public static func users(
         service: String? = nil, state: String? = nil, priority: String? = nil, prefix: String? = nil,
         possiblyRenamed: Bool = false
@@ -21,7 +23,7 @@ extension Call where Answer == Page<UserRow> {
 }
 
 extension Call where Answer == UserRecord {
-    /// All that is known of a user, now or at a moment (RFC 3339).
+    /// A user's record, now or at the time `asOf` (RFC 3339).
     public static func user(_ screenName: String, asOf: String? = nil) -> Call {
         Call(.GET, "v1", "users", screenName).asking("asOf", asOf)
     }
@@ -31,7 +33,7 @@ extension Call where Answer == Page<Event> {
     /// Everything that happened to a user, in order.
     public static func userEvents(_ screenName: String) -> Call { Call(.GET, "v1", "users", screenName, "events") }
 
-    /// What a client did, in order, between two moments (RFC 3339).
+    /// A client's activity log between two times (RFC 3339).
     public static func clientActivity(_ id: String, from: String? = nil, to: String? = nil) -> Call {
         Call(.GET, "v1", "clients", id, "activity").asking("from", from).asking("to", to)
     }
@@ -48,12 +50,12 @@ extension Call where Answer == MarkOutcome {
 }
 
 extension Call where Answer == RecheckOutcome {
-    /// Has users checked again.
+    /// Queues users to be checked again.
     public static func recheck(_ marking: Marking) -> Call { Call(.POST, "v1", "rechecks", body: marking) }
 }
 
 extension Call where Answer == Counts {
-    /// How many tasks of a service stand where.
+    /// A service's task counts by state.
     public static func counts(service: String? = nil) -> Call {
         Call(.GET, "v1", "counts").asking("service", service)
     }

@@ -2,12 +2,12 @@ import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
 
-/// A shard as of one moment, to be read in pieces.
+/// A shard snapshot that is ready for download.
 package struct ShardSnapshot: Decodable, Hashable, Sendable {
-    /// Its name.
+    /// The snapshot's name.
     package let snapshot: String
     package let bytes: Int
-    /// Of all its bytes, hex.
+    /// SHA-256 of the whole snapshot, in hex.
     package let sha256: String
 }
 
@@ -21,9 +21,9 @@ extension Call where Answer == ShardSnapshot {
 }
 
 extension ClusterClient {
-    /// The bytes of a snapshot from a place on, as many as the node sends at once.
+    /// Downloads the piece of a snapshot at `offset`. The node chooses its size.
     ///
-    /// - Throws: ``ClientError``; refused with `not-found` when the snapshot is gone.
+    /// - Throws: ``ClientError``, with `not-found` if the snapshot is gone.
     package func piece(
         of snapshot: ShardSnapshot, ofShard shard: Int, at offset: Int
     ) async throws(ClientError) -> [UInt8] {

@@ -6,9 +6,9 @@ import NIOSSL
 
 /// Why one attempt at one node failed, and whether another makes sense.
 package struct AttemptError: Error {
-    /// `nil`: the answer would be the same everywhere.
+    /// How to fail over; `nil` if every node would give the same answer.
     package let failure: FailOver.Failure?
-    /// What the caller hears when no attempt succeeds.
+    /// The error to throw if no attempt succeeds.
     package let error: ClientError
 
     package init(failure: FailOver.Failure?, error: ClientError) {
@@ -16,14 +16,14 @@ package struct AttemptError: Error {
         self.error = error
     }
 
-    /// No answer came from `node`, or from the proxy on the way to it.
+    /// Classifies a transport error from `node` or its proxy.
     package init(_ error: any Error, at node: NodeAddress, by proxy: ProxyServer? = nil) {
         let place = proxy.map { "\(node) by the proxy \($0)" } ?? node.description
         let reason = "\(place): \(Self.reason(error))"
         if error is CancellationError {
             self.init(failure: nil, error: .cancelled)
         } else if String(describing: error).contains("WRONG_VERSION_NUMBER") {
-            // What came back is no TLS: no later attempt will end otherwise.
+            // The server does not speak TLS, so retrying cannot help.
             self.init(failure: .untrusted, error: .badInput("\(node) does not speak TLS; write \(node.inOtherScheme)"))
         } else if node.description.hasPrefix("http://"), proxy == nil, reason.hasSuffix(Self.closed) {
             self.init(
@@ -38,7 +38,7 @@ package struct AttemptError: Error {
         }
     }
 
-    /// The node answered, but not that it was done.
+    /// Classifies an error response.
     package init(_ response: HTTPClientResponse, _ bytes: [UInt8]) {
         let status = Int(response.status.code)
         let header = response.headers.first(name: "retry-after").flatMap(Double.init)
@@ -60,7 +60,7 @@ package struct AttemptError: Error {
 
     private static let closed = "the connection closed before the answer"
 
-    /// An error of the network in a few words.
+    /// A short description of a network error.
     package static func reason(_ error: any Error) -> String {
         let text = String(describing: error)
         if text.contains("CERTIFICATE_VERIFY_FAILED") { return "its authority is another one" }
@@ -80,14 +80,14 @@ package struct AttemptError: Error {
 }
 
 extension NodeAddress {
-    /// The same node, if it speaks plain HTTP where TLS was expected, or the other way round.
+    /// The URL with `http` and `https` swapped.
     package var inOtherScheme: String {
         description.hasPrefix("https://") ? "http" + description.dropFirst(5) : "https" + description.dropFirst(4)
     }
 }
 
 extension Problem {
-    /// With the header's delay where the document has none.
+    /// Uses the `Retry-After` header if the problem document has no delay.
     fileprivate func retrying(after header: Double?) -> Problem {
         guard retryAfterSeconds == nil, let header else { return self }
         return Problem(

@@ -4,12 +4,12 @@ import Foundation
 import NIOCore
 import NIOSSL
 
-/// Keeps the file of the authority that a client believes up to date. A cluster gets a new one whenever a node is removed, and
-/// clients that know only the old one are turned away by their own check a day later.
+/// Keeps a client's authority file up to date. The cluster replaces its authority whenever a node is removed, and the
+/// old one stops verifying the nodes a day later.
 ///
-/// The members' keys, which never change, are remembered beside the file from the first time on. From then on a new authority, or
-/// a new member, is taken only when more than half of the remembered members name it, each recognised by its key: whoever has a
-/// removed node's disk has the old authority's key, and the key of one member.
+/// On first contact, the members' keys are pinned in a file beside it. They never change. Afterwards, a new authority
+/// or member list is accepted only if more than half of the pinned members confirm it. A removed node's disk holds the
+/// old authority's key, but only one member key.
 package struct AuthorityUpdate: Sendable {
     /// What `GET /authority` answers.
     package struct Answer: Codable, Hashable, Sendable {
@@ -48,9 +48,9 @@ package struct AuthorityUpdate: Sendable {
     /// Asks the cluster who certifies its nodes now, and has the client believe what the file says then: also when an operator
     /// has put another one there.
     ///
-    /// - Returns: whether the file holds another authority from now on.
-    /// - Throws: ``ClientError/badInput(_:)`` when the nodes are not believed any more, and too few known members confirm the new
-    ///   authority.
+    /// - Returns: whether a new authority was written.
+    /// - Throws: ``ClientError/badInput(_:)`` if the nodes are no longer trusted and too few pinned members confirm a
+    ///   new authority.
     package func check(_ client: ClusterClient) async throws(ClientError) -> Bool {
         try client.reloadTrust()
         let known = remembered()
@@ -87,9 +87,9 @@ package struct AuthorityUpdate: Sendable {
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 
-    /// Does that every hour until the task is cancelled: the old authority is believed for a day.
+    /// Calls ``check(_:)`` every hour until the task is cancelled.
     ///
-    /// - Returns: why the client cannot go on.
+    /// - Returns: the error that ended the checks, if any.
     package func follow(_ client: ClusterClient) async -> ClientError? {
         while (try? await Task.sleep(for: .seconds(Limits.authorityCheckSeconds))) != nil {
             do throws(ClientError) { _ = try await check(client) } catch { return error }
@@ -97,9 +97,9 @@ package struct AuthorityUpdate: Sendable {
         return nil
     }
 
-    // MARK: Members by their keys
+    // MARK: Confirmation by pinned members
 
-    /// The authority, and the members, that more than half of these members name.
+    /// The answer on which more than half of `members` agree.
     private func confirmed(by members: [Member], proxies: ProxySettings) async -> Answer? {
         guard !members.isEmpty else { return nil }
         let answers = await withTaskGroup(of: Answer?.self) { group in
@@ -111,7 +111,7 @@ package struct AuthorityUpdate: Sendable {
         return votes.first { $0.value * 2 > members.count }?.key
     }
 
-    /// The member's answer; `nil` when the other side shows another key.
+    /// The member's answer; `nil` if the call fails or the server's key does not match.
     private func ask(_ member: Member, proxies: ProxySettings) async -> Answer? {
         guard let node = try? NodeAddress("https://\(member.http)") else { return nil }
         if let answer = try? await Self.fetch(from: node, key: member.key, proxies: proxies) { return answer }
@@ -172,7 +172,7 @@ package struct AuthorityUpdate: Sendable {
         return (try? JSONCoding.decode([Member].self, from: contents)) ?? []
     }
 
-    /// Where that cannot be written an operator has to hand the next authority out.
+    /// Stores the pinned members. If that fails, an operator must distribute the next authority.
     private func remember(_ members: [Member]) {
         guard members != remembered(), let contents = try? JSONCoding.encode(members) else { return }
         try? Data(contents).write(to: URL(fileURLWithPath: membersFile), options: .atomic)

@@ -1,19 +1,19 @@
-/// What a call does with what its path names.
+/// An HTTP method.
 package enum Verb: String, Hashable, Sendable {
     case GET, PUT, POST, PATCH, DELETE
 }
 
-/// One call of the interface, as a value: where it goes, what it carries and what it answers.
+/// An API call as a value: method, path, body and answer type.
 ///
-/// ``ClusterClient/send(_:)`` makes it. The calls themselves are the static members of this type, by topic.
+/// Create calls with the static members of this type, and execute them with ``ClusterClient/send(_:)``.
 public struct Call<Answer: Decodable & Sendable>: Sendable {
     package var method: Verb
     package var path: String
     package var query: [QueryParameter] = []
     package var body: (any Encodable & Sendable)?
-    /// Says that a repeated call is the same call.
+    /// Lets the node recognize a retry.
     package var idempotencyKey: String?
-    /// How long the node may wait with its answer, beyond what any call may take.
+    /// Extra time for the answer, added to the normal timeout.
     package var waitSeconds = 0
 
     package init(_ method: Verb, _ path: String..., body: (any Encodable & Sendable)? = nil) {
@@ -30,10 +30,10 @@ public struct Call<Answer: Decodable & Sendable>: Sendable {
         return call
     }
 
-    /// The same call, whose answer also keeps the JSON that it came as.
+    /// The same call, with the original JSON kept in its answer.
     public var verbatim: Call<Verbatim<Answer>> { answering(Verbatim<Answer>.self) }
 
-    /// The same listing, whose items also keep the JSON that they came as.
+    /// The same listing, with the original JSON kept in each item.
     public func verbatimItems<Item>() -> Call<Page<Verbatim<Item>>> where Answer == Page<Item> {
         answering(Page<Verbatim<Item>>.self)
     }

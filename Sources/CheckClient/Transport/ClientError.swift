@@ -1,4 +1,4 @@
-/// Why a call did not give its answer.
+/// Why a call failed.
 public enum ClientError: Error, Hashable, Sendable {
     /// The node refused, and said why.
     case refused(Problem)
@@ -6,9 +6,9 @@ public enum ClientError: Error, Hashable, Sendable {
     case unreachable(String)
     /// A node answered, but with a certificate that the given authority did not sign, or for another host.
     case untrusted(String)
-    /// Something answered that is not what the interface says.
+    /// The response does not match the API.
     case malformedAnswer(String)
-    /// What the caller gave cannot be used; nothing was sent.
+    /// The caller's input or configuration is invalid.
     case badInput(String)
     /// The caller's task was cancelled.
     case cancelled
@@ -20,7 +20,7 @@ public enum ClientError: Error, Hashable, Sendable {
 }
 
 extension ClientError: CustomStringConvertible {
-    /// One line: what, why, what to do.
+    /// One line with the error, its cause and a remedy.
     public var description: String {
         switch self {
         case .refused(let problem):
@@ -44,7 +44,7 @@ extension String {
 }
 
 extension Problem {
-    /// What happened this time, with the field at fault.
+    /// The detail text, with the offending field.
     fileprivate var explanation: String? {
         switch (detail, field) {
         case (let detail?, let field?): detail.contains(field) ? detail : "\(field): \(detail)"

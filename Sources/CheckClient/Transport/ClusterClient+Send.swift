@@ -4,10 +4,10 @@ import NIOCore
 import NIOHTTP1
 import Synchronization
 
-/// An answer and the node's clock when it gave it.
+/// An answer with the node's time.
 package struct Reply<Answer: Sendable>: Sendable {
     package let answer: Answer
-    /// The `Date` header, if there is one: whole seconds, so that half of one is added.
+    /// The `Date` header, if present. It has whole seconds, so half a second is added.
     package let nodeTime: Date?
 }
 
@@ -83,7 +83,7 @@ extension ClusterClient {
         }
     }
 
-    /// Tries an attempt at one node after another as ``FailOver`` says.
+    /// Runs `attempt` against successive nodes, as ``FailOver`` directs.
     package func failingOver<Result: Sendable>(
         _ attempt: (NodeAddress) async throws(AttemptError) -> Result
     ) async throws(ClientError) -> Result {
@@ -92,7 +92,7 @@ extension ClusterClient {
         func now() -> Double { (clock.now - start) / .seconds(1) }
         var failOver = FailOver(
             nodes: nodes.count, first: preferred.load(ordering: .relaxed), now: 0, patience: patience)
-        // A node that said when to come again knows more than one that said nothing.
+        // Prefer an error with a Retry-After, because it is more informative.
         var told: ClientError?
         while true {
             let failed: AttemptError

@@ -3,7 +3,7 @@ import NIOCore
 import NIOHTTP1
 import Synchronization
 
-/// How a stream of users is written.
+/// The format of a stream of users.
 public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
     /// One JSON object a line.
     case ndjson
@@ -14,10 +14,10 @@ public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
 }
 
 extension ClusterClient {
-    /// Sends a stream of users of any length, in bounded memory.
+    /// Uploads a stream of users of any length, in bounded memory.
     ///
-    /// The stream is read once. When no node takes it up, nothing of it was used up; when it breaks off half-way, what
-    /// was stored stays, and sending all of it again is safe.
+    /// The stream is read once, and only after a node has been reached. If the upload breaks off, the stored rows
+    /// remain and it is safe to send everything again.
     ///
     /// - Throws: ``ClientError``.
     public func importUsers<Pieces: AsyncSequence & Sendable>(
@@ -41,9 +41,9 @@ extension ClusterClient {
         }
     }
 
-    /// Every user of a service with what is known, as the node streams it, in bounded memory.
+    /// Streams all users with their verdicts for a service, in bounded memory.
     ///
-    /// - Throws: ``ClientError`` before the first piece; the sequence throws when the stream breaks off.
+    /// - Throws: ``ClientError`` before the first piece. The sequence throws if the stream breaks off.
     public func export(service: String? = nil, format: StreamFormat) async throws(ClientError)
         -> some AsyncSequence<[UInt8], any Error> & Sendable
     {
@@ -69,7 +69,7 @@ extension ClusterClient {
         return response.body.map { Array(buffer: $0) }
     }
 
-    /// A node that answers now: a stream can be read only once, so it is not sent where nobody listens.
+    /// Finds a responsive node. An upload cannot fail over, because its stream can be read only once.
     private func readyNode() async throws(ClientError) -> NodeAddress {
         _ = try await exchange(Call<Done>(.GET, "healthz"))
         return nodes[preferred.load(ordering: .relaxed) % nodes.count]

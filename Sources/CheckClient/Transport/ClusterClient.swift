@@ -3,42 +3,44 @@ import NIOCore
 import NIOSSL
 import Synchronization
 
-/// A client of a cluster: makes the calls of the interface at whichever node answers.
+/// A client that sends API calls to any available node of a cluster.
 ///
-/// Every call may be repeated safely, so a lost answer, a node that is gone, `429` and `503` are dealt with inside, until
-/// the caller's patience is over. Close it when done.
+/// Every call is safe to repeat. The client retries after a lost answer, an unreachable node, `429` and `503`, for up
+/// to `patienceSeconds`. Close it when done.
 ///
 /// ```swift
-/// let client = try ClusterClient(nodes: NodeAddress.list(["https://127.0.0.1:7480"]), trust: .authority(file: "ca.pem"))
+/// let nodes = try NodeAddress.list(["https://127.0.0.1:7480"])
+/// let credential = try Credential(token: operatorToken)
+/// let client = try ClusterClient(nodes: nodes, credential: credential, trust: .authority(file: "ca.pem"))
 /// let counts = try await client.send(.counts())
-/// try await client.close()
+/// await client.close()
 /// ```
 public final class ClusterClient: Sendable {
     /// The nodes, in the order in which they are tried.
     public let nodes: [NodeAddress]
     /// How each node is reached, in the order of `nodes`.
     private let routes: [NodeRoute]
-    /// The way to nodes beyond ``nodes``.
+    /// The proxy settings, for members that are not in ``nodes``.
     let proxies: ProxySettings
     private let trust: Trust
     /// The server names that ``Trust/pinned(file:)`` uses.
     let aliases: [NodeAddress: NodeAlias]
     package let credential: Credential?
     package let patience: Double
-    /// The node that answered last. A lone atomic: calls at once may read and write it, and any value of it is right.
+    /// The index of the node that answered last. Races between calls are harmless, because any value is valid.
     package let preferred = Atomic<Int>(0)
-    /// Whom it believes, if that has changed since it was made. Held for a copy.
+    /// The TLS configuration, if it was replaced after initialization.
     private let changedTrust = Mutex<TLSConfiguration?>(nil)
 
-    /// A client.
+    /// Creates a client.
     ///
     /// - Parameters:
-    ///   - nodes: Where the cluster is.
-    ///   - credential: Who calls; `nil` for the calls that are open to anyone.
-    ///   - trust: Whose word counts for the nodes' certificates.
-    ///   - patienceSeconds: How long a call is repeated before its failure is told.
-    ///   - connections: How many calls to one node may be under way before one waits for another.
-    /// - Throws: ``ClientError/badInput(_:)`` when the authority's file cannot be used.
+    ///   - nodes: The base URLs of the cluster's nodes.
+    ///   - credential: The caller's credential; `nil` for calls that need none.
+    ///   - trust: The trust roots for the nodes' certificates.
+    ///   - patienceSeconds: How long a call is retried before it fails.
+    ///   - connections: The number of concurrent connections per node.
+    /// - Throws: ``ClientError/badInput(_:)`` if `nodes` is empty or the authority's file is unusable.
     public convenience init(
         nodes: [NodeAddress], credential: Credential? = nil, trust: Trust = .system, patienceSeconds: Double? = nil,
         connections: Int = 8
@@ -48,7 +50,7 @@ public final class ClusterClient: Sendable {
             connections: connections, proxies: .none)
     }
 
-    /// The same for a program, which goes the way that the environment names.
+    /// Creates a client that uses the given proxy settings.
     package init(
         nodes: [NodeAddress], credential: Credential? = nil, trust: Trust = .system, patienceSeconds: Double? = nil,
         connections: Int = 8, proxies: ProxySettings
@@ -65,9 +67,9 @@ public final class ClusterClient: Sendable {
         configuration.httpVersion = .http1Only
         configuration.timeout = .init(
             connect: .milliseconds(Int64(Limits.connectSeconds * 1000)),
-            // A stream whose other end has vanished.
+            // Ends a stream whose server has disappeared.
             read: .seconds(Int64(Limits.streamSeconds)))
-        // Repeating is this library's own decision, with other nodes in view.
+        // FailOver handles retries, because it can also try other nodes.
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = connections
         var servers: [ProxyServer?] = []
@@ -92,7 +94,7 @@ public final class ClusterClient: Sendable {
         changedTrust.withLock { $0 = configuration }
     }
 
-    /// What a request needs beyond what the client was made with.
+    /// The TLS configuration that each request must use instead of the initial one, if any.
     package var tlsConfiguration: TLSConfiguration? { changedTrust.withLock { $0 } }
 
     /// How `node`, one of ``nodes``, is reached.
@@ -100,7 +102,7 @@ public final class ClusterClient: Sendable {
 
     /// Closes the connections. Calls under way end with an error.
     public func close() async {
-        // Closing twice is the only error there is, and it changes nothing: nodes may share a route.
+        // Nodes may share a route. The only possible error is a second shutdown, which is harmless.
         for route in routes { try? await route.http.shutdown() }
     }
 

@@ -1,11 +1,11 @@
-/// Who calls: the id and the secret of a client, or of an operator (`op-NAME`).
+/// The id and secret of a client or an operator.
 public struct Credential: Hashable, Sendable {
     /// A client's account id, or `op-NAME`.
     public let id: String
-    /// Known to the caller alone.
+    /// The secret. The cluster stores only its hash.
     public let secret: String
 
-    /// A credential.
+    /// Creates a credential.
     public init(id: String, secret: String) {
         self.id = id
         self.secret = secret

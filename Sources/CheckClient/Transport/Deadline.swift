@@ -1,13 +1,13 @@
-/// There was no answer in the time that it may take.
+/// An operation timed out.
 package struct DeadlineExceeded: Error, CustomStringConvertible {
     package var description: String { "no answer in time" }
 }
 
-/// Runs `body`, and cancels it when it takes longer than `seconds`.
+/// Runs `body`, and cancels it after `seconds`.
 ///
-/// The HTTP client's own deadline ends with the head of an answer: a peer that is gone after that would be waited for for ever.
+/// The HTTP client's own deadline covers only the response head. Without this, a stalled body would block for ever.
 ///
-/// - Throws: ``DeadlineExceeded``, or what `body` throws.
+/// - Throws: ``DeadlineExceeded``, or the error of `body`.
 package func withDeadline<Result: Sendable>(
     seconds: Double, _ body: @escaping @Sendable () async throws -> Result
 ) async throws -> Result {
@@ -18,7 +18,7 @@ package func withDeadline<Result: Sendable>(
             try await Task.sleep(for: .seconds(seconds))
             return nil
         }
-        // Both tasks return once.
+        // The first task to finish decides; `nil` comes from the timer.
         guard let first = try await group.next(), let result = first else { throw DeadlineExceeded() }
         return result
     }

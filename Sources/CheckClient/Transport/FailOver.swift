@@ -1,17 +1,17 @@
-/// Where one call is tried next, and when: pure, so that it can be tested without a network.
+/// The retry policy of one call: which node to try next, and when. It does no I/O.
 ///
-/// Every node is tried once, then there is a pause, then every node again, until the caller's patience is over. What the
-/// nodes say about when to come back (`Retry-After`) is honoured; where they say nothing the pause doubles.
+/// Each round tries every node once, and rounds repeat until the deadline. The pause between rounds follows
+/// `Retry-After`, or else doubles.
 package struct FailOver: Sendable {
     /// How an attempt failed.
     package enum Failure: Hashable, Sendable {
         /// No connection, or no answer in time.
         case unreachable
-        /// The certificate was refused; no later attempt at this node will end otherwise.
+        /// The TLS handshake failed. Retrying this node cannot help.
         case untrusted
         /// This node cannot serve it now (503, 504); another may.
         case unavailable(retryAfter: Double?)
-        /// The caller asks too much (429); another node would say the same.
+        /// The caller is rate limited (429), so it waits instead of trying another node.
         case limited(retryAfter: Double?)
     }
 
@@ -21,7 +21,7 @@ package struct FailOver: Sendable {
         case send(node: Int)
         /// Wait, then try this node.
         case wait(seconds: Double, node: Int)
-        /// Tell the caller.
+        /// Fail the call.
         case giveUp
     }
 
@@ -34,7 +34,7 @@ package struct FailOver: Sendable {
     private var round = 0
     private var asked: Double?
 
-    /// Begins with `first`, at `now`; times are seconds of any clock that only goes forward.
+    /// Starts with node `first`. Times are seconds of a monotonic clock.
     package init(nodes: Int, first: Int, now: Double, patience: Double) {
         precondition(nodes > 0, "a client has a node to talk to")
         self.nodes = nodes
@@ -42,7 +42,7 @@ package struct FailOver: Sendable {
         deadline = now + patience
     }
 
-    /// What follows a failure.
+    /// Returns the next step after a failure.
     package mutating func after(_ failure: Failure, now: Double) -> Step {
         switch failure {
         case .limited(let retryAfter):

@@ -1,15 +1,15 @@
 import Foundation
 
-/// How values become JSON and back: times are RFC 3339 in UTC with milliseconds.
+/// JSON encoding and decoding. Times are RFC 3339 in UTC with milliseconds.
 package enum JSONCoding {
     private static let precise = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
     private static let whole = Date.ISO8601FormatStyle()
 
-    /// The text of a moment, to the nearest millisecond: the style cuts, and a `Date` is a fraction of seconds, mostly a little
-    /// beside the millisecond that it stands for.
+    /// Formats a time, rounded to the nearest millisecond. The format style truncates, and a `Date` is often slightly
+    /// below the intended millisecond.
     package static func text(_ moment: Date) -> String { moment.addingTimeInterval(0.0005).formatted(precise) }
 
-    /// The moment that a text names, with or without a fraction of a second.
+    /// Parses an RFC 3339 time, with or without fractional seconds.
     package static func moment(_ text: String) -> Date? {
         (try? precise.parse(text)) ?? (try? whole.parse(text))
     }

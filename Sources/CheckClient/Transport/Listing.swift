@@ -1,4 +1,4 @@
-/// All items of a listing, page by page as they are wanted: at most one page is in memory.
+/// All items of a listing, fetched on demand. At most one page is in memory.
 public struct Listing<Item: Decodable & Sendable>: AsyncSequence, Sendable {
     /// One item of the listing.
     public typealias Element = Item
@@ -9,7 +9,7 @@ public struct Listing<Item: Decodable & Sendable>: AsyncSequence, Sendable {
     /// Reads the listing from its beginning.
     public func makeAsyncIterator() -> Iterator { Iterator(client: client, call: call) }
 
-    /// Where a reader of the listing stands.
+    /// An iterator over a listing.
     public struct Iterator: AsyncIteratorProtocol {
         let client: ClusterClient
         let call: Call<Page<Item>>

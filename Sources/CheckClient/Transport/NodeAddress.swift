@@ -6,9 +6,9 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
     /// The URL without a slash at its end.
     public let description: String
 
-    /// Reads a base URL.
+    /// Parses a base URL.
     ///
-    /// - Throws: ``ClientError/badInput(_:)`` when it is no `http` or `https` URL of a host alone.
+    /// - Throws: ``ClientError/badInput(_:)`` unless it is an `http` or `https` URL with only a host and optional port.
     public init(_ text: String) throws(ClientError) {
         var text = text.trimmingCharacters(in: .whitespaces)
         while text.hasSuffix("/") { text.removeLast() }
@@ -23,7 +23,7 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
     package init(socket path: String) { description = Self.socketScheme + path.percentEncoded }
 
     private static let socketScheme = "http+unix://"
-    /// What a request names as its host where the URL has none.
+    /// The `Host` header for a Unix socket, whose URL has no host.
     var host: String? { description.hasPrefix(Self.socketScheme) ? "localhost" : nil }
 
     /// The host in lower case, without the brackets of an IPv6 address.
@@ -41,7 +41,7 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads several, each of which may itself be a list separated by commas.
     ///
-    /// - Throws: ``ClientError/badInput(_:)`` for a URL that is not one, for none and for too many.
+    /// - Throws: ``ClientError/badInput(_:)`` for an invalid URL, an empty list or too many URLs.
     public static func list(_ texts: [String]) throws(ClientError) -> [NodeAddress] {
         var addresses: [NodeAddress] = []
         for text in texts {

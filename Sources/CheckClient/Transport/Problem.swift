@@ -1,4 +1,4 @@
-/// A refusal as the node says it (RFC 9457).
+/// An error response of a node (RFC 9457).
 public struct Problem: Codable, Hashable, Sendable {
     /// `urn:dmcheck:problem:SLUG`.
     public let type: String
@@ -6,16 +6,16 @@ public struct Problem: Codable, Hashable, Sendable {
     public let title: String?
     /// The HTTP status.
     public let status: Int
-    /// What happened this time.
+    /// An explanation of this occurrence.
     public let detail: String?
     /// The field that is at fault, as a path.
     public let field: String?
-    /// When it makes sense to try again.
+    /// How long to wait before retrying.
     public let retryAfterSeconds: Double?
     /// `notApplied` or `unknown`, on 500, 503 and 504.
     public let outcome: String?
 
-    /// A problem.
+    /// Creates a problem.
     public init(
         slug: String, status: Int, title: String? = nil, detail: String? = nil, field: String? = nil,
         retryAfterSeconds: Double? = nil, outcome: String? = nil
@@ -31,7 +31,7 @@ public struct Problem: Codable, Hashable, Sendable {
 
     private static let prefix = "urn:dmcheck:problem:"
 
-    /// The last part of the type, `lease-gone` for example; empty for a type of somebody else's.
+    /// The last part of `type`, such as `lease-gone`; empty if the type is not one of dmcheck's.
     public var slug: String {
         type.hasPrefix(Self.prefix) ? String(type.dropFirst(Self.prefix.count)) : ""
     }

@@ -3,7 +3,7 @@ import Foundation
 
 /// A proxy between this machine and a node.
 package struct ProxyServer: Hashable, Sendable, CustomStringConvertible {
-    /// What is spoken with the proxy.
+    /// The proxy protocol.
     package enum Kind: Hashable, Sendable {
         /// HTTP's `CONNECT`, with a user and a password where the proxy asks for them.
         case http(credentials: String?)
@@ -17,7 +17,7 @@ package struct ProxyServer: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { "\(host):\(port)" }
 
-    /// What the HTTP client is told.
+    /// The proxy as an HTTP client setting.
     var configuration: HTTPClient.Configuration.Proxy {
         switch kind {
         case .http(let credentials):
@@ -31,8 +31,8 @@ package struct ProxyServer: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Which proxy leads to which host, as the environment says it to most programs: `https_proxy`, `http_proxy`, `all_proxy` and
-/// `no_proxy`, in small letters or in capitals.
+/// Proxy selection from the usual environment variables: `https_proxy`, `http_proxy`, `all_proxy` and `no_proxy`, in
+/// lower or upper case.
 package struct ProxySettings: Sendable {
     private let environment: [String: String]
     private let exceptions: [ProxyException]
@@ -41,7 +41,7 @@ package struct ProxySettings: Sendable {
     /// No proxy at all.
     package static let none = ProxySettings(environment: [:], exceptLoopback: true)
 
-    /// - Parameter exceptLoopback: This machine is reached without a proxy, also when `no_proxy` does not name it.
+    /// - Parameter exceptLoopback: Whether loopback hosts bypass the proxy even if `no_proxy` does not list them.
     package init(environment: [String: String], exceptLoopback: Bool) {
         self.environment = environment
         self.exceptLoopback = exceptLoopback
@@ -49,14 +49,14 @@ package struct ProxySettings: Sendable {
             .map { ProxyException(String($0).lowercased()) }
     }
 
-    /// Small letters come first, as for curl. An empty value is none.
+    /// The lower-case variable takes precedence, as in curl. An empty value counts as unset.
     private static func value(_ name: String, _ environment: [String: String]) -> String? {
         [name, name.uppercased()].lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
     }
 
-    /// The proxy for a URL; `nil`: none.
+    /// The proxy for a URL; `nil` for a direct connection.
     ///
-    /// - Throws: ``ClientError/badInput(_:)`` when the environment names something that is no proxy's address.
+    /// - Throws: ``ClientError/badInput(_:)`` if the environment has an invalid or unsupported proxy address.
     package func proxy(to url: String) throws(ClientError) -> ProxyServer? {
         guard let parts = URLComponents(string: url), let scheme = parts.scheme?.lowercased(),
             ["http", "https"].contains(scheme), let name = parts.host
@@ -95,7 +95,7 @@ package struct ProxySettings: Sendable {
     }
 }
 
-/// One entry of `no_proxy`: `*`, a domain with all below it, an address, or a network, each but the last with a port if wanted.
+/// One entry of `no_proxy`: a CIDR network, or `*`, a domain with its subdomains or an address, with an optional port.
 private struct ProxyException: Sendable {
     private let host: String
     private let port: Int?

@@ -1,11 +1,10 @@
 import Foundation
 
-/// Seconds since 1970 that never go back: the system's time when it began, and a monotonic clock since.
+/// Monotonic seconds since 1970: the system time at creation plus the monotonic time since then.
 struct AnchoredClock: Sendable {
     private let wall = Date().timeIntervalSince1970
     private let start = ContinuousClock.now
 
-    /// Now.
     var now: Double { wall + (ContinuousClock.now - start) / .seconds(1) }
 
     /// Runs `body` at a moment, unless cancelled before.
@@ -16,7 +15,7 @@ struct AnchoredClock: Sendable {
                 try await Task.sleep(until: instant, clock: .continuous)
                 body()
             } catch {
-                // Replaced by a later moment.
+                // The timer was cancelled.
             }
         }
     }

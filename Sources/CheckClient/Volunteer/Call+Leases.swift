@@ -1,5 +1,5 @@
 extension Call where Answer == Grant {
-    /// Asks for leases. The same `key` with the same request is the same call, however often it is made.
+    /// Requests leases. Repeating a granted request with the same `key` returns the same leases.
     public static func lease(_ request: LeaseRequest, key: String? = nil) -> Call {
         var call = Call(.POST, "v1", "leases", body: request)
         call.idempotencyKey = key

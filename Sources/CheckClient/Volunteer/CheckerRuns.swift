@@ -1,6 +1,6 @@
-/// The checker's runs under way, one a lease.
+/// The checker's active runs, one per lease.
 ///
-/// Tasks of their own rather than a group's children, since one of them is cancelled alone; ``end()`` waits for them all.
+/// They are unstructured tasks, so that each can be cancelled separately. ``end()`` waits for all of them.
 struct CheckerRuns {
     private let checker: any Checker
     private let feed: AsyncStream<VolunteerInput>.Continuation

@@ -1,13 +1,12 @@
 import Foundation
 
-/// A lease in a volunteer's hands, and where each of its users is: not handed out yet, in the checker, found out, on its
-/// way to the cluster, or without an answer.
+/// A lease that a volunteer holds. Each user is waiting, being checked, checked, being reported, or unanswered.
 struct HeldLease: Sendable {
     /// The checker's work on this lease.
     enum Run: Sendable {
-        /// None; one may begin from this moment.
+        /// No run is active. The next may start at `notBefore`.
         case none(notBefore: Double)
-        /// Under way; since when it has said nothing, and whether it gave a result yet.
+        /// A run is active. `silentSince` is its start or latest result; `isProductive` means that it gave a result.
         case underWay(silentSince: Double, isProductive: Bool)
     }
 
@@ -19,11 +18,11 @@ struct HeldLease: Sendable {
 
     let id: String
     let service: String
-    /// From grant to deadline: what the cluster gives for such a list.
+    /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
-    /// When it dies, by the volunteer's clock.
+    /// The deadline, by the volunteer's clock.
     private(set) var deadline: Double
-    /// When to ask for more time.
+    /// When to renew the lease.
     private(set) var renewAt: Double
     /// A renewal would move the deadline.
     var renewable = true
@@ -34,7 +33,7 @@ struct HeldLease: Sendable {
     var inHand: [String: UserReference] = [:]
     /// Results not reported yet.
     var rows: [Row] = []
-    /// Results on their way.
+    /// Results in the report that is being sent.
     var reporting: [Row] = []
     /// Users on whom the checker gave no result.
     var unanswered = 0
@@ -42,7 +41,7 @@ struct HeldLease: Sendable {
     var omissions: [UserReference: Int] = [:]
     /// What the checker said beside its results.
     var remarks = 0
-    /// What is left goes back with the next report.
+    /// Whether the next report gives back the remaining users.
     var releasing = false
     var report = Retry()
     var renewal = Retry()
@@ -57,25 +56,25 @@ struct HeldLease: Sendable {
         extend(to: deadline, now: now)
     }
 
-    /// Takes a new deadline; asks for the next when two thirds of the time to it are over.
+    /// Sets the deadline, and schedules a renewal after two thirds of the remaining time.
     mutating func extend(to deadline: Double, now: Double) {
         self.deadline = deadline
         renewAt = now + max(0, deadline - now) * 2 / 3
     }
 
-    /// The checker has nothing more to say about it.
+    /// Whether no user is waiting or being checked.
     var isChecked: Bool { waiting.isEmpty && inHand.isEmpty }
 
-    /// Users that the checker still has to do with.
+    /// The number of users that are waiting or being checked.
     var unchecked: Int { waiting.count + inHand.count }
 
-    /// When work on a lease that cannot be extended ends, a moment before the lease does, so that the rest can be given back.
+    /// When to stop work on a lease that cannot be renewed: just before its deadline, in time to give back the rest.
     var endsAt: Double? {
         renewable || isChecked ? nil : deadline - min(Limits.reportAgeSeconds, length / 10)
     }
 
-    /// When the checker counts as hanging: it answered before, and has said nothing for as long as a whole lease. One that has not
-    /// answered yet may be of those that answer at the end; it has until the lease does.
+    /// When the run counts as hung: it gave a result and was then silent for a whole lease length. A run without
+    /// results may print them all at the end, so it has until ``endsAt``.
     var hangsAt: Double? {
         guard case .underWay(let silentSince, isProductive: true) = run else { return nil }
         return silentSince + max(length, Limits.shortestSilenceSeconds)
@@ -84,17 +83,17 @@ struct HeldLease: Sendable {
     /// Results that the cluster did not confirm.
     var unreported: Int { rows.count + reporting.count }
 
-    /// Whether a report should leave now.
+    /// Whether to send a report now.
     func isReportDue(now: Double, stopping: Bool) -> Bool {
         if stopping || isChecked || rows.count >= Limits.rowsPerReport { return true }
         guard let first = rows.first else { return false }
         return now >= reportAt(first)
     }
 
-    /// When a report should leave at the latest; `nil` while there is nothing to report.
+    /// The latest time for the next report; `nil` if there is nothing to report.
     var reportAt: Double? { rows.first.map(reportAt) }
 
-    /// In time for the row's age, and before the lease dies.
+    /// A report is due at the oldest row's maximum age, or shortly before the deadline if that is earlier.
     private func reportAt(_ first: Row) -> Double {
         min(first.since + Limits.reportAgeSeconds, max(first.since, deadline - Limits.reportAgeSeconds))
     }

@@ -1,13 +1,13 @@
-/// The platform's limit: so many look-ups in any window of time, never more.
+/// A sliding-window limiter for the platform's rate limit.
 ///
-/// A sliding window: it remembers when each of the last `capacity` look-ups began, so that no 15 minutes hold more than
-/// 180, wherever they start. Time and memory O(capacity).
+/// It stores the start times of the last `capacity` look-ups, so no window ever contains more. Time and memory are
+/// O(capacity).
 package struct LookupWindow: Sendable {
-    /// Look-ups that a window holds.
+    /// Maximum look-ups per window.
     package let capacity: Int
     /// The window's length in seconds.
     package let seconds: Double
-    /// A ring of the moments of the last look-ups, oldest at `oldest` once it is full.
+    /// A ring buffer of look-up times. Once it is full, `oldest` is the index of the oldest.
     private var moments: [Double] = []
     private var oldest = 0
 
@@ -30,18 +30,18 @@ package struct LookupWindow: Sendable {
         return max(now, moments[oldest] + seconds)
     }
 
-    /// When more look-ups may begin than now; `nil` when a whole window's may.
+    /// When the next look-up leaves the window; `nil` if the window is empty.
     package func nextOpening(now: Double) -> Double? {
         moments.lazy.map { $0 + seconds }.filter { $0 > now }.min()
     }
 
-    /// Whether a short wait lets more look-ups begin together. Those that began one after the other could otherwise never begin
-    /// together again, and each time a checker would be started for a few users.
+    /// Whether a short wait frees more look-ups. Waiting merges small batches; otherwise they would stay small in every
+    /// later window, and each needs a start of the checker.
     package func opensSoon(now: Double) -> Bool {
         nextOpening(now: now).map { $0 <= now + seconds / Limits.shortWaitsPerWindow } ?? false
     }
 
-    /// Takes note of `count` look-ups that begin now; the caller asked ``available(now:)`` before.
+    /// Records `count` look-ups that start now. The count must not exceed ``available(now:)``.
     package mutating func take(_ count: Int, now: Double) {
         assert(count <= available(now: now), "the platform's limit holds")
         add(count, at: now)
@@ -71,7 +71,7 @@ package struct LookupWindow: Sendable {
         return recent
     }
 
-    /// Takes note of look-ups before this run. Where the clock was set back since, they count as if they were now.
+    /// Restores the look-ups of an earlier run. Future times, after the clock was set back, count as now.
     package mutating func restore(_ lookups: [SavedWork.Lookups], now: Double) {
         for lookups in lookups.sorted(by: { $0.at < $1.at }) where lookups.at + seconds > now {
             add(min(max(0, lookups.count), capacity), at: min(lookups.at, now))

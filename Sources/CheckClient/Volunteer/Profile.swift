@@ -1,7 +1,7 @@
 import Cryptography
 import Foundation
 
-/// A volunteer's identity, as its profile file keeps it. Whoever has the file is the volunteer.
+/// A volunteer's identity, stored in its profile file. Anyone with the file can act as the volunteer.
 package struct Profile: Codable, Hashable, Sendable {
     /// The account id: 1-19 digits without a leading zero.
     package var id: String
@@ -9,9 +9,9 @@ package struct Profile: Codable, Hashable, Sendable {
     package var screenName: String
     /// 32 random bytes in base64url, known to nobody else.
     package var secret: String
-    /// The authority of the cluster that it works for.
+    /// The path of the cluster's authority certificate.
     package var ca: String?
-    /// Where the cluster is, if the command line does not say it.
+    /// The nodes' URLs, used if neither the command line nor the environment gives any.
     package var url: [String]?
     /// The invitation to register with.
     package var invite: String?
@@ -26,7 +26,7 @@ package struct Profile: Codable, Hashable, Sendable {
         secret = bytes.base64URLText
     }
 
-    /// What is wrong with it, if anything.
+    /// Why the profile is invalid; `nil` if it is valid.
     package var fault: String? {
         let digits = id.utf8
         if !(1...19).contains(digits.count) || digits.first == 0x30
@@ -39,7 +39,7 @@ package struct Profile: Codable, Hashable, Sendable {
             ? nil : "secret must be 43-128 characters of A-Z a-z 0-9 - _"
     }
 
-    /// The screen name that a file's name suggests: what is allowed of it, at most 15 characters.
+    /// Derives a screen name from a file name: its first 15 valid characters.
     package static func screenName(forFile path: String) -> String {
         let base = URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
         let allowed = base.utf8.filter(isWord).prefix(15)
@@ -73,7 +73,7 @@ extension [UInt8] {
 }
 
 extension Profile {
-    /// Reads the profile, or makes one (mode 0600) where there is none. Two processes that make it at once agree on one.
+    /// Reads the profile, or creates it with mode `0600`. Processes that create it concurrently get the same profile.
     ///
     /// - Parameter name: the screen name of a new profile; by default it follows from the file name.
     /// - Throws: ``ClientError/badInput(_:)`` when the file cannot be read, written or understood.
@@ -103,7 +103,7 @@ extension Profile {
                 throw ClientError.badInput(
                     "cannot write the profile \(path); check that its folder exists and has space")
             }
-            // A link is made whole or not at all; who comes second uses the first one's file.
+            // Linking is atomic and fails if the file exists. The losing process then uses the winner's file.
             try files.linkItem(atPath: draft, toPath: path)
         } catch {
             guard files.fileExists(atPath: path) else {

@@ -1,8 +1,7 @@
-/// One kind of call that is made again until it succeeds: whether it is under way, and when it may be made next.
+/// The retry state of one kind of call.
 struct Retry: Sendable {
-    /// The call is under way.
     private(set) var inFlight = false
-    /// Not before this moment.
+    /// The earliest time for the next attempt.
     private(set) var notBefore = -Double.infinity
     private var failures = 0
 
@@ -19,14 +18,14 @@ struct Retry: Sendable {
         failures = 0
     }
 
-    /// Not again before `seconds` have passed.
+    /// Delays the next attempt by `seconds`.
     mutating func pause(_ seconds: Double, now: Double) {
         inFlight = false
         notBefore = now + max(0, seconds)
     }
 
-    /// Failed for now: the node's `Retry-After` counts, else the pause doubles; up to a quarter is added so that
-    /// volunteers that failed together do not come back together.
+    /// Schedules a retry after `Retry-After`, or else with exponential back-off. Up to 25 % jitter is added, so that
+    /// volunteers do not retry at the same moment.
     mutating func failed(retryAfter: Double?, now: Double, jitter: inout SplitMix64) {
         let doubled = min(Limits.longestPauseSeconds, Limits.firstPauseSeconds * Double(1 << min(failures, 10)))
         failures += 1
@@ -39,10 +38,8 @@ struct Retry: Sendable {
 package struct SplitMix64: RandomNumberGenerator, Sendable {
     private var state: UInt64
 
-    /// A generator.
     package init(seed: UInt64) { state = seed }
 
-    /// The next 64 bits.
     package mutating func next() -> UInt64 {
         state &+= 0x9E37_79B9_7F4A_7C15
         var bits = state

@@ -1,6 +1,6 @@
 import Foundation
 
-/// What a volunteer keeps across restarts: the leases that it took, and when it had users looked up.
+/// The state that a volunteer keeps across restarts: its leases and the times of its look-ups.
 package struct SavedWork: Codable, Hashable, Sendable {
     /// Look-ups that began together.
     package struct Lookups: Codable, Hashable, Sendable {
@@ -23,7 +23,7 @@ package struct SavedWork: Codable, Hashable, Sendable {
 
     /// Ids of leases.
     package var leases: [String]
-    /// Those of the last window, oldest first.
+    /// The look-ups of the last window, oldest first.
     package var lookups: [Lookups]
     /// Those that count toward the limit per day.
     package var dailyLookups: [Lookups]?
@@ -44,19 +44,19 @@ package struct SavedWork: Codable, Hashable, Sendable {
     }
 }
 
-/// The file of a process's ``SavedWork``, beside the profile: `PROFILE.state`.
+/// The file that stores a process's ``SavedWork``: `PROFILE.state`.
 ///
-/// The process keeps it locked, so that another one with the same profile leaves its leases alone and uses the next file,
-/// `PROFILE.state-2`. What an ended process left is taken over by the next that starts. The leases count only in the file that
-/// they were written to: a copy on another machine must not go on with them.
+/// The process locks it. Another process with the same profile uses the next file, `PROFILE.state-2`, and leaves these
+/// leases alone. A starting process takes over all unlocked files. Leases in a copied file are ignored, so that a
+/// second machine does not work on them too.
 package final class SavedWorkFile: Sendable {
     private struct Contents: Codable {
-        /// Device and number of the file, which a copy does not have.
+        /// The file's device and inode numbers, used to detect a copy.
         var file: String
         var work: SavedWork
     }
 
-    /// What was found.
+    /// The work saved by earlier processes.
     package let found: SavedWork
     private let descriptor: Int32
     private let identity: String
@@ -99,17 +99,17 @@ package final class SavedWorkFile: Sendable {
 
     deinit { close(descriptor) }
 
-    /// Replaces what the file says; returns whether it could.
+    /// Replaces the file's contents. Returns whether that succeeded.
     @discardableResult
     package func save(_ work: SavedWork) -> Bool {
         guard let line = try? JSONCoding.encode(Contents(file: identity, work: work)) else { return false }
-        // One call, and only the first line is read: a process that is killed leaves the old state or the new one.
+        // There is a single write and only the first line is read, so a kill leaves the old state or the new one.
         let bytes = line + [UInt8(ascii: "\n")]
         let written = bytes.withUnsafeBytes { pwrite(descriptor, $0.baseAddress, $0.count, 0) }
         return written == bytes.count && ftruncate(descriptor, off_t(written)) == 0
     }
 
-    /// What a file says; nothing where it is new or damaged.
+    /// Reads the saved work; empty if the file is new or damaged.
     private static func work(in descriptor: Int32, identity: String) -> SavedWork {
         var bytes = [UInt8](repeating: 0, count: Limits.savedWorkBytes)
         let count = bytes.withUnsafeMutableBytes { pread(descriptor, $0.baseAddress, $0.count, 0) }

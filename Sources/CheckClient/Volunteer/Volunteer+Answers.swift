@@ -1,7 +1,7 @@
 import Foundation
 
 extension Volunteer {
-    /// Takes the answer to a call.
+    /// Handles the answer to a call.
     mutating func absorb(_ answer: VolunteerAnswer, to call: VolunteerCall, now: Double) {
         if case .failed(let error) = answer {
             absorb(error, to: call, now: now)
@@ -54,7 +54,7 @@ extension Volunteer {
         body(&leases[place], &jitter)
     }
 
-    /// Forgets a lease that ended as it should.
+    /// Removes a lease that ended normally.
     mutating func remove(_ lease: String) {
         guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         let ended = leases.remove(at: place)
@@ -63,7 +63,7 @@ extension Volunteer {
         if !ended.isChecked { abandonRun(of: lease) }
     }
 
-    /// Forgets a lease that is gone, and ends its session.
+    /// Removes a lost lease, reports the loss and cancels its checker run.
     mutating func lose(_ lease: String, _ reason: String) {
         guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         let lost = leases.remove(at: place)
@@ -77,7 +77,7 @@ extension Volunteer {
         isWorkSaved = false
     }
 
-    /// When the volunteer has to do something by itself.
+    /// Schedules the next wake-up.
     mutating func planWake(now: Double) {
         var moments: [Double] = []
         switch phase {
@@ -88,7 +88,7 @@ extension Volunteer {
             moments += [until, until - Limits.lastReportSeconds] + leases.compactMap(\.report.readyAt)
         case .finished: return
         }
-        // What could be done now was done before; only what is still to come needs a wake.
+        // Everything due now is already done, so only future times need a wake-up.
         guard let next = moments.filter({ $0 > now && $0.isFinite }).min(), next != wakeAt else { return }
         wakeAt = next
         effects.append(.wake(at: next))
@@ -123,12 +123,12 @@ extension Volunteer {
 }
 
 extension ClientError {
-    /// When the node says to come back.
+    /// The retry delay that the node asked for.
     var retryAfter: Double? {
         if case .refused(let problem) = self { problem.retryAfterSeconds } else { nil }
     }
 
-    /// The same call may succeed later.
+    /// Whether the error is transient, so that a retry may succeed.
     package var isPassing: Bool {
         switch self {
         case .refused(let problem): problem.status == 429 || problem.status == 408 || problem.status >= 500

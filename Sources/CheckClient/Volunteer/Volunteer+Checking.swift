@@ -1,6 +1,6 @@
 extension Volunteer {
-    /// Hands users to the checker as far as workers and the platform's limit allow: as many of a lease as may be looked up now.
-    /// None of a lease that has passed its deadline, before it is renewed: its users may be another's by now.
+    /// Starts checker runs as far as the workers and the platform's limit allow. A lease past its deadline is skipped
+    /// until it is renewed, because its users may belong to another client by now.
     mutating func checkLeases(now: Double) {
         if let platform = configuration.platform { return startPlatformRun(platform, now: now) }
         for place in leases.indices {
@@ -11,7 +11,7 @@ extension Volunteer {
             let wanted = min(lease.waiting.count, largestRun, budget.available(now: now))
             guard wanted > 0 else { break }
             let count = min(wanted, window.available(now: now))
-            // Later leases wait too, or small ones would take from a large one what it waits for.
+            // Later leases wait too. Otherwise small leases could starve a large one.
             guard count == wanted || (count > 0 && !window.opensSoon(now: now)) else { break }
             window.take(count, now: now)
             startRun(at: place, users: count, now: now)
@@ -66,7 +66,7 @@ extension Volunteer {
         leases[place].rows.append(HeldLease.Row(result: result, since: now))
     }
 
-    /// Shows the first remarks on a lease: a checker that writes its log to standard output has one for each user.
+    /// Shows only the first remarks per lease. A checker that logs to standard output would cause one per user.
     mutating func remark(_ notice: VolunteerNotice, on lease: String) {
         change(lease) { lease, _ in lease.remarks += 1 }
         guard let remarks = leases.first(where: { $0.id == lease })?.remarks else { return }
@@ -74,8 +74,8 @@ extension Volunteer {
         if remarks == Limits.shownRemarks + 1 { say(.moreRemarks) }
     }
 
-    /// A run ended: as it should, or by a failure, after which what it left is tried again, behind the lease's other users: one of
-    /// these may be the reason.
+    /// Handles the end of a run. After a failure its unanswered users are retried last, because one of them may be the
+    /// cause.
     mutating func endRun(of lease: String, failure: String?, now: Double) {
         guard configuration.platform == nil else {
             return endPlatformRun(of: lease, failure: failure.map { .temporary($0, mayBeCharged: true) }, now: now)
@@ -106,7 +106,7 @@ extension Volunteer {
         }
     }
 
-    /// Ends runs of a checker that hangs, and work on leases that are over: what was found is reported, the rest goes back.
+    /// Cancels hung runs and stops work on expiring leases. Their results are reported and the other users given back.
     mutating func watchLeases(now: Double) {
         for (lease, end) in runs where now >= end { abandonRun(of: lease) }
         for place in leases.indices {
@@ -129,9 +129,11 @@ extension Volunteer {
         abandonRun(of: leases[place].id)
     }
 
-    /// Counts a failure; returns whether the same users are worth another try. After several in a row, without a result between
-    /// them, one of the users may be the reason, or the platform: another lease tells, after a rest. A checker that never worked ends
-    /// the volunteer, and at once where another try would have to wait for the platform's limit.
+    /// Counts a failure and returns whether to retry the same users.
+    ///
+    /// Repeated failures may be caused by one user or by the platform, so the volunteer backs off and tries another
+    /// lease. If the checker has never worked, the volunteer stops instead. It stops at once if a retry would have to
+    /// wait for the platform's limit.
     private mutating func checkerFailed(_ failure: String, now: Double) -> Bool {
         checkerFailures += 1
         answers = 0
@@ -159,7 +161,7 @@ extension Volunteer {
 }
 
 extension HeldLease {
-    /// The checker works on it.
+    /// Whether a checker run is active.
     var isInRun: Bool {
         if case .underWay = run { true } else { false }
     }

@@ -47,7 +47,7 @@ extension Volunteer {
         }
     }
 
-    /// Nothing was granted, for one of three reasons.
+    /// Explains to the user why no lease was granted.
     private mutating func tellOfNothing(_ grant: Grant, _ pause: Double) {
         if pause >= Limits.shownWaitSeconds {
             say(
@@ -63,7 +63,7 @@ extension Volunteer {
         }
     }
 
-    /// The platform's limit is used up. At a speed at which that is over in a moment it is not worth a line.
+    /// Announces a wait for the platform's limit, unless the wait is short.
     mutating func tellOfWindow(now: Double) {
         let pause = window.nextMoment(now: now) - now
         guard pause >= Limits.shownWaitSeconds else { return }
@@ -76,7 +76,7 @@ extension Volunteer {
 
     mutating func leasingFailed(_ error: ClientError, now: Double) {
         if case .stopping = phase, error.isPassing {
-            // Whether something was granted is not known; the lease would expire by itself.
+            // The outcome is unknown. If a lease was granted, it will expire.
             leasing.succeeded()
             return
         }
@@ -112,7 +112,7 @@ extension Volunteer {
         let deadline = renewal.deadline.timeIntervalSince1970 - clockOffset
         change(lease) { lease, _ in
             lease.renewal.succeeded()
-            // The lease's last hour: asking again would move nothing.
+            // The lease has reached its maximum duration, so further renewals are useless.
             if deadline < lease.deadline + 1, lease.deadline > now { lease.renewable = false }
             lease.extend(to: deadline, now: now)
         }

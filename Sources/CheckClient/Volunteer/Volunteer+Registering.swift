@@ -24,7 +24,7 @@ extension Volunteer {
         }
     }
 
-    /// The cluster does not know this client (any more): it registers and sees what it still holds.
+    /// Handles a `401`: registers again, then lists the leases that remain.
     mutating func registerAgain(after call: VolunteerCall, now: Double) {
         switch call {
         case .lease: leasing.pause(0, now: now)
@@ -38,7 +38,7 @@ extension Volunteer {
             }
         case .register: break
         }
-        // Repeated by its key it would bring leases that have ended together with the registration.
+        // A retry with the same key would replay leases that ended with the old registration.
         if !leasing.inFlight { leaseRequest = nil }
         switch phase {
         case .registering, .finished: return
@@ -56,7 +56,7 @@ extension Volunteer {
         }
     }
 
-    /// Goes on with the leases held: after a crash those of the last run, after registering again those that are left.
+    /// Handles the list of the client's leases, to resume work after a restart or a new registration.
     mutating func recollected(_ listed: [Lease], now: Double) {
         recollection.succeeded()
         switch phase {
@@ -75,8 +75,8 @@ extension Volunteer {
         }
     }
 
-    /// Takes up this process's own leases, and those that have passed their deadline: another process with the same profile that
-    /// still works on a lease renews it before, or gives it back. The others are looked at again at their deadlines.
+    /// Resumes this process's own leases and adopts leases past their deadline. A live process with the same profile
+    /// would have renewed or returned those. Other leases are checked again at their deadlines.
     private mutating func takeUp(_ listed: [Lease], now: Double) {
         let heldIDs = Set(leases.map(\.id))
         let others = listed.filter { !heldIDs.contains($0.id) && services.names.contains($0.service) }
@@ -92,10 +92,10 @@ extension Volunteer {
         let left = others.filter { lease in !resumed.contains { $0.id == lease.id } }
         let next = left.map { lease in
             let deadline = lease.deadline.timeIntervalSince1970 - clockOffset
-            // One that is dead already waits for a free worker.
+            // A dead lease is waiting for a free worker, so check again soon.
             return deadline > now ? deadline : now + max(1, lease.deadline.timeIntervalSince(lease.grantedAt) / 20)
         }.min()
-        // Not at the same moment as other processes: the first one renews the lease, and the next ones see that.
+        // Add jitter, so that one process renews the lease first and the others see that.
         lookAtOthersAt = next.map { now + ($0 - now) * Double.random(in: 1...1.01, using: &jitter) }
         if !left.isEmpty {
             say(
@@ -105,7 +105,7 @@ extension Volunteer {
         }
     }
 
-    /// Other processes with this profile may have ended meanwhile.
+    /// Lists the leases again when due, because other processes with this profile may have ended.
     mutating func lookAtOthers(now: Double) {
         guard let look = lookAtOthersAt, now >= look, recollection.isReady(now) else { return }
         recollection.begin()
@@ -115,7 +115,7 @@ extension Volunteer {
     mutating func hold(_ lease: Lease, now: Double) {
         let deadline = lease.deadline.timeIntervalSince1970 - clockOffset
         var held = HeldLease(lease, deadline: deadline, now: now)
-        // Its users were deleted meanwhile: the next call ends it.
+        // If all its users were deleted, the next report ends the lease.
         held.releasing = lease.users.isEmpty
         reusePaidResults(in: &held, now: now)
         leases.append(held)

@@ -38,7 +38,7 @@ extension Volunteer {
         change(lease) { lease, _ in
             lease.report.succeeded()
             lease.reporting = []
-            // Everything was said, and the cluster still waits for something: it will not come from here.
+            // All results are sent. If the lease is still open, give back its remaining users.
             if lease.isChecked, lease.rows.isEmpty { lease.releasing = true }
         }
         if receipt.state != "open" { remove(lease) }
@@ -70,7 +70,7 @@ extension Volunteer {
     mutating func stop(_ outcome: VolunteerOutcome, now: Double) {
         switch phase {
         case .stopping(let until, let first):
-            // Whoever stops a process group may well send the same wish twice at once.
+            // A second signal stops at once, unless it is a duplicate, as when a process group is signalled.
             if now >= until - Limits.stopSeconds + Limits.secondStopSeconds { finish(first) }
         case .finished: break
         case .registering, .recollecting, .working:
@@ -82,7 +82,7 @@ extension Volunteer {
 }
 
 extension HeldLease {
-    /// The report did not arrive, as far as is known: its rows leave again with the next.
+    /// Requeues the rows of a failed report.
     mutating func takeBackRows() {
         rows = reporting + rows
         reporting = []

@@ -1,18 +1,18 @@
 import Foundation
 
-/// What a volunteer is told before it begins.
+/// The settings of a volunteer.
 package struct VolunteerConfiguration: Sendable {
     /// Leases that are worked on at once.
     package var workers: Int
-    /// How many times as fast as the platform allows.
+    /// The multiplier for the platform's rate limit.
     package var speed: Double
     /// The service to work for; `nil`: those of ``platform``, or else the node's default.
     package var service: String?
     /// Makes this run's idempotency keys differ from every other run's.
     package var keyPrefix: String
-    /// Seeds the spread of retries.
+    /// The seed for retry jitter.
     package var seed: UInt64
-    /// What an earlier run left.
+    /// The state saved by an earlier run.
     package var saved: SavedWork
     /// The platform that the checker asks, if it is a built-in one. Its rate limit replaces ``speed``.
     package var platform: PlatformTerms?
@@ -37,27 +37,25 @@ package struct VolunteerConfiguration: Sendable {
     }
 }
 
-/// A volunteer, sans I/O: it is given the time, how calls ended and what the checker found; it returns the calls to make,
-/// the users to hand to the checker and when to wake it.
+/// A volunteer's state machine, without I/O. Its inputs are the time, call outcomes and checker results. Its outputs
+/// are calls to make, users to check and wake-up times.
 ///
-/// Times are seconds since 1970 of a clock that never goes back. The node's clock may differ: deadlines are moved by the
-/// difference, as registering shows it.
+/// Times are monotonic seconds since 1970. Deadlines are corrected by the node's clock offset, first measured at
+/// registration.
 package struct Volunteer: Sendable {
-    /// What it is at.
     enum Phase: Sendable {
-        /// Telling the cluster who it is.
         case registering
-        /// Asking which leases it holds already.
+        /// Listing the leases that the client already holds.
         case recollecting
         case working
-        /// Delivering what is there, until then at most.
+        /// Sending the remaining results, at most until `until`.
         case stopping(until: Double, VolunteerOutcome)
         case finished
     }
 
     let configuration: VolunteerConfiguration
     var phase = Phase.registering
-    /// In the order in which they came.
+    /// The held leases, oldest first.
     var leases: [HeldLease] = []
     var window: LookupWindow
     var budget: LookupBudget
@@ -65,25 +63,25 @@ package struct Volunteer: Sendable {
     var services: ServiceRotation
     /// Leases on which the checker has not ended its run, those of ended leases included, and when it is ended by force.
     var runs: [String: Double] = [:]
-    /// Ids of the leases that are this process's own: what others with the same profile hold is theirs as long as they report.
+    /// Ids of this process's leases. Other processes with the same profile keep theirs while they renew them.
     var ownLeases: Set<String>
-    /// When to look whether other processes still report on theirs.
+    /// When to check whether other processes have abandoned their leases.
     var lookAtOthersAt: Double?
-    /// Leases and look-ups are saved as they are now.
+    /// Whether the saved leases and look-ups are up to date.
     var isWorkSaved = true
 
     var registration = Retry()
     var serviceListing = Retry()
     var recollection = Retry()
     var leasing = Retry()
-    /// Refused as unknown since it last registered.
+    /// Whether it is recovering from a `401`. Another `401` right after registering is fatal.
     var isUnknown = false
-    /// The lease request that has no answer yet: repeated as it is, by its key.
+    /// The unanswered lease request. It is retried unchanged, with the same idempotency key.
     var leaseRequest: (request: LeaseRequest, key: String)?
     var leaseRequests = 0
     /// Leases that the cluster lets it hold.
     var cap = Int.max
-    /// Why no more leases are asked for, if so.
+    /// The permanent error that stopped lease requests, if any.
     var noMoreLeases: String?
     /// Failures of the checker since its last result.
     var checkerFailures = 0
@@ -91,25 +89,23 @@ package struct Volunteer: Sendable {
     var chargedFailures = 0
     /// Its results since it last failed.
     var answers = 0
-    /// It gave a result in this run of the program.
+    /// Whether the checker has given any result since the program started.
     var hasCheckerWorked = false
-    /// After several failures it is given nothing before this moment.
+    /// The end of the checker's back-off after repeated failures.
     var restUntil = -Double.infinity
 
-    /// The node's clock less this one's, in seconds.
+    /// The node's clock minus the local clock, in seconds.
     var clockOffset = 0.0
     var jitter: SplitMix64
     var calls: [CallID: VolunteerCall] = [:]
     var nextCall = 0
     var effects: [VolunteerEffect] = []
     var wakeAt: Double?
-    /// What a person was told that it waits for, since it last went on.
+    /// The waits that were already announced. Progress clears them.
     var toldWaits: Set<VolunteerNotice.Wait> = []
 
-    /// What was done so far.
     package internal(set) var totals = VolunteerTotals()
 
-    /// A volunteer that has not begun.
     package init(_ configuration: VolunteerConfiguration) {
         precondition((1...Limits.workers).contains(configuration.workers), "the command line checks the workers")
         self.configuration = configuration
@@ -121,7 +117,7 @@ package struct Volunteer: Sendable {
         jitter = SplitMix64(seed: configuration.seed)
     }
 
-    /// Takes one input and returns what it leads to, in order.
+    /// Handles one input and returns its effects in order.
     package mutating func handle(_ input: VolunteerInput, now: Double) -> [VolunteerEffect] {
         if case .finished = phase { return [] }
         switch input {
@@ -166,7 +162,7 @@ package struct Volunteer: Sendable {
         return work
     }
 
-    /// Does what can be done now.
+    /// Starts all actions that are due in the current phase.
     private mutating func advance(now: Double) {
         switch phase {
         case .registering:
@@ -207,10 +203,10 @@ package struct Volunteer: Sendable {
         effects.append(.call(id, call))
     }
 
-    /// Tells a person.
+    /// Shows a notice to the user.
     mutating func say(_ notice: VolunteerNotice) { effects.append(.say(notice)) }
 
-    /// Tells a person what it waits for, once: nobody wants to read at every attempt that nothing has changed.
+    /// Announces a wait once, not at every retry.
     mutating func say(waitingFor wait: VolunteerNotice.Wait, _ text: String) {
         if toldWaits.insert(wait).inserted { say(.waiting(wait, text)) }
     }
@@ -221,15 +217,15 @@ package struct Volunteer: Sendable {
     }
 }
 
-/// What a volunteer did.
+/// A volunteer's counters.
 package struct VolunteerTotals: Hashable, Sendable {
     /// Users handed to the checker, less those that the platform certainly did not look up.
     package var checked = 0
-    /// Rows that the cluster took.
+    /// Rows that the cluster accepted.
     package var accepted = 0
     /// Rows that it refused.
     package var refused = 0
-    /// Leases taken, the recollected ones included.
+    /// Leases taken, including resumed ones.
     package var leases = 0
     /// Failures of the checker.
     package var crashes = 0

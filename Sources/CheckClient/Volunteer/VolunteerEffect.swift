@@ -1,4 +1,4 @@
-/// A call that a volunteer wants made.
+/// An API call that a volunteer requests.
 package enum VolunteerCall: Hashable, Sendable {
     case register
     case listServices
@@ -9,21 +9,21 @@ package enum VolunteerCall: Hashable, Sendable {
     case giveBack(lease: String)
 }
 
-/// What a volunteer wants done.
+/// An action that a volunteer's runner must perform.
 package enum VolunteerEffect: Hashable, Sendable {
-    /// Make a call and tell how it ended.
+    /// Make a call and deliver its outcome.
     case call(CallID, VolunteerCall)
-    /// Have the checker look at users of a lease.
+    /// Run the checker on users of a lease.
     case check(lease: String, [UserReference])
-    /// End the checker's run for a lease: what it says no longer counts.
+    /// Cancel the checker's run for a lease. Its further output is ignored.
     case abandon(lease: String)
-    /// Keep this for the next start.
+    /// Save the state for the next start.
     case save(SavedWork)
-    /// Come back at this time with ``VolunteerInput/wake``; a later effect of this kind replaces it.
+    /// Deliver ``VolunteerInput/wake`` at this time. Replaces the previous wake-up.
     case wake(at: Double)
-    /// Tell the person who runs the volunteer.
+    /// Show a notice to the user.
     case say(VolunteerNotice)
-    /// It is over.
+    /// The volunteer has ended.
     case finished(VolunteerOutcome)
 }
 
@@ -31,6 +31,6 @@ package enum VolunteerEffect: Hashable, Sendable {
 package enum VolunteerOutcome: Hashable, Sendable {
     /// It was asked to, or it reached the limit of its run.
     case stopped
-    /// It cannot go on: what, why, what to do.
+    /// It failed. The message gives the cause and a remedy.
     case failed(String)
 }

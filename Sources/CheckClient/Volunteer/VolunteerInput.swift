@@ -1,21 +1,20 @@
 import Foundation
 
-/// Names one call of a volunteer.
+/// Identifies one call of a volunteer.
 package struct CallID: Hashable, Sendable {
     package let rawValue: Int
 }
 
-/// What a volunteer is told.
+/// An input to a volunteer's state machine.
 package enum VolunteerInput: Sendable {
-    /// Begin.
     case start
     /// A call ended; `nodeTime` is the node's clock when it answered.
     case answer(CallID, VolunteerAnswer, nodeTime: Date? = nil)
-    /// The checker found something out about a user of a lease.
+    /// The checker gave a result for a user of a lease.
     case found(lease: String, CheckResult)
-    /// The checker's run for a lease is over; `failure` says why, if it was not meant to be.
+    /// The checker's run for a lease ended. `failure` is `nil` unless it failed.
     case runEnded(lease: String, failure: String?)
-    /// The checker said something that is no result.
+    /// The checker wrote something other than a result.
     case remark(lease: String, String)
     /// The checker cannot judge a user.
     case skipped(lease: String, screenName: String)
@@ -25,7 +24,7 @@ package enum VolunteerInput: Sendable {
     case platformFailed(lease: String, PlatformFailure)
     /// The time asked for has come.
     case wake
-    /// Stop cleanly: deliver what is there, give the rest back. A second time: stop at once.
+    /// Stop cleanly: report existing results and give back the rest. A second stop ends the volunteer at once.
     case stop
 }
 

@@ -1,6 +1,6 @@
-/// Something that the person who runs a volunteer wants to read.
+/// A message for the person who runs a volunteer.
 package enum VolunteerNotice: Hashable, Sendable {
-    /// What a volunteer waits for. Of each a person is told once, until it goes on.
+    /// A reason for waiting. Each is announced once, until the volunteer makes progress.
     package enum Wait: Hashable, Sendable {
         case registering, listing, leasing, reporting, quarantine
         /// No users wait to be checked.
@@ -11,7 +11,7 @@ package enum VolunteerNotice: Hashable, Sendable {
         case dailyLimit
         /// The cluster says when this client gets users again.
         case cluster
-        /// Other processes with the same profile.
+        /// Other processes with the same profile hold leases.
         case others
     }
 

@@ -1,14 +1,14 @@
 import Foundation
 
-/// Runs a volunteer: makes its calls, runs its checker, keeps its time. It decides nothing.
+/// Performs the I/O of a ``Volunteer``: calls, checker runs and timers.
 package struct VolunteerRun: Sendable {
-    /// A client with the volunteer's credential and no patience of its own: when to repeat is the volunteer's decision.
+    /// A client with the volunteer's credential. It must not wait and retry, because the volunteer schedules retries.
     let client: ClusterClient
     let profile: Profile
     let registration: Registration
     let checker: any Checker
     let configuration: VolunteerConfiguration
-    /// Keeps what the next start needs to know; returns whether it could.
+    /// Saves the state for the next start. Returns whether that succeeded.
     let save: @Sendable (SavedWork) -> Bool
     let tell: @Sendable (VolunteerNotice, VolunteerTotals) -> Void
 
@@ -31,7 +31,7 @@ package struct VolunteerRun: Sendable {
 
     /// Works until an element of `stops` asks it to stop, or until it cannot go on.
     package func run(stops: some AsyncSequence<Void, Never> & Sendable) async -> VolunteerOutcome {
-        // At most the users in the checker, the calls under way and a few signals wait here.
+        // The buffer is bounded in practice by the users being checked, the pending calls and a few signals.
         let (inputs, feed) = AsyncStream.makeStream(of: VolunteerInput.self)
         feed.yield(.start)
         var volunteer = Volunteer(configuration)
@@ -78,7 +78,7 @@ package struct VolunteerRun: Sendable {
             switch call {
             case .register:
                 let reply = try await client.exchange(.register(profile.id, registration))
-                // The node's own stamp, made a moment ago.
+                // The registration time is the node's current time.
                 return .answer(id, .registered, nodeTime: reply.answer.lastRegisteredAt)
             case .listServices:
                 let page = try await client.send(
@@ -113,7 +113,7 @@ package struct VolunteerRun: Sendable {
 }
 
 extension Capability {
-    /// What a volunteer says of itself: the platform's limit, `speed` times as fast, in whole seconds.
+    /// The capability that a volunteer declares: the platform's limit times `speed`, with a window of whole seconds.
     package static func volunteer(speed: Double) -> Capability {
         let seconds = max(1, (Limits.windowSeconds / speed).rounded())
         let users = (Double(Limits.lookupsPerWindow) * speed * seconds / Limits.windowSeconds).rounded(.up)
