@@ -22,7 +22,7 @@ struct Dmcheck: AsyncParsableCommand {
             RestoreCommand.self, OperatorCommand.self, LoginCommand.self,
         ])
 
-    /// Parses, runs, and leaves with the exit code of the interface.
+    /// Parses and runs the command, and exits with the documented code.
     static func main() async {
         do {
             var command = try await asyncParseAsRoot()

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CheckClient
 
-/// `--checker`: who finds out about users.
+/// The value of `--checker`.
 package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
     case x
     case bluesky

@@ -2,21 +2,20 @@ import CheckClient
 import Foundation
 import Subprocess
 
-/// A checker that is a command of the shell. One run of the command checks users of one lease: it gets them as NDJSON on its
-/// standard input, which then ends, and writes results as NDJSON to its standard output, as it finds them or at the end. Its
-/// standard error is passed on.
+/// A checker that runs a shell command. Each run gets users of one lease as NDJSON on standard input, which is then
+/// closed. It writes results as NDJSON to standard output, at any time. Standard error is inherited.
 package struct ExecChecker: Checker {
     private let command: String
 
-    /// From then on the process is not ended by pipes that break (`SIGPIPE`); writing to one is an error.
+    /// Also makes the whole process ignore `SIGPIPE`, so that writing to a broken pipe returns an error.
     package init(command: String) {
-        // A command that leaves before it has read everything is told by its exit status, not by this signal.
+        // If the command exits before reading all input, its exit status reports the outcome.
         signal(SIGPIPE, SIG_IGN)
         self.command = command
     }
 
-    /// A process group of its own, so that an end reaches what the shell started, and a terminal's Ctrl-C only the
-    /// volunteer, which then ends it.
+    /// The command gets its own process group. So termination reaches its children, and Ctrl-C reaches only the
+    /// volunteer, which then terminates the command.
     private static var platformOptions: PlatformOptions {
         var options = PlatformOptions()
         options.processGroupID = 0
@@ -26,7 +25,7 @@ package struct ExecChecker: Checker {
         return options
     }
 
-    /// Python keeps what it prints to a pipe until it ends, unless told otherwise: a run that is cut short would lose all of it.
+    /// Disables Python's output buffering. Otherwise a cancelled run would lose its buffered results.
     private static var environment: Environment {
         ProcessInfo.processInfo.environment["PYTHONUNBUFFERED"] == nil
             ? .inherit.updating(["PYTHONUNBUFFERED": "1"]) : .inherit
@@ -49,7 +48,7 @@ package struct ExecChecker: Checker {
                 let writer = execution.standardInputWriter
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     group.addTask {
-                        // A command that does not read everything says by its exit status whether that was right.
+                        // Ignore write errors: the exit status decides whether the command failed.
                         _ = try? await writer.write(input)
                         try? await writer.finish()
                     }
@@ -63,7 +62,7 @@ package struct ExecChecker: Checker {
                         }
                         if let line = CheckerLine(line) { say(line) }
                     }
-                    // The command has closed its output: it wants no more users.
+                    // The command closed its output, so stop writing its input.
                     group.cancelAll()
                 }
             }.terminationStatus
@@ -76,10 +75,10 @@ package struct ExecChecker: Checker {
         guard status.isSuccess else { throw CheckerFailure("'\(command)' ended with \(status.words)") }
     }
 
-    /// Ends what the command left running in its process group, which nobody would end any more: asked first, then by force.
+    /// Terminates processes left in the command's process group: SIGTERM first, then SIGKILL.
     private static func end(_ group: pid_t) async {
         guard group > 1, kill(-group, 0) == 0 else { return }
-        // A task of its own: the one that waits here may be cancelled, and sleep no more.
+        // Use a new task, because the current one may be cancelled and could not sleep.
         await Task {
             for signal in [SIGTERM, SIGKILL] {
                 guard kill(-group, signal) == 0 else { return }
@@ -90,7 +89,7 @@ package struct ExecChecker: Checker {
 }
 
 extension TerminationStatus {
-    /// As people say it.
+    /// The status as text for messages.
     fileprivate var words: String {
         switch self {
         case .exited(let code): "exit status \(code)"

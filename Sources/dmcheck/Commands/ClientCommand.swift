@@ -100,7 +100,7 @@ struct ClientCommand: AsyncParsableCommand {
 }
 
 extension Client {
-    /// What people read about a client.
+    /// The client, formatted for display.
     fileprivate var text: String {
         var facts = [
             (name: "id", value: id), (name: "name", value: screenName),

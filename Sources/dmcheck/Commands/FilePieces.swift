@@ -5,7 +5,7 @@ import Foundation
 struct FilePieces: AsyncSequence, Sendable {
     typealias Element = [UInt8]
 
-    /// The first piece, at hand before the others are read.
+    /// The first piece, read in advance to detect the format.
     let beginning: [UInt8]
     private let handle: FileHandle
     private let progress: @Sendable (Int) -> Void

@@ -105,7 +105,7 @@ struct OperatorCommand: AsyncParsableCommand {
 }
 
 extension ClusterOptions {
-    /// The member on this machine whose data folder counts; `nil` when the cluster is called with a token.
+    /// The local member whose data folder to use; `nil` if a URL or token was given instead.
     fileprivate func ownedNode() throws -> OwnedNode? {
         let environment = ProcessInfo.processInfo.environment
         func isGiven(_ name: String) -> Bool { environment[name]?.isEmpty == false }

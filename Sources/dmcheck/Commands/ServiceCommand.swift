@@ -106,7 +106,7 @@ struct ServiceCommand: AsyncParsableCommand {
 }
 
 extension Service {
-    /// What people read about a service.
+    /// The service, formatted for display.
     fileprivate var text: String {
         TextTable.facts(
             [

@@ -1,16 +1,16 @@
 import CheckClient
 import Node
 
-/// Where a backup gets each shard: from the nodes that the operator named, whichever leads it. They pass the calls on, and no other
-/// address is ever shown the operator's token.
+/// Downloads shard snapshots for a backup. It contacts only the nodes that the operator named, so the token goes to no
+/// other address. They forward the calls to each shard's leader.
 struct ShardSource {
-    /// Times that a shard is asked for; with the pause longer than any election, or a node's restart.
+    /// Attempts per shard. With the pauses, they outlast an election or a node's restart.
     private static let attempts = 60
     private static let pause = Duration.milliseconds(500)
 
     let client: ClusterClient
 
-    /// Brings one shard into the backup, whole; begins anew when its leader changes meanwhile.
+    /// Copies one shard into the backup. Starts over if its leader changes.
     func copy(shard: Int, to writer: BackupWriter) async throws {
         var last: any Error = BackupError.cutShort(shard: String(shard))
         for round in 0..<Self.attempts {
@@ -43,7 +43,7 @@ struct ShardSource {
         }
     }
 
-    /// Whether the same may succeed a moment later: no node answers, or the shard has another leader.
+    /// Whether a retry may succeed: no node answered, or the shard's leader changed.
     private static func mayPass(_ error: ClientError) -> Bool {
         switch error {
         case .unreachable: true

@@ -2,9 +2,9 @@ import Dispatch
 import Foundation
 import Node
 
-/// The signals that ask a volunteer to stop, as a sequence: each of them is one wish.
+/// The signals that stop a volunteer, as an asynchronous sequence.
 struct StopSignals {
-    /// An element for each wish.
+    /// Yields one element per stop request.
     let sequence: AsyncStream<Void>
     private let continuation: AsyncStream<Void>.Continuation
     private let sources: [any DispatchSourceSignal]
@@ -14,7 +14,7 @@ struct StopSignals {
         self.sequence = sequence
         self.continuation = continuation
         sources = StopSignal.numbers.map { number in
-            // The default disposition would end the process before the source is asked.
+            // The default disposition would end the process before the dispatch source sees the signal.
             signal(number, SIG_IGN)
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             source.setEventHandler { continuation.yield() }
@@ -23,6 +23,6 @@ struct StopSignals {
         }
     }
 
-    /// The same wish from within the program.
+    /// Requests a stop from within the program.
     var stop: @Sendable () -> Void { { [continuation] in continuation.yield() } }
 }

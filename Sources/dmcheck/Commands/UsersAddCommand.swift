@@ -54,7 +54,7 @@ struct UsersAddCommand: AsyncParsableCommand {
         if outcome.value.added + outcome.value.existing == 0 { throw Self.failure(outcome.value) }
     }
 
-    /// Nothing was added, and nothing was there: whoever runs this in a script must not go on as if there were users.
+    /// The error for a list without valid rows, so that a script does not continue as if users had been added.
     private static func failure(_ outcome: ImportOutcome) -> CommandFailure {
         guard let first = outcome.invalid.first else {
             return CommandFailure("no user was added: the list has none")
@@ -87,7 +87,7 @@ struct UsersAddCommand: AsyncParsableCommand {
 extension StreamFormat: ExpressibleByArgument {}
 
 extension StreamFormat {
-    /// How a list is written that begins so: an object makes it NDJSON, in whatever encoding.
+    /// Detects the format from the first bytes. A leading `{` means NDJSON, in any encoding.
     package init(beginning: [UInt8]) throws(CommandFailure) {
         switch beginning.first(where: { (0x21..<0x7F).contains($0) }) {
         case UInt8(ascii: "{"): self = .ndjson

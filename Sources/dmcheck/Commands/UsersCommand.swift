@@ -8,7 +8,7 @@ struct UsersCommand: AsyncParsableCommand {
             UsersAddCommand.self, Mark.self, List.self, UsersShowCommand.self, Delete.self, Recheck.self,
         ])
 
-    /// What goes with a marking.
+    /// The `--service` and `--priority` options.
     struct Lane: ParsableArguments {
         @Option(help: "The service (dmcheck).")
         var service: String?

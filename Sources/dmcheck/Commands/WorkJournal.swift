@@ -3,13 +3,13 @@ import Foundation
 import Node
 import Synchronization
 
-/// What a volunteer's person sees: what went wrong and what began, a line each; on a terminal a line of progress too.
+/// Prints a volunteer's notices, one per line, and a progress line on a terminal.
 final class WorkJournal: Sendable {
     private let json: Bool
     private let centsPerUser: Int
     private let latest = Mutex<VolunteerTotals?>(nil)
     private let stop: @Sendable () -> Void
-    /// Why standard output cannot be written any more.
+    /// The `errno` of a failed write to standard output.
     private let fault = Mutex<Int32?>(nil)
 
     /// - Parameter stop: called when nobody can read what it writes: the volunteer is to stop cleanly then.

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CheckClient
 
-/// `NAME=VALUE` on the command line; a dot in the name goes into an object.
+/// `NAME=VALUE` on the command line. Dots in the name address nested objects.
 package struct Assignment: ExpressibleByArgument, Hashable, Sendable {
     package let path: [String]
     package let value: JSONValue

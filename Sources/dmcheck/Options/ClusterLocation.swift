@@ -1,14 +1,14 @@
 import CheckClient
 import Foundation
 
-/// Where a cluster is, whose word counts for its certificates, and the operator's token: from options, from the
-/// environment, or from the local data folder, each by itself, in this order.
+/// The cluster's URLs, authority file and operator token file. Each comes from the first source that has it: the
+/// options, the environment or the local data folder.
 package struct ClusterLocation: Hashable, Sendable {
     package var urls: [String]
     package var authority: String?
     package var tokenFile: String?
 
-    /// Puts it together. What a folder holds is asked through `read`.
+    /// Resolves each value. `read` reads files of the data folder.
     package init(
         urls: [String], authority: String?, tokenFile: String?, environment: [String: String], folder: String,
         read: (String) -> Data?

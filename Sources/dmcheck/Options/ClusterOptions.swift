@@ -21,7 +21,7 @@ struct ClusterOptions: ParsableArguments {
     @Flag(help: "Answer in JSON.")
     var json = false
 
-    /// Uses a client that acts as the operator; with the path of the socket in a data folder, as that folder's owner.
+    /// Runs `body` with an operator's client. With `socket`, connects as the owner of that data folder instead.
     func connected<Result: Sendable>(
         at socket: String? = nil, _ body: (ClusterClient) async throws -> Result
     ) async throws -> Result {
@@ -92,7 +92,7 @@ struct ClusterOptions: ParsableArguments {
 }
 
 extension NodeAddress {
-    /// Base URLs from the command line; what is none is wrong usage.
+    /// Parses base URLs from the command line. An invalid URL is a usage error.
     static func given(_ urls: [String]) throws -> [NodeAddress] {
         do {
             return try list(urls)
@@ -103,7 +103,7 @@ extension NodeAddress {
 }
 
 extension JSONValue {
-    /// As one line.
+    /// The value as one line of JSON.
     var line: String {
         get throws { String(decoding: try JSONCoding.encode(self), as: UTF8.self) }
     }

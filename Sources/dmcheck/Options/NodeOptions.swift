@@ -44,7 +44,8 @@ struct NodeOptions: ParsableArguments {
 }
 
 extension ClusterOptions {
-    /// What of them a volunteer needs. Options can be parsed only: those that an initializer sets cannot be read.
+    /// Converts to a volunteer's options. They are parsed again, because ArgumentParser allows reading only parsed
+    /// values.
     func asVolunteer() throws -> NodeOptions {
         try NodeOptions.parse(
             url.map { "--url=\($0)" } + (ca.map { ["--ca=\($0)"] } ?? []) + (json ? ["--json"] : []))

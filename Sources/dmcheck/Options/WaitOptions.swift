@@ -1,7 +1,7 @@
 import ArgumentParser
 import CheckClient
 
-/// Whether a command returns when the cluster has taken it up, or when it is done.
+/// Options to wait until a background operation is complete.
 struct WaitOptions: ParsableArguments {
     @Flag(help: "Return when it is done, not when it has begun.")
     var wait = false
@@ -9,10 +9,10 @@ struct WaitOptions: ParsableArguments {
     @Option(help: ArgumentHelp("With --wait: for so long at most.", valueName: "age"))
     var timeout = LengthOfTime.hour
 
-    /// Makes a call; with `--wait` asks the cluster until `remaining` has nothing more to say, and shows it on a terminal.
+    /// Makes a call. With `--wait`, polls the cluster and shows progress until `remaining` returns `nil`.
     ///
-    /// - Parameter endsCaller: Whether the caller's token ends in the moment in which it is done.
-    /// - Throws: ``CommandFailure`` with what still remains when the time is over.
+    /// - Parameter endsCaller: Whether completing the operation revokes the caller's own token.
+    /// - Throws: ``CommandFailure`` with the remaining work, on timeout.
     func perform(
         _ call: Call<Done>, _ cluster: ClusterOptions, begun: String, done: String,
         endsCaller: @escaping @Sendable (ClusterClient) async throws -> Bool = { _ in false },
@@ -25,7 +25,7 @@ struct WaitOptions: ParsableArguments {
             do {
                 _ = try await client.cluster(within: timeout, until: remaining)
             } catch let error as ClientError where endsCaller && error.slug == "unauthenticated" {
-                // Done.
+                // The token was revoked, so the operation is complete.
             }
         }
         Terminal.output(cluster.json ? "{}" : done)
@@ -33,15 +33,14 @@ struct WaitOptions: ParsableArguments {
 }
 
 extension ClusterClient {
-    /// How often the cluster is asked: often enough for a person, and nothing to a cluster.
+    /// The poll interval.
     private static let interval = Duration.milliseconds(500)
-    /// What remains and has not changed for so long is said once where there is no terminal that shows it all the time: it may
-    /// need somebody.
+    /// Without a terminal, a status that is unchanged for this long is printed once, because it may need attention.
     private static let silence = Duration.seconds(10)
 
-    /// Asks the cluster until `remaining` has nothing more to say, and returns what it said of itself then.
+    /// Polls until `remaining` returns `nil`, and returns the cluster's final status.
     ///
-    /// - Throws: ``CommandFailure`` with what still remains when the time is over.
+    /// - Throws: ``CommandFailure`` with the remaining work, on timeout.
     func cluster(within timeout: LengthOfTime, until remaining: (Cluster) -> String?) async throws -> Cluster {
         let clock = ContinuousClock()
         let deadline = clock.now + .seconds(timeout.seconds)
@@ -54,7 +53,7 @@ extension ClusterClient {
                 guard let rest = remaining(answer) else { return answer }
                 left = rest
             } catch {
-                // A cluster that changes may have no leader for a moment; what was begun goes on.
+                // The cluster may briefly have no leader during a change. The operation continues.
                 guard error.isPassing else { throw error }
                 left = "\(error)"
             }

@@ -1,13 +1,13 @@
 import CheckClient
 import Foundation
 
-/// What people read about a cluster: who is alive, who leads, what moves, how far it is and what it waits for.
+/// Formats a cluster's status for display: health, leaders, moves and what blocks them.
 package struct ClusterReport: Sendable {
     private let cluster: Cluster
     private let members: [Cluster.Member]
     private let health: [String: String]
 
-    /// A clock that is further from the others' is not led by (the Architecture article).
+    /// The clock offset above which a node gives up leadership (see the Architecture article).
     private static let safeClockOffsetSeconds = 0.5
 
     package init(_ cluster: Cluster) {
@@ -16,12 +16,12 @@ package struct ClusterReport: Sendable {
         health = Dictionary(members.map { ($0.name, $0.health) }) { first, _ in first }
     }
 
-    /// As people count: n2 before n10.
+    /// Natural order: n2 before n10.
     private static func precedes(_ one: String, _ other: String) -> Bool {
         one.compare(other, options: .numeric) == .orderedAscending
     }
 
-    /// A line for each node, then how the cluster is.
+    /// A table of nodes, followed by the summary.
     package var nodes: String {
         var table = TextTable(
             "NAME", "STATE", "HEALTH", "LEADERS", "SHARDS", "ARRIVING", "LEAVING", "ZONE", "WEIGHT", "CLOCK", "HTTP",
@@ -37,7 +37,7 @@ package struct ClusterReport: Sendable {
         return (table.lines(rows) + [""] + summary).joined(separator: "\n")
     }
 
-    /// A line for each shard: its leader, its replicas and what is done about it, then how the cluster is.
+    /// A table of shards with their leaders, replicas and moves, followed by the summary.
     package var shards: String {
         var table = TextTable("SHARD", "LEADER", "TERM", "REPLICAS", "MOVE")
         let rows = cluster.shards.map { shard in
@@ -48,7 +48,7 @@ package struct ClusterReport: Sendable {
         return (table.lines(rows) + [""] + summary).joined(separator: "\n")
     }
 
-    /// How the cluster is, in sentences; what is wrong comes first.
+    /// The cluster's status in sentences, problems first.
     package var summary: [String] {
         var lines: [String] = []
         let orphans = cluster.shards.filter { $0.leader == nil }.map(\.id)
@@ -78,10 +78,10 @@ package struct ClusterReport: Sendable {
         return lines
     }
 
-    /// As many as a person reads in one line; `shard list` has them all.
+    /// Maximum moves in the summary. `shard list` shows all.
     private static let movesShown = 4
 
-    /// What keeps a node from being given up: `nil` when nothing of it is left.
+    /// Describes the replicas and leaderships that a node still has; `nil` once it is drained.
     package func holdings(of node: String) -> String? {
         guard let member = members.first(where: { $0.name == node }) else { return nil }
         guard member.shards > 0 || member.leaders > 0 else { return nil }
@@ -92,7 +92,7 @@ package struct ClusterReport: Sendable {
         return "\(node) still has \(member.shards) shards and leads \(member.leaders)\(why)"
     }
 
-    /// What can still move to a node now: `nil` when it has its share. What waits for another node is not waited for.
+    /// Describes the shards still moving to a node; `nil` once it has its share. Ignores moves blocked by other nodes.
     package func arrivals(at node: String) -> String? {
         guard let member = members.first(where: { $0.name == node }) else { return "\(node) is not a member" }
         guard member.state != "joining" else { return "\(node) is joining" }
@@ -109,7 +109,7 @@ package struct ClusterReport: Sendable {
         return move.stage != "waiting" && (role != "voter" || move.stage == "joint")
     }
 
-    /// What cannot go on until somebody is back, a line each.
+    /// One line for each shard that has no leader or whose move is blocked.
     package var waiting: [String] {
         cluster.shards.compactMap { shard in
             if shard.leader == nil {
@@ -121,7 +121,7 @@ package struct ClusterReport: Sendable {
         }
     }
 
-    /// What is done about a shard, in words; `nil` when nothing is.
+    /// Describes a shard's move; `nil` if there is none.
     package func move(of shard: Cluster.Shard) -> String? {
         guard let move = shard.move else { return nil }
         guard move.stage != "waiting" else {
@@ -132,7 +132,7 @@ package struct ClusterReport: Sendable {
         return direction + move.stage + (move.percent.map { " \($0) %" } ?? "")
     }
 
-    /// The nodes that a shard has to do with and that are not alive.
+    /// The shard's current and target nodes that are not alive.
     private func absentees(of shard: Cluster.Shard) -> [String] {
         var names: [String] = []
         for name in shard.replicas.map(\.node) + shard.target + [shard.move?.to].compactMap(\.self)
@@ -161,7 +161,7 @@ package struct ClusterReport: Sendable {
 }
 
 extension Wording {
-    /// Shards by their ids, runs of them as one.
+    /// Formats shard ids, with consecutive ids as a range.
     package static func shards(_ ids: [String]) -> String {
         let numbers = ids.compactMap { Int($0) }.sorted()
         var runs: [ClosedRange<Int>] = []

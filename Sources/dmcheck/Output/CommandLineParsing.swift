@@ -1,12 +1,12 @@
 import ArgumentParser
 
-/// The command line as a pure function, for those who want to know how it would end before anything is done.
+/// Parses a command line without running the command.
 package enum CommandLineParsing {
-    /// How these arguments end without a command being run; `nil` when they name a command that would run.
+    /// The help or error that these arguments produce; `nil` if they are a valid command.
     package static func ending(of arguments: [String]) async -> Ending? {
         do {
             var command = try await Dmcheck.asyncParseAsRoot(arguments)
-            // All commands are asynchronous but the one that shows help, which does nothing else.
+            // The help command is synchronous and must run to produce its text.
             if !(command is any AsyncParsableCommand) { try command.run() }
             return nil
         } catch {

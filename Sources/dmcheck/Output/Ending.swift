@@ -2,18 +2,18 @@ import ArgumentParser
 import CheckClient
 import Foundation
 
-/// How the program ends when a command did not simply return: what is said where, and the exit code.
+/// The output and exit code for a command that threw an error.
 package struct Ending: Hashable, Sendable {
     package let standardOutput: String
     package let standardError: String
     package let code: Int32
 
-    /// The ending that an error stands for: `0` for help and the like, `2` for wrong usage, `1` for everything else.
+    /// Maps an error to an exit code: `0` for help, `2` for wrong usage, `1` for everything else.
     package init(of error: any Error) {
         switch error {
         case let error as ClientError: self.init(failure: "\(error)")
         case let error as CommandFailure: self.init(failure: error.description)
-        // Of a command that was under way: what the parser finds wrong comes with the command's usage.
+        // Thrown by a running command. Parser errors are handled below and include the usage text.
         case let error as ValidationError:
             self.init(standardOutput: "", standardError: "dmcheck: " + error.message.oneLine, code: 2)
         case let error as ExitCode: self.init(standardOutput: "", standardError: "", code: error.rawValue == 0 ? 0 : 1)
@@ -37,7 +37,7 @@ package struct Ending: Hashable, Sendable {
         self.code = code
     }
 
-    /// Says it and ends the process.
+    /// Prints the output and exits.
     func leave() -> Never {
         if !standardOutput.isEmpty { Terminal.output(standardOutput) }
         if !standardError.isEmpty { Terminal.complain(standardError) }
@@ -45,7 +45,7 @@ package struct Ending: Hashable, Sendable {
     }
 }
 
-/// A command could not do what it was asked: one line, what, why, what to do.
+/// A command's failure, as one line with the cause and a remedy.
 package struct CommandFailure: Error, Hashable, CustomStringConvertible {
     package let description: String
 
@@ -53,7 +53,7 @@ package struct CommandFailure: Error, Hashable, CustomStringConvertible {
 }
 
 extension String {
-    /// On one line.
+    /// The text with its lines joined by blanks.
     fileprivate var oneLine: String {
         split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }.joined(separator: " ")
     }

@@ -2,10 +2,10 @@ import Foundation
 import Logging
 import Node
 
-/// The two streams that the program writes to. Everything for people passes here, and what could harm their terminal is
-/// written out (``Swift/StringProtocol/shown(keepingLines:)``).
+/// Standard output and standard error. All text for people passes through here and is escaped with
+/// ``Swift/StringProtocol/shown(keepingLines:)``.
 package enum Terminal {
-    /// Whether a person reads standard error, so that progress makes sense.
+    /// Whether standard error is a terminal.
     package static var showsProgress: Bool { isatty(STDERR_FILENO) == 1 }
 
     /// Writes a line to standard output, or several.
@@ -14,7 +14,7 @@ package enum Terminal {
     /// Writes text to standard output.
     package static func put(_ text: String) { output(Array(text.shown(keepingLines: true).utf8)) }
 
-    /// Writes what an export consists of: into a file or a pipe exactly so, and for a person like all other text.
+    /// Writes export data: unchanged to a file or pipe, escaped to a terminal.
     package static func export(_ piece: [UInt8]) {
         if isatty(STDOUT_FILENO) == 1 { put(String(decoding: piece, as: UTF8.self)) } else { output(piece) }
     }
@@ -42,8 +42,7 @@ package enum Terminal {
         return nil
     }
 
-    /// Ends the program after standard output could not be written: silently, as other programs in a pipe, when nobody reads any
-    /// more, else with the reason.
+    /// Exits after a failed write to standard output: silently for a closed pipe, as usual, otherwise with the reason.
     package static func leave(after fault: Int32) -> Never {
         if fault == EPIPE {
             signal(SIGPIPE, SIG_DFL)
@@ -57,23 +56,23 @@ package enum Terminal {
 
     /// Writes a line to standard error.
     package static func complain(_ line: String) {
-        // Nothing is left to tell it to.
+        // A failure to write to standard error cannot be reported.
         _ = writeAll(Array((line.shown(keepingLines: true) + "\n").utf8), to: STDERR_FILENO)
     }
 
-    /// Writes over the last line of progress, on a terminal.
+    /// Replaces the progress line, on a terminal only.
     package static func progress(_ line: String) {
         guard showsProgress else { return }
         _ = writeAll(Array(("\r\u{1B}[K" + fitted(line.shown(), columns: columns)).utf8), to: STDERR_FILENO)
     }
 
-    /// Takes the line of progress away.
+    /// Clears the progress line.
     package static func endProgress() {
         guard showsProgress else { return }
         _ = writeAll(Array("\r\u{1B}[K".utf8), to: STDERR_FILENO)
     }
 
-    /// What of a line fits a terminal: what goes on in the next line cannot be written over.
+    /// Truncates a line to the terminal's width, because a wrapped line cannot be overwritten.
     package static func fitted(_ line: String, columns: Int) -> String { String(line.prefix(max(0, columns - 1))) }
 
     /// The width of the terminal now; it can change at any time.
@@ -84,7 +83,7 @@ package enum Terminal {
     }
 }
 
-/// Standard error for the log: one line for each event, whatever is in it.
+/// Writes log events to standard error, escaped to exactly one line each.
 struct LogStream: TextOutputStream, Sendable {
     static func handler(label: String) -> any LogHandler { StreamLogHandler(label: label, stream: LogStream()) }
 

@@ -11,10 +11,9 @@ package struct TextTable: Sendable {
         widths = header.map(\.count)
     }
 
-    /// The lines of some rows; the first time the header comes first. A long table is written in several parts, so
-    /// that only one of them is in memory.
+    /// Formats rows, preceded by the header on the first call. A long table is formatted in parts to bound memory.
     package mutating func lines(_ rows: [[String]]) -> [String] {
-        // A line's end in a cell would look like another row.
+        // A line break in a cell would look like another row.
         let rows = rows.map { $0.map { $0.shown() } }
         for row in rows {
             for (column, cell) in row.enumerated() where column < widths.count {

@@ -1,7 +1,7 @@
 import CheckClient
 import Foundation
 
-/// How values read in tables.
+/// Formats values for display.
 package enum Wording {
     package static func time(_ moment: Date) -> String { JSONCoding.text(moment) }
 
@@ -13,7 +13,7 @@ package enum Wording {
         return parts[first...].prefix(2).filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }.joined(separator: " ")
     }
 
-    /// A number without a fraction where it has none, else with at most two digits of it.
+    /// A number with at most two decimals; none for a whole number.
     package static func number(_ value: Double) -> String {
         let rounded = (value * 100).rounded() / 100
         return rounded == rounded.rounded() && abs(rounded) < 1e15 ? String(Int(rounded)) : String(rounded)

@@ -6,10 +6,9 @@
     import Darwin
 #endif
 
-/// Signals that a parent had blocked when it started this process stay blocked across `exec`; a service that is to stop on
-/// SIGTERM must not depend on who started it.
+/// Resets the signal mask. Signals blocked by the parent stay blocked across `exec`, which could disable SIGTERM.
 enum SignalMask {
-    /// Lets every signal through to this thread, and to those that it starts.
+    /// Unblocks all signals for this thread and the threads that it starts.
     static func clear() {
         var none = sigset_t()
         sigemptyset(&none)

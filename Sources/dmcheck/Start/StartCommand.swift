@@ -129,7 +129,7 @@ struct StartCommand: AsyncParsableCommand {
             flags: flags, environment: ProcessInfo.processInfo.environment, file: config,
             hostName: ProcessInfo.processInfo.hostName)
         let configuration = try settings.configuration()
-        // Standard output is for what commands answer.
+        // Log to standard error. Standard output is reserved for command results.
         LoggingSystem.bootstrap { LogStream.handler(label: $0) }
         SignalMask.clear()
         do {

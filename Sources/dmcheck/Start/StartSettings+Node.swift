@@ -3,19 +3,20 @@ import Foundation
 import Node
 
 extension StartSettings {
-    /// Whether a node or a zone may be called so.
+    /// Whether `text` is a valid node or zone name.
     static func isLabel(_ text: String) -> Bool { NodeConfiguration.isName(text) }
 
-    /// Nodes may be in no zone.
+    /// Whether `text` is a valid zone. An empty zone is allowed.
     static func isZone(_ text: String) -> Bool { text.isEmpty || isLabel(text) }
 
     static let labelRule = NodeConfiguration.nameRule
 
     static func name(ofHost host: String) -> String { NodeConfiguration.name(ofHost: host) }
 
-    /// What the node is started with.
+    /// Builds the node's configuration.
     ///
-    /// - Throws: ``CommandFailure`` for an address that is none, and for a new node that cannot join: not to found a cluster by mistake.
+    /// - Throws: ``CommandFailure`` for an invalid address, or for incomplete join options, which could otherwise found
+    ///   a cluster by mistake.
     package func configuration() throws -> NodeConfiguration {
         var configuration = NodeConfiguration(
             dataFolder: data, name: name, http: try Self.address(http, "http"), peer: try Self.address(peer, "peer"),
@@ -55,8 +56,8 @@ extension StartSettings {
         return address
     }
 
-    /// The text of the token. A folder that is somebody already needs one only to find the others again, so that a service may
-    /// keep its options and lose the token's file.
+    /// Reads the join token. An existing node needs it only to find the members again, so a missing file is not an
+    /// error. A service definition can then keep its options after the file is deleted.
     private func joinToken() throws -> String? {
         guard !FileManager.default.fileExists(atPath: data + "/node.json") else {
             return joinTokenFile.flatMap { FileManager.default.contents(atPath: $0) }

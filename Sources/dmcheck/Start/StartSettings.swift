@@ -2,8 +2,8 @@ import CheckClient
 import Configuration
 import Foundation
 
-/// What `dmcheck start` is told, from four places; the first that says something counts: flags, `DMCHECK_*` of the
-/// environment, the JSON file of `--config`, defaults.
+/// The settings of `dmcheck start`. In order of precedence they come from flags, `DMCHECK_*` variables, the JSON file
+/// of `--config` and defaults.
 package struct StartSettings: Hashable, Sendable {
     package var data: String
     package var name: String
@@ -22,7 +22,7 @@ package struct StartSettings: Hashable, Sendable {
     package var join: [String]
     /// The file with the join token.
     package var joinTokenFile: String?
-    /// Addresses or ranges of proxies that say for whom they ask.
+    /// Addresses or ranges of proxies that are trusted to report a client's address.
     package var trustedProxies: [String]
     package var protectPages: Bool
 
@@ -34,14 +34,14 @@ package struct StartSettings: Hashable, Sendable {
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey",
     ]
 
-    /// Puts it together.
+    /// Merges and validates the settings.
     ///
     /// - Parameters:
-    ///   - flags: What the command line says, by the names that a configuration file uses.
+    ///   - flags: The command-line values, keyed by their names in a configuration file.
     ///   - environment: `DMCHECK_DATA`, `DMCHECK_HTTP`, `DMCHECK_INSECURE_HTTP` and so on; `DMCHECK_JOIN` with commas.
     ///   - file: A JSON object with the same names: `data`, `http`, `insecureHTTP`, `join` (a list), ...
-    ///   - hostName: The name of a node that is given none.
-    /// - Throws: ``CommandFailure`` when the file or a value in it cannot be used.
+    ///   - hostName: The basis of the default node name.
+    /// - Throws: ``CommandFailure`` if the file or a value is invalid.
     package init(
         flags: [String: StartFlag], environment: [String: String], file: String?, hostName: String
     ) async throws {
@@ -112,7 +112,7 @@ package enum StartFlag: Hashable, Sendable {
     }
 }
 
-/// Reads values, and tells a wrong one instead of passing it over.
+/// Reads settings, and throws for an invalid value instead of ignoring it.
 private struct SettingsReader {
     let reader: ConfigReader
 
