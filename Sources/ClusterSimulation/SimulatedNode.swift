@@ -180,7 +180,7 @@ package final class SimulatedNode {
         case .discardReceived(let path): process?.received[path] = nil
         case .reply(let id, let answer): cluster.handleReply(id, answer)
         case .silent(let peer): cluster.handleSilentPeer(peer, self)
-        case .redirect(let id, let target): cluster.forward(id, to: target)
+        case .forward(let id, let target): cluster.forward(id, to: target)
         case .send(let peer, let messages): cluster.network.send(messages, from: self, to: peer)
         case .datagram(let datagram, let address): cluster.network.send(datagram, from: self, to: address)
         case .peers(let peers): cluster.network.updateLinks(of: self, to: peers)

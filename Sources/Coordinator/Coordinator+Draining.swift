@@ -14,7 +14,7 @@ enum Ending: Hashable, Sendable {
 extension Coordinator {
     /// The first stage of shutdown: transfers leaderships. With `drainsThen`, draining follows.
     mutating func handOver(drainsThen: Bool) {
-        let until = node.now.monotonic + Limits.handoverPatience
+        let until = node.now.monotonic + Limits.handoverTimeout
         switch node.ending {
         case .none:
             // Announce the departure first, so that new leaders do not transfer leadership back.
@@ -50,6 +50,6 @@ extension Coordinator {
         for home in node.shards { node.sendSettlements(of: home) }
         for parked in node.parked.takeAll() { refuse(parked) }
         if node.requests.isEmpty { node.effects.append(.drained) }
-        for conversation in node.requests.all { node.events.append((conversation, .due)) }
+        for operation in node.requests.all { node.events.append((operation, .due)) }
     }
 }

@@ -4,22 +4,22 @@ import HashRing
 import Membership
 
 extension Coordinator {
-    mutating func take(_ input: Input) {
+    mutating func handleInput(_ input: Input) {
         switch input {
         case .tick: break
         case .request(let id, let request): begin(id, request)
         case .forwarded(let id, let request): begin(id, request, isForwarded: true)
         case .abandoned(let request): abandon(request)
-        case .persisted(let ticket): node.take(durable: ticket)
-        case .applied(let shard, let batch): node.take(batch, of: shard)
+        case .persisted(let ticket): node.handlePersisted(through: ticket)
+        case .applied(let shard, let batch): node.handleApplied(batch, of: shard)
         case .answered(let id, let result): answer(id, result)
-        case .checkpointed(let shard, let index): node.take(checkpoint: index, of: shard)
+        case .checkpointed(let shard, let index): node.handleCheckpoint(at: index, of: shard)
         case .handOver: handOver(drainsThen: false)
         case .drain: drain()
-        case .peer(let node, let message): self.node.take(message, from: node)
+        case .peer(let node, let message): self.node.handleMessage(message, from: node)
         case .connected(let node): self.node.connected(to: node)
         case .disconnected(let node): self.node.disconnected(from: node)
-        case .datagram(let datagram, let address): node.take(datagram, from: address)
+        case .datagram(let datagram, let address): node.handleDatagram(datagram, from: address)
         case .found(let node, let address): self.node.found(node, at: address)
         case .contacts(let contacts): node.learn(contacts, from: node.identity.node)
         case .opened(let shard, let summary): node.opened(shard, summary)
@@ -32,24 +32,24 @@ extension Coordinator {
 
     private mutating func abandon(_ request: RequestID) {
         if node.parked.drop(request) { refuseAtOnce(request, .timeout(.notApplied)) }
-        guard let conversation = node.requests.conversation(of: request) else { return }
-        node.events.append((conversation, .abandoned))
+        guard let operation = node.requests.operation(of: request) else { return }
+        node.events.append((operation, .abandoned))
     }
 
     private mutating func answer(_ id: QueryID, _ result: QueryResult?) {
         guard let asked = node.queries.removeValue(forKey: id) else { return }
         if result == nil { node.raise(.storeFault(asked.shard)) }
-        if let command = asked.admitting { return node.take(result, admitting: command, of: asked) }
+        if let command = asked.admitting { return node.handleAdmission(result, admitting: command, of: asked) }
         let answer: Result<QueryResult, Loss> = result.map { .success($0) } ?? .failure(.fault)
-        node.events.append((asked.ticket.conversation, .answer(asked.ticket.step, answer)))
+        node.events.append((asked.ticket.operation, .answer(asked.ticket.step, answer)))
     }
 
     /// Runs all timers that are due.
     mutating func takeDueWork() {
-        while let work = node.timers.takeDue(at: node.now.monotonic) { take(due: work) }
+        while let work = node.timers.takeDue(at: node.now.monotonic) { handleTimer(due: work) }
     }
 
-    private mutating func take(due work: TimedWork) {
+    private mutating func handleTimer(due work: TimedWork) {
         switch work {
         case .group(let key):
             // Ignore a timer that was replaced by an earlier one.
@@ -59,11 +59,11 @@ extension Coordinator {
             node.groups[position].timer = nil
             node.tick(position)
         case .request(let request):
-            guard let id = node.requests.conversation(of: request) else { return }
-            node.refuse(request, .timeout(conversations[id]?.delivery ?? .unknown))
+            guard let id = node.requests.operation(of: request) else { return }
+            node.refuse(request, .timeout(operations[id]?.delivery ?? .unknown))
             // The caller may now make the opposite call, so the operation must start nothing new.
             node.events.append((id, .abandoned))
-        case .conversation(let id): node.events.append((id, .due))
+        case .operation(let id): node.events.append((id, .due))
         case .settlements(let home): node.sendSettlements(of: home)
         case .acknowledgement(let pair): node.acknowledge(pair)
         case .delivery(let pair): node.deliver(pair)
@@ -71,19 +71,19 @@ extension Coordinator {
         case .touches(let home): node.sendTouches(of: home)
         case .expiry(let shard): node.expire(shard)
         case .purge(let shard): node.purge(shard)
-        case .job(let shard): node.lookAfter(shard)
+        case .job(let shard): node.scheduleUpkeep(shard)
         case .call(let id): node.giveUp(id)
         case .abandonedCall(let id, let place): node.giveUp(id, at: place)
         case .parkedCall(let id): node.giveUpParked(id)
         case .parkedRequest(let id, let position): giveUpParked(id, at: position)
         case .awaitedVersion: node.giveUpAwaitedVersions()
         case .announcement: node.announceAll()
-        case .succession(let key): node.succeed(key)
+        case .succession(let key): node.campaignIfLeaderless(key)
         case .rebalancing(let key): node.rebalance(key)
         case .gossip: node.tickGossip()
         case .memberWatch: node.watchMembers()
-        case .watch(let key): node.lookAtLeader(of: key)
-        case .fate(let key): node.giveUpProposed(of: key)
+        case .watch(let key): node.checkLeader(of: key)
+        case .proposalOutcome(let key): node.giveUpProposed(of: key)
         case .handover: goOnHandingOver()
         }
     }

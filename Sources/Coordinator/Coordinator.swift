@@ -14,7 +14,7 @@ import HashRing
 /// costs one persist effect per group.
 public struct Coordinator: Sendable {
     var node: NodeState
-    var conversations: [ConversationID: any Conversation] = [:]
+    var operations: [OperationID: any Operation] = [:]
 
     /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
     /// Call ``start(now:using:)`` next.
@@ -69,7 +69,7 @@ public struct Coordinator: Sendable {
         _ inputs: [Input], now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
         node.read(now)
-        for input in inputs { take(input) }
+        for input in inputs { handleInput(input) }
         takeDueWork()
         return work(using: &random)
     }
@@ -88,7 +88,7 @@ public struct Coordinator: Sendable {
 
     /// The type of each operation under way, by its number. The simulation checks that every one ends.
     package var unfinished: [UInt64: any Sendable.Type] {
-        conversations.reduce(into: [:]) { $0[$1.key.rawValue] = type(of: $1.value) }
+        operations.reduce(into: [:]) { $0[$1.key.rawValue] = type(of: $1.value) }
     }
 
     /// What consensus found broken; ends the process but with a planted fault.
@@ -98,7 +98,7 @@ public struct Coordinator: Sendable {
     private mutating func work(using random: inout some RandomNumberGenerator) -> [Effect] {
         repeat {
             beginReleased()
-            converse(using: &random)
+            runOperations(using: &random)
             node.flush(using: &random)
         } while !node.events.isEmpty || !node.touched.isEmpty || !node.released.isEmpty
         node.sendPosted()
@@ -107,19 +107,19 @@ public struct Coordinator: Sendable {
         return effects
     }
 
-    private mutating func converse(using random: inout some RandomNumberGenerator) {
+    private mutating func runOperations(using random: inout some RandomNumberGenerator) {
         while let (id, event) = node.events.popFirst() {
             adopt()
             node.current = id
             node.entropy.fill(using: &random)
-            if case .finished = conversations[id]?.advance(event, in: &node) { conversations[id] = nil }
+            if case .finished = operations[id]?.advance(event, in: &node) { operations[id] = nil }
         }
         adopt()
     }
 
     private mutating func adopt() {
         guard !node.beginning.isEmpty else { return }
-        for (id, conversation) in node.beginning { conversations[id] = conversation }
+        for (id, operation) in node.beginning { operations[id] = operation }
         node.beginning = []
     }
 }

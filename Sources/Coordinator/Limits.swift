@@ -95,7 +95,7 @@ package enum Limits {
     /// Queries for one page of a listing before a partial page is returned.
     static let queriesPerPage = 256
     /// How long a request that started a job waits for the job's end before it answers.
-    static let jobPatience = Duration.seconds(8)
+    static let jobWait = Duration.seconds(8)
 
     /// Invites that are neither expired nor used up.
     package static let invites = 1000
@@ -136,7 +136,7 @@ package enum Limits {
     static let formerPeers = 3
     /// How long a key rotation waits for all live members: two push-pull rounds. A member that is later gets the key
     /// over its links and is cut off from gossip until then.
-    static let gossipKeyPatience = Duration.seconds(60)
+    static let gossipKeyTimeout = Duration.seconds(60)
 
     /// Pending remote calls: a few for each pending request.
     static let callsUnderWay = 32_768
@@ -146,20 +146,20 @@ package enum Limits {
     static let callTimeout = Duration.seconds(8)
     /// How long a request or call waits for a leader. An election after a broken link takes a fifth of this, and a node
     /// in a minority still answers within a second.
-    static let leaderPatience = Duration.milliseconds(800)
+    static let leaderWait = Duration.milliseconds(800)
     /// How long a former leader waits for the outcome of its proposals. The next leader commits or overwrites them
     /// within a few round trips.
-    static let fatePatience = Duration.milliseconds(600)
+    static let proposalOutcomeTimeout = Duration.milliseconds(600)
     /// How long a leader, or a leader's quorum, may be silent before pending requests fail, and the check interval.
     /// This is four heartbeats, so callers are answered within a second of the last one.
     static let silence = Duration.milliseconds(650)
     static let silenceGrain = Duration.milliseconds(150)
     /// The timeout for a node's report.
-    static let reportPatience = Duration.seconds(1)
+    static let reportTimeout = Duration.seconds(1)
     /// The timeout for other nodes to deliver pending events to a home shard.
-    static let drainPatience = Duration.milliseconds(500)
+    static let drainTimeout = Duration.milliseconds(500)
     /// The timeout and polling interval for the digests of all replicas.
-    static let digestPatience = Duration.seconds(5)
+    static let digestTimeout = Duration.seconds(5)
     static let digestRetry = Duration.milliseconds(50)
 
     /// Heartbeats of all groups are sent at multiples of this, so that they share a message.
@@ -187,18 +187,18 @@ package enum Limits {
     static let copiesAtOnce = 3
     /// How long a new leader waits before it transfers leadership for balance: five gossip rounds. By then it knows
     /// whether the previous leader is shutting down.
-    static let officeRest = Duration.seconds(1)
+    static let minimumLeadership = Duration.seconds(1)
     /// The maximum lag, in entries, of the target of a leadership transfer. Proposals pause until it has caught up, and
     /// this many fit in one message.
     static let transferLag: UInt64 = 64
     /// The minimum interval between attempts to transfer leadership.
-    static let transferRest = Duration.seconds(2)
+    static let transferRetry = Duration.seconds(2)
     /// How often the registry's leader checks the members.
     static let memberWatchInterval = Duration.milliseconds(500)
     /// Entries kept for a lagging follower, so that a short absence needs no snapshot.
     static let entriesKeptForFollowers: UInt64 = 20_000
 
     /// The timeout and polling interval for leadership transfers at shutdown.
-    static let handoverPatience = Duration.seconds(3)
+    static let handoverTimeout = Duration.seconds(3)
     static let handoverStep = Duration.milliseconds(20)
 }

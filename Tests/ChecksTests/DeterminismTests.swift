@@ -78,7 +78,7 @@ struct DeterminismTests {
         try checkBooks(shards, volunteers)
     }
 
-    /// The whole conversation of leaving, and coming back.
+    /// The whole operation of leaving, and coming back.
     private func unregister(_ volunteer: Volunteer, _ shards: Shards, again: Capability) throws {
         let home = shards.home(of: volunteer.id)
         guard

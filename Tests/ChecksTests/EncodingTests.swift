@@ -89,7 +89,7 @@ struct EncodingTests {
     func roundTrip() throws {
         for command in commands {
             let envelope = CommandEnvelope(
-                stamp: Timestamp(milliseconds: 1_700_000_000_123), draw: Draw(rawValue: UInt128.max - 3),
+                stamp: Timestamp(milliseconds: 1_700_000_000_123), seed: RandomSeed(rawValue: UInt128.max - 3),
                 command: command)
             #expect(try CommandEnvelope(encoded: envelope.encoded()) == envelope)
         }
@@ -98,7 +98,7 @@ struct EncodingTests {
     @Test("a later version, an unknown command and bytes that are no entry are told apart")
     func unknown() throws {
         let entry = CommandEnvelope(
-            stamp: Timestamp(milliseconds: 1), draw: Draw(rawValue: 1), command: .purge
+            stamp: Timestamp(milliseconds: 1), seed: RandomSeed(rawValue: 1), command: .purge
         ).encoded()
         var later = entry
         let version = try #require(later.firstIndex(of: 8).map { $0 + 1 })
@@ -112,7 +112,7 @@ struct EncodingTests {
     func truncated() {
         for command in commands {
             let bytes = CommandEnvelope(
-                stamp: Timestamp(milliseconds: 5), draw: Draw(rawValue: 5), command: command
+                stamp: Timestamp(milliseconds: 5), seed: RandomSeed(rawValue: 5), command: command
             ).encoded()
             for length in 0..<bytes.count {
                 _ = try? CommandEnvelope(encoded: Array(bytes[..<length]))

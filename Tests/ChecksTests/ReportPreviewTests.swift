@@ -53,7 +53,7 @@ struct ReportPreviewTests {
         let before = try shards.query(.digest)
         let preview = try preview(shards, lease, rows, release: release)
         #expect(try shards.query(.digest) == before)
-        #expect(preview.rows == [4, 7] && preview.strangers == 1)
+        #expect(preview.rows == [4, 7] && preview.unassignedRows == 1)
         let whole = try report(twin, lease, rows, release: release)
         #expect(preview.receipt == whole)
         #expect(try preview.answer(with: report(shards, lease, preview.written(of: rows), release: release)) == whole)

@@ -4,8 +4,8 @@ import Testing
 
 @Suite("Up to when a replica is known to be complete")
 struct SafeTimeTests {
-    private func word(_ index: UInt64, at seconds: Int) -> SafeTime.Word {
-        SafeTime.Word(index: LogIndex(index), moment: .seconds(seconds))
+    private func word(_ index: UInt64, at seconds: Int) -> SafeTime.Confirmation {
+        SafeTime.Confirmation(index: LogIndex(index), moment: .seconds(seconds))
     }
 
     @Test("nothing is known before anything was heard")

@@ -28,7 +28,7 @@ final class BucketUsers {
 }
 
 /// An LRU cache of the users of buckets.
-struct RememberedBuckets {
+struct BucketCache {
     private var users: [TaskKey: (users: BucketUsers, used: Int)] = [:]
     private var clock = 0
 

@@ -29,7 +29,7 @@ struct PositionOutcome: Equatable {
     private static let conditionalBit: UInt8 = 0x10
     /// This code and the next lie in the range of conditional verdicts, so they count as waiting.
     private static let mismatchCode: UInt8 = 0x17
-    private static let overtakenCode: UInt8 = 0x18
+    private static let outdatedCode: UInt8 = 0x18
     private static let reportedBit: UInt8 = 0x40
     private static let raisedBit: UInt8 = 0x80
     private var core: UInt8 { byte & 0x3F }
@@ -48,7 +48,7 @@ struct PositionOutcome: Equatable {
 
     /// Whether the position is waiting and its mismatch is outdated: an operator corrected the account id after the
     /// live lease was granted.
-    var isOvertaken: Bool { core == Self.overtakenCode }
+    var isOutdated: Bool { core == Self.outdatedCode }
 
     /// The final verdict, if there is one.
     var verdict: Verdict? { Verdict(rawValue: core) }
@@ -69,16 +69,16 @@ struct PositionOutcome: Equatable {
     mutating func makeMismatched() { byte = byte & Self.raisedBit | Self.reportedBit | Self.mismatchCode }
 
     /// Records an outdated mismatch. The position counts as reported by the live lease and keeps waiting.
-    mutating func makeOvertaken() { byte = byte & Self.raisedBit | Self.reportedBit | Self.overtakenCode }
+    mutating func makeOutdated() { byte = byte & Self.raisedBit | Self.reportedBit | Self.outdatedCode }
 
     /// Clears a mismatch. The position keeps waiting.
     mutating func dismissMismatch() {
-        if isMismatched || isOvertaken { byte &= Self.raisedBit }
+        if isMismatched || isOutdated { byte &= Self.raisedBit }
     }
 
     /// Clears the state of the ended lease, so that the position can be leased again.
     mutating func endLease() {
-        if isOvertaken { dismissMismatch() }
+        if isOutdated { dismissMismatch() }
         reported = false
     }
 

@@ -60,7 +60,7 @@ struct ReadyBuckets {
     ///
     /// Within an epoch, buckets that fit `allowance` are preferred. The caller splits a larger one. O(buckets in the
     /// epochs searched).
-    func choose(allowance: Int, draw: UInt64, excluded: (Entry) -> Bool) -> Entry? {
+    func choose(allowance: Int, seed: UInt64, excluded: (Entry) -> Bool) -> Entry? {
         var start = 0
         while start < entries.count {
             let epoch = entries[start].epoch
@@ -78,7 +78,7 @@ struct ReadyBuckets {
                 end += 1
             }
             let eligible = fitting.isEmpty ? larger : fitting
-            if !eligible.isEmpty { return entries[eligible[Int(draw % UInt64(eligible.count))]] }
+            if !eligible.isEmpty { return entries[eligible[Int(seed % UInt64(eligible.count))]] }
             start = end
         }
         return nil

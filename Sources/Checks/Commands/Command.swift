@@ -8,12 +8,12 @@ public struct CommandEnvelope: Hashable, Sendable {
     /// The proposer's clock.
     public var stamp: Timestamp
     /// 128 random bits from which apply derives lease ids and choices.
-    public var draw: Draw
+    public var seed: RandomSeed
     public var command: Command
 
-    public init(stamp: Timestamp, draw: Draw, command: Command) {
+    public init(stamp: Timestamp, seed: RandomSeed, command: Command) {
         self.stamp = stamp
-        self.draw = draw
+        self.seed = seed
         self.command = command
     }
 }

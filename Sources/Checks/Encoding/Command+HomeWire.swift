@@ -51,7 +51,7 @@ extension Command {
                 })
         case .reinstate(let client): .reinstate(.with { $0.client = client.rawValue })
         case .keepSources(let records): .keepSources(records.packed)
-        default: preconditionFailure("a command of the user role has no message here")
+        default: preconditionFailure("a command of the task store has no message here")
         }
     }
 

@@ -9,8 +9,8 @@ extension CommandEnvelope {
     public func encoded() -> [UInt8] {
         var entry = command.entry
         entry.stamp = stamp.milliseconds
-        entry.drawHigh = UInt64(truncatingIfNeeded: draw.rawValue >> 64)
-        entry.drawLow = UInt64(truncatingIfNeeded: draw.rawValue)
+        entry.drawHigh = UInt64(truncatingIfNeeded: seed.rawValue >> 64)
+        entry.drawLow = UInt64(truncatingIfNeeded: seed.rawValue)
         return entry.encodedBytes()
     }
 
@@ -21,7 +21,7 @@ extension CommandEnvelope {
         let entry = try WireEntry(encodedBytes: bytes)
         self.init(
             stamp: Timestamp(milliseconds: entry.stamp),
-            draw: Draw(rawValue: UInt128(entry.drawHigh) << 64 | UInt128(entry.drawLow)),
+            seed: RandomSeed(rawValue: UInt128(entry.drawHigh) << 64 | UInt128(entry.drawLow)),
             command: try Command(entry: entry)
         )
     }

@@ -32,7 +32,7 @@ final class ClientsTable {
         byID.bind(1, Int64(bitPattern: id.rawValue))
         guard try byID.next() else { return nil }
         defer { byID.reset() }
-        let client = try HomeClient(id: id, standing: byID.int(0), packed: byID.blob(1))
+        let client = try HomeClient(id: id, status: byID.int(0), packed: byID.blob(1))
         cache[id] = client
         return client
     }
@@ -40,7 +40,7 @@ final class ClientsTable {
     /// Saves a client. A new client or a changed status is written to the table before this returns.
     func save(_ client: HomeClient) throws {
         let known = cache.updateValue(client, forKey: client.id)
-        if let known, known.standing == client.standing {
+        if let known, known.status == client.status {
             changed.insert(client.id)
         } else {
             try write(client)
@@ -49,7 +49,7 @@ final class ClientsTable {
 
     private func write(_ client: HomeClient) throws {
         upsert.bind(1, Int64(bitPattern: client.id.rawValue))
-        upsert.bind(2, client.standing.rawValue)
+        upsert.bind(2, client.status.rawValue)
         upsert.bind(3, client.packed())
         try upsert.run()
     }
@@ -62,16 +62,16 @@ final class ClientsTable {
         var clients: [HomeClient] = []
         while try after.next() {
             let id = ClientID(rawValue: UInt64(bitPattern: after.int(0)))
-            clients.append(try cache[id] ?? HomeClient(id: id, standing: after.int(1), packed: after.blob(2)))
+            clients.append(try cache[id] ?? HomeClient(id: id, status: after.int(1), packed: after.blob(2)))
         }
         return clients
     }
 
     /// The number of clients in each status.
-    func counts() throws -> [HomeClient.Standing: Int] {
-        var counts: [HomeClient.Standing: Int] = [:]
+    func counts() throws -> [HomeClient.Status: Int] {
+        var counts: [HomeClient.Status: Int] = [:]
         while try byState.next() {
-            if let standing = HomeClient.Standing(rawValue: byState.int(0)) { counts[standing] = Int(byState.int(1)) }
+            if let status = HomeClient.Status(rawValue: byState.int(0)) { counts[status] = Int(byState.int(1)) }
         }
         return counts
     }

@@ -40,7 +40,7 @@ extension HomeClient {
     /// Decodes a stored record.
     ///
     /// - Throws: ``CommandDecodingError`` if the record is malformed.
-    init(id: ClientID, standing: Int64, packed bytes: [UInt8]) throws {
+    init(id: ClientID, status: Int64, packed bytes: [UInt8]) throws {
         var reader = PackedReader(bytes)
         let screenName = reader.text()
         let secret = SecretHash(Array(reader.raw(32)))
@@ -55,13 +55,13 @@ extension HomeClient {
         let hasServices = reader.flag()
         let services = (0..<min(reader.count(), 1024)).map { _ in ServiceName(stored: reader.text()) }
         capability.services = hasServices ? services : nil
-        guard let secret, let standing = Standing(rawValue: standing) else {
+        guard let secret, let status = Status(rawValue: status) else {
             throw CommandDecodingError.malformed("a client's record")
         }
         self.init(
             id: id, screenName: screenName, secret: secret, capability: capability, first: first, last: last,
             access: access)
-        self.standing = standing
+        self.status = status
         self.reason = reason
         self.throttledUntil = throttledUntil
         self.generation = generation

@@ -1,7 +1,7 @@
 /// A client's record in its home shard.
 struct HomeClient: Hashable {
     /// The raw values are stored: add cases, never renumber them.
-    enum Standing: Int64, Hashable {
+    enum Status: Int64, Hashable {
         case active = 0
         case throttled = 1
         case quarantined = 2
@@ -13,7 +13,7 @@ struct HomeClient: Hashable {
     }
 
     let id: ClientID
-    var standing = Standing.active
+    var status = Status.active
     var screenName: String
     var secret: SecretHash
     var capability: Capability
@@ -89,7 +89,7 @@ struct HomeClient: Hashable {
 
     /// Whether the client can authenticate.
     var isRegistered: Bool {
-        switch standing {
+        switch status {
         case .active, .throttled, .quarantined: true
         case .ending, .unregistered, .reset: false
         }
@@ -98,7 +98,7 @@ struct HomeClient: Hashable {
     /// The record that the API shows at `now`.
     func record(at now: Timestamp) -> ClientRecord {
         let state: ClientState =
-            switch standing {
+            switch status {
             case .active: .active
             case .throttled: isThrottled(at: now) ? .throttled : .active
             case .quarantined: .quarantined
@@ -130,11 +130,11 @@ struct HomeClient: Hashable {
 
     /// Registers the client again. A throttle or a quarantine outlasts unregistering: only an operator lifts it.
     mutating func resume() {
-        standing = if throttledUntil != nil { .throttled } else if reason != nil { .quarantined } else { .active }
+        status = if throttledUntil != nil { .throttled } else if reason != nil { .quarantined } else { .active }
     }
 
     func isThrottled(at now: Timestamp) -> Bool {
-        guard standing == .throttled, let until = throttledUntil else { return false }
+        guard status == .throttled, let until = throttledUntil else { return false }
         return now < until
     }
 }

@@ -16,7 +16,7 @@ final class ShardContext {
     /// The shard's time, or the time of the current query if that is later.
     var now: Timestamp { asked.map { max($0, time) } ?? time }
     /// The random seed of the current entry.
-    private(set) var draw = Draw(rawValue: 0)
+    private(set) var seed = RandomSeed(rawValue: 0)
     private(set) var configuration: DomainConfiguration
     private var services: [ServiceName: Service] = [:]
     private var timeChanged = false
@@ -52,8 +52,8 @@ final class ShardContext {
     }
 
     /// Starts an entry.
-    func begin(stamp: Timestamp, draw: Draw) {
-        self.draw = draw
+    func begin(stamp: Timestamp, seed: RandomSeed) {
+        self.seed = seed
         if stamp > time {
             time = stamp
             timeChanged = true
@@ -71,7 +71,7 @@ final class ShardContext {
 
     /// The random number for choices in apply. It depends only on the entry, so all replicas choose alike.
     var choice: UInt64 {
-        faults.contains(.localDraw) ? connection.statements : UInt64(truncatingIfNeeded: draw.rawValue)
+        faults.contains(.localDraw) ? connection.statements : UInt64(truncatingIfNeeded: seed.rawValue)
     }
 
     /// True for one log entry in `entries` on average. All replicas agree, and no client can arrange to be left out.

@@ -34,7 +34,7 @@ extension ShardMachine {
             return .statistics(statistics)
         case .digest: return .digest(try digest())
         case .authenticate, .mayLease, .mayRegister, .mayUnregister, .client, .clients, .activity, .slots:
-            preconditionFailure("every query of the home role has an answer")
+            preconditionFailure("every query of the client store has an answer")
         }
     }
 }

@@ -39,7 +39,7 @@ extension ShardMachine {
 
     private func closeSlots(by machines: [ShardID: ShardMachine]) throws {
         try file.openTransaction()
-        context.begin(stamp: context.now, draw: Draw(rawValue: 0))
+        context.begin(stamp: context.now, seed: RandomSeed(rawValue: 0))
         for slot in home.slots.living {
             guard let keeper = machines[slot.lease.shard] else { continue }
             let lease = try keeper.users.leases.find(slot.lease)

@@ -13,8 +13,8 @@ public final class ShardMachine {
     let file: ShardFile
     let context: ShardContext
     let channels: Channels
-    let users: UserRole
-    let home: HomeRole
+    let users: TaskStore
+    let home: ClientStore
     /// Set after a failed apply or commit. The open transaction is then in an unknown state, so no more entries are
     /// accepted.
     private var failure: (any Error)?
@@ -48,8 +48,8 @@ public final class ShardMachine {
         appliedIndex = file.committedIndex
         context = try ShardContext(shard: shard, connection: file.connection, faults: faults)
         channels = try Channels(file.connection)
-        users = try UserRole(context, channels: channels, tombstoneKey: tombstoneKey)
-        home = try HomeRole(context)
+        users = try TaskStore(context, channels: channels, tombstoneKey: tombstoneKey)
+        home = try ClientStore(context)
     }
 
     /// Statements run on the shard's file since it was opened (N7).
@@ -72,7 +72,7 @@ public final class ShardMachine {
             for entry in entries where entry.index > appliedIndex {
                 if let bytes = entry.command {
                     let envelope = try CommandEnvelope(encoded: bytes)
-                    context.begin(stamp: envelope.stamp, draw: envelope.draw)
+                    context.begin(stamp: envelope.stamp, seed: envelope.seed)
                     let outcome = try apply(envelope.command)
                     try users.formDue()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))

@@ -13,7 +13,7 @@ struct ReportInProgress {
         var uid: Int64
         var account: AccountID
         /// Whether to flag the user as possibly renamed.
-        var isNews: Bool
+        var flagsUser: Bool
     }
 
     let lease: Lease
@@ -37,7 +37,7 @@ struct ReportInProgress {
     var homes: [ClientID: ShardID] = [:]
     private var earlierRows: [Int: ObservationRows.Row]?
     /// Earlier observations of the bucket by position, loaded on demand.
-    var said: [Int: [Testimony]]?
+    var said: [Int: [Observation]]?
 
     init(lease: Lease, bucket: Bucket, users: BucketUsers, service: ServiceName) {
         self.lease = lease
@@ -59,9 +59,9 @@ struct ReportInProgress {
     }
 
     /// The row that this lease reported for a position, in this report or an earlier one.
-    mutating func taken(_ position: Int, by role: UserRole) throws -> ObservationRows.Row? {
+    mutating func taken(_ position: Int, by store: TaskStore) throws -> ObservationRows.Row? {
         if let row = rows.last(where: { $0.position == position }) { return row }
-        let earlier = try earlierRows ?? role.rows(of: lease)
+        let earlier = try earlierRows ?? store.rows(of: lease)
         earlierRows = earlier
         return earlier[position]
     }

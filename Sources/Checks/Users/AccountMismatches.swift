@@ -87,11 +87,11 @@ final class AccountMismatches {
     }
 }
 
-extension UserRole {
+extension TaskStore {
     /// Notes that a client found another account under a user's name (N14).
     func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
         guard let user = try users.find(uid: found.uid) else { return }
-        if found.isNews, !user.possiblyRenamed {
+        if found.flagsUser, !user.possiblyRenamed {
             try users.flagRenamed(user.uid)
             totals.possiblyRenamed += 1
         }
@@ -108,8 +108,8 @@ extension UserRole {
         let uid = report.users.entries[position].uid
         let lease = report.lease
         let isCurrent = Self.isCurrent(lease, since: try mismatches.correction(of: uid)?.at)
-        report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: account, isNews: isCurrent))
-        guard isCurrent else { return report.bucket[position].makeOvertaken() }
+        report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: account, flagsUser: isCurrent))
+        guard isCurrent else { return report.bucket[position].makeOutdated() }
         let others = try currentMismatches(of: uid).count { mismatch in
             try mismatch.client != lease.client && mismatch.account == account
                 && leases.find(mismatch.lease)?.isProven == true
@@ -165,7 +165,7 @@ extension UserRole {
 
     /// Clears a waiting task's mismatch and returns its bucket to normal leasing, even while it is leased.
     private func putBack(_ key: TaskKey) throws {
-        guard case (var bucket, let position)? = try standing(of: key).bucket, bucket[position].isMismatched else {
+        guard case (var bucket, let position)? = try status(of: key).bucket, bucket[position].isMismatched else {
             return
         }
         switch bucket.state {
@@ -176,7 +176,7 @@ extension UserRole {
             offer(bucket)
         case .leased:
             if bucket[position].reported {
-                bucket[position].makeOvertaken()
+                bucket[position].makeOutdated()
             } else {
                 bucket[position].dismissMismatch()
             }
@@ -197,7 +197,7 @@ extension UserRole {
             for client in reporters { try exclusions.lift(client, from: task.key) }
             try putBack(task.key)
             let marking = Marking(service: service, lane: lane(of: task.key))
-            guard try standing(of: task.key).state == .failed, refusal(for: marking) == nil,
+            guard try status(of: task.key).state == .failed, refusal(for: marking) == nil,
                 let current = try users.find(uid: user.uid)
             else { continue }
             _ = try recheck(current, marking, try queues.queue(marking))

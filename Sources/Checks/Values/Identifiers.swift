@@ -105,7 +105,7 @@ public struct Timestamp: Hashable, Comparable, Sendable {
 }
 
 /// 128 random bits that the proposer adds to a command. Apply derives all its random choices from them.
-public struct Draw: Hashable, Sendable {
+public struct RandomSeed: Hashable, Sendable {
     public let rawValue: UInt128
 
     public init(rawValue: UInt128) { self.rawValue = rawValue }

@@ -120,7 +120,7 @@ public struct ReportPreview: Hashable, Sendable {
     package var changesAnything: Bool { !isOver && (!rows.isEmpty || receipt.state != .open) }
 
     /// The number of rows for users outside the bucket. They are client faults and are not in ``rows``.
-    package var strangers: Int { receipt.rejected.count { $0.reason == .notInBucket } }
+    package var unassignedRows: Int { receipt.rejected.count { $0.reason == .notInBucket } }
 
     /// The rows of `report` that must be written.
     package func written(of report: [ReportedResult]) -> [ReportedResult] {

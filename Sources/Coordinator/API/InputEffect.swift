@@ -69,7 +69,7 @@ public enum Effect: Sendable {
     case drained
 
     /// Forward the request to the shard's leader. Submit it here again if that node answers ``Refusal/elsewhere``.
-    case redirect(RequestID, to: NodeID)
+    case forward(RequestID, to: NodeID)
     /// The node has been silent for too long. Requests forwarded to it have an unknown outcome.
     case silent(NodeID)
     /// Send these messages in order. They are dropped if the link is down.

@@ -125,16 +125,16 @@ public struct NodeReport: Sendable {
         /// The replica's latest digest, if any.
         public var digest: Digest?
         /// Set only by an established leader.
-        public var office: Office?
+        public var leadership: Leadership?
         public init(
-            group: GroupKey, id: ReplicaID, term: UInt64, applied: UInt64, digest: Digest?, office: Office?
+            group: GroupKey, id: ReplicaID, term: UInt64, applied: UInt64, digest: Digest?, leadership: Leadership?
         ) {
             self.group = group
             self.id = id
             self.term = term
             self.applied = applied
             self.digest = digest
-            self.office = office
+            self.leadership = leadership
         }
     }
 
@@ -150,7 +150,7 @@ public struct NodeReport: Sendable {
     }
 
     /// A leader's view of its group.
-    public struct Office: Sendable {
+    public struct Leadership: Sendable {
         /// The current Raft configuration.
         public var configuration: Configuration
         /// The learners that have not caught up, with their match indexes.

@@ -35,7 +35,7 @@ extension NodeState {
         switch route(to: position) {
         case .here:
             serveHere(call, at: position)
-        case .elsewhere where call.ticket?.isPassedOn == true: lose(call, .noLeader)
+        case .elsewhere where call.ticket?.isForwarded == true: lose(call, .noLeader)
         case .elsewhere(let node):
             if call.attempts == 0 { timers.add(.call(call.id), due: call.deadline) }
             call.node = node
@@ -46,7 +46,7 @@ extension NodeState {
         case .soon, .unknown:
             call.node = nil
             calls.add(call)
-            timers.add(.parkedCall(call.id), due: now.monotonic + Limits.leaderPatience)
+            timers.add(.parkedCall(call.id), due: now.monotonic + Limits.leaderWait)
         }
     }
 
@@ -70,14 +70,14 @@ extension NodeState {
             }
         case .sources(let shard, let tallies):
             guard let room = count(tallies, at: shard) else { return lose(call, .noLeader) }
-            if let ticket = call.ticket { events.append((ticket.conversation, .room(room))) }
+            if let ticket = call.ticket { events.append((ticket.operation, .room(room))) }
         case .drain, .report: lose(call, .noLeader)
         }
     }
 
     // MARK: Answers
 
-    mutating func take(_ answer: CallAnswer, to id: CallID, from node: NodeID) {
+    mutating func handleAnswer(_ answer: CallAnswer, to id: CallID, from node: NodeID) {
         guard let call = calls.open[id], call.node == node else { return }
         _ = calls.remove(id)
         switch answer {
@@ -95,20 +95,20 @@ extension NodeState {
         case .registry(let outcome, let version): tellRegistry(call.ticket, outcome, version: version)
         case .room(let users): tell(call.ticket) { _ in .room(users) }
         case .drained:
-            if let ticket = call.ticket { finishDrain(of: ticket.conversation) }
+            if let ticket = call.ticket { finishDrain(of: ticket.operation) }
         case .report(let report): tell(call.ticket) { .report($0, report, from: node) }
         }
     }
 
     private mutating func tell(_ ticket: Ticket?, _ event: (Int) -> Event) {
-        if let ticket { events.append((ticket.conversation, event(ticket.step))) }
+        if let ticket { events.append((ticket.operation, event(ticket.step))) }
     }
 
     /// Delivers a registry outcome once this node's copy has reached `version`.
     private mutating func tellRegistry(_ ticket: Ticket?, _ outcome: RegistryOutcome, version: UInt64) {
         guard let ticket else { return }
         if registry.version >= version {
-            events.append((ticket.conversation, .registry(ticket.step, .success(outcome))))
+            events.append((ticket.operation, .registry(ticket.step, .success(outcome))))
         } else {
             let due = now.monotonic + Limits.callTimeout
             awaitingVersion.append(AwaitedVersion(version: version, ticket: ticket, outcome: outcome, due: due))
@@ -145,7 +145,7 @@ extension NodeState {
     private mutating func keep(_ call: RemoteCalls.Call) {
         calls.add(call)
         guard let node = call.node else { return }
-        timers.add(.abandonedCall(call.id, at: node), due: now.monotonic + Limits.fatePatience)
+        timers.add(.abandonedCall(call.id, at: node), due: now.monotonic + Limits.proposalOutcomeTimeout)
     }
 
     /// Fails a command whose outcome the old leader did not report in time.
@@ -162,12 +162,12 @@ extension NodeState {
     private mutating func lose(_ call: RemoteCalls.Call, _ loss: Loss) {
         guard let ticket = call.ticket else { return }
         switch call.body {
-        case .command: events.append((ticket.conversation, .outcome(ticket.step, .failure(loss))))
-        case .query: events.append((ticket.conversation, .answer(ticket.step, .failure(loss))))
-        case .registry: events.append((ticket.conversation, .registry(ticket.step, .failure(loss))))
-        case .sources: events.append((ticket.conversation, .room(nil)))
-        case .drain: finishDrain(of: ticket.conversation)
-        case .report: events.append((ticket.conversation, .silent(ticket.step)))
+        case .command: events.append((ticket.operation, .outcome(ticket.step, .failure(loss))))
+        case .query: events.append((ticket.operation, .answer(ticket.step, .failure(loss))))
+        case .registry: events.append((ticket.operation, .registry(ticket.step, .failure(loss))))
+        case .sources: events.append((ticket.operation, .room(nil)))
+        case .drain: finishDrain(of: ticket.operation)
+        case .report: events.append((ticket.operation, .silent(ticket.step)))
         }
     }
 }

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 /// Executes another node's call on this node.
-struct ServedCall: Conversation {
+struct ServedCall: Operation {
     let peer: NodeID
     let call: CallID
     let body: CallBody
@@ -19,13 +19,13 @@ struct ServedCall: Conversation {
         case .drained: answer(.drained, in: &node)
         case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)), .registry(_, .failure(let loss)):
             if loss == .noLeader { elsewhere(in: &node) } else { answer(.lost(loss), in: &node) }
-        default: return .goesOn
+        default: return .running
         }
         return .finished
     }
 
     private func begin(in node: inout NodeState) -> Progress {
-        let ticket = Ticket(conversation: node.current, step: 0, isPassedOn: true)
+        let ticket = Ticket(operation: node.current, step: 0, isForwarded: true)
         switch body {
         case .command(let shard, let command, let admits):
             guard isLedHere(in: &node) else { return .finished }
@@ -60,13 +60,15 @@ struct ServedCall: Conversation {
             answer(.report(node.report), in: &node)
             return .finished
         }
-        return .goesOn
+        return .running
     }
 
     /// Whether this node is the leader, including a newly elected one for which the call will wait. Otherwise answers
     /// with a leader hint.
     private func isLedHere(in node: inout NodeState) -> Bool {
-        guard let position = position(in: node), node.groups[position].isInOffice || node.groups[position].leads else {
+        guard let position = position(in: node),
+            node.groups[position].isEstablishedLeader || node.groups[position].leads
+        else {
             elsewhere(in: &node)
             return false
         }

@@ -26,8 +26,8 @@ extension NodeReport.Replica {
             writer.put(digest.index)
             writer.putCounted(digest.bytes)
         }
-        writer.put(office != nil)
-        office?.encode(into: &writer)
+        writer.put(leadership != nil)
+        leadership?.encode(into: &writer)
     }
 
     fileprivate init(_ reader: inout FrameReader) throws(FrameError) {
@@ -42,11 +42,11 @@ extension NodeReport.Replica {
             let index = try reader.take(UInt64.self)
             digest = NodeReport.Digest(index: index, bytes: try reader.takeCounted())
         }
-        if try reader.takeFlag() { office = try NodeReport.Office(&reader) }
+        if try reader.takeFlag() { leadership = try NodeReport.Leadership(&reader) }
     }
 }
 
-extension NodeReport.Office {
+extension NodeReport.Leadership {
     fileprivate func encode(into writer: inout FrameWriter) {
         let lists = [
             configuration.voters, configuration.outgoing, configuration.learners, configuration.nextLearners,

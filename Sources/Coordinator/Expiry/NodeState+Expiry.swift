@@ -24,7 +24,7 @@ extension NodeState {
         // Ignore a timer that was replaced by an earlier one. Rescheduling it would make timers pile up.
         guard let timer = leases[shard.index].timer, timer <= now.monotonic else { return }
         leases[shard.index].timer = nil
-        guard groups[shard.index + 1].isInOffice else { return }
+        guard groups[shard.index + 1].isEstablishedLeader else { return }
         let due = leases[shard.index].takeDue(now: now.monotonic)
         if !due.lapsed.isEmpty { propose(.lapse(due.lapsed), to: shard) }
         if !due.released.isEmpty { propose(.release(due.released), to: shard) }

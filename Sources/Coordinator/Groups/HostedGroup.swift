@@ -17,7 +17,7 @@ struct HostedGroup: Sendable {
     var installing: Installing?
     /// The result of the last `digest` command on this replica.
     var digest: NodeReport.Digest?
-    var standing = Standing.following
+    var leaderState = LeaderState.following
 
     /// Commands that the next ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
     var unproposed: [Proposal] = []
@@ -46,25 +46,25 @@ struct HostedGroup: Sendable {
     var safeTime = SafeTime()
 
     /// The stages of this node's leadership of the group.
-    enum Standing: Hashable, Sendable {
+    enum LeaderState: Hashable, Sendable {
         /// This node is not the leader.
         case following
         /// Elected; the first entry of its own term is not applied yet.
         case elected
         /// Applying the registry's configuration and resuming the work of previous leaders.
-        case recovering(Office)
-        case serving(Office)
+        case recovering(Leadership)
+        case serving(Leadership)
 
-        var office: Office? {
+        var leadership: Leadership? {
             switch self {
             case .following, .elected: nil
-            case .recovering(let office), .serving(let office): office
+            case .recovering(let leadership), .serving(let leadership): leadership
             }
         }
     }
 
     /// The term of this node's leadership and its start on the monotonic clock.
-    struct Office: Hashable, Sendable {
+    struct Leadership: Hashable, Sendable {
         var term: Term
         var since: Duration
     }
@@ -136,5 +136,5 @@ struct HostedGroup: Sendable {
         return !configuration.isJoint && configuration.voters == [raft.id]
     }
     /// Whether this node is the established leader and accepts commands and queries.
-    var isInOffice: Bool { standing.office != nil }
+    var isEstablishedLeader: Bool { leaderState.leadership != nil }
 }

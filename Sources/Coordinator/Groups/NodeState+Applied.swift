@@ -4,7 +4,7 @@ import HashRing
 
 extension NodeState {
     /// Handles an applied batch: delivers outcomes to their operations and updates the leader's state.
-    mutating func take(_ batch: AppliedBatch, of shard: ShardID) {
+    mutating func handleApplied(_ batch: AppliedBatch, of shard: ShardID) {
         guard let position = position(of: shard), groups[position].raft != nil, groups[position].opening == 0 else {
             return
         }
@@ -23,17 +23,17 @@ extension NodeState {
             groups[position].applying.removeFirst()
             lose(first, of: groups[position].key, .fault)
         }
-        if groups[position].isInOffice { noteLeases(batch.leases, of: shard) }
+        if groups[position].isEstablishedLeader { noteLeases(batch.leases, of: shard) }
         guard groups[position].leads else { return }
         for change in batch.credentials { callers[shard.index].take(change) }
         noteEmitted(batch.emitted, by: shard)
         noteReadiness(batch.summary.ready, of: shard)
-        if isNews(batch.summary, after: before) { announce(position) }
-        if groups[position].standing.office != nil { lookAfter(shard) }
+        if needsAnnouncement(batch.summary, after: before) { announce(position) }
+        if groups[position].leaderState.leadership != nil { scheduleUpkeep(shard) }
     }
 
     /// Whether to announce immediately: an empty lane has work, or jobs started or ended.
-    private func isNews(_ summary: ShardSummary, after before: ShardSummary?) -> Bool {
+    private func needsAnnouncement(_ summary: ShardSummary, after before: ShardSummary?) -> Bool {
         guard let before, summary.jobs == before.jobs else { return true }
         return summary.ready.contains { ready in
             !before.ready.contains { $0.service == ready.service && $0.lane == ready.lane }
@@ -48,13 +48,13 @@ extension NodeState {
                 continue
             }
             if let ticket = first.ticket {
-                events.append((ticket.conversation, .outcome(ticket.step, .success(applied.outcome))))
+                events.append((ticket.operation, .outcome(ticket.step, .success(applied.outcome))))
             }
         }
     }
 
     /// Handles the writes that have become durable.
-    mutating func take(durable ticket: PersistTicket) {
+    mutating func handlePersisted(through ticket: PersistTicket) {
         while let write = persists.takeDurable(through: ticket) {
             switch write {
             case .log(let key, let replica, let id):
@@ -70,7 +70,7 @@ extension NodeState {
     }
 
     /// Compacts the log after the shard's file has become durable up to `index`.
-    mutating func take(checkpoint index: LogIndex, of shard: ShardID) {
+    mutating func handleCheckpoint(at index: LogIndex, of shard: ShardID) {
         guard let position = position(of: shard), let status = groups[position].raft?.status,
             groups[position].installing == nil, groups[position].opening == 0
         else { return }

@@ -23,12 +23,12 @@ extension NodeState {
     /// Whether this node leads the shard, even if it is still recovering.
     func leads(_ shard: ShardID) -> Bool {
         guard let position = position(of: shard) else { return false }
-        return groups[position].standing.office != nil
+        return groups[position].leaderState.leadership != nil
     }
 
     /// Proposes `command` to `shard`. The current operation receives the outcome under `step`.
     mutating func propose(_ command: Command, to shard: ShardID, step: Int) {
-        propose(command, to: shard, ticket: Ticket(conversation: current, step: step))
+        propose(command, to: shard, ticket: Ticket(operation: current, step: step))
     }
 
     /// Proposes `command` without waiting for its outcome.
@@ -36,10 +36,10 @@ extension NodeState {
 
     mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket?, admits: Bool = false) {
         guard let position = position(of: shard) else {
-            if let ticket { events.append((ticket.conversation, .outcome(ticket.step, .failure(.noLeader)))) }
+            if let ticket { events.append((ticket.operation, .outcome(ticket.step, .failure(.noLeader)))) }
             return
         }
-        guard groups[position].isInOffice else {
+        guard groups[position].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), position: position, ticket: ticket)
         }
         groups[position].unproposed.append(HostedGroup.Proposal(body: .shard(command), ticket: ticket))
@@ -49,27 +49,29 @@ extension NodeState {
     /// Queries `shard`, linearizably unless the request allows stale reads. The current operation receives the result
     /// under `step`.
     mutating func ask(_ query: Query, of shard: ShardID, step: Int) {
-        ask(query, of: shard, ticket: Ticket(conversation: current, step: step))
+        ask(query, of: shard, ticket: Ticket(operation: current, step: step))
     }
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {
         guard let position = position(of: shard) else {
-            events.append((ticket.conversation, .answer(ticket.step, .failure(.noLeader))))
+            events.append((ticket.operation, .answer(ticket.step, .failure(.noLeader))))
             return
         }
         if askReplica(query, of: shard, at: position, ticket: ticket) { return }
-        guard groups[position].isInOffice else { return call(.query(shard, query), position: position, ticket: ticket) }
+        guard groups[position].isEstablishedLeader else {
+            return call(.query(shard, query), position: position, ticket: ticket)
+        }
         groups[position].unread.append(HostedGroup.Question(body: .shard(query), ticket: ticket))
         touch(position)
     }
 
     /// Proposes `command` to the registry.
     mutating func propose(_ command: RegistryCommand, step: Int) {
-        propose(command, ticket: Ticket(conversation: current, step: step))
+        propose(command, ticket: Ticket(operation: current, step: step))
     }
 
     mutating func propose(_ command: RegistryCommand, ticket: Ticket?) {
-        guard groups[0].isInOffice else { return call(command, ticket: ticket) }
+        guard groups[0].isEstablishedLeader else { return call(command, ticket: ticket) }
         groups[0].unproposed.append(HostedGroup.Proposal(body: .registry(command), ticket: ticket))
         touch(0)
     }
@@ -80,12 +82,12 @@ extension NodeState {
             noteRegistryRead()
             events.append((current, .registry(step, .success(.current))))
         } else {
-            refreshRegistry(ticket: Ticket(conversation: current, step: step))
+            refreshRegistry(ticket: Ticket(operation: current, step: step))
         }
     }
 
     mutating func refreshRegistry(ticket: Ticket) {
-        guard groups[0].isInOffice else { return call(.registry(entry: nil), position: 0, ticket: ticket) }
+        guard groups[0].isEstablishedLeader else { return call(.registry(entry: nil), position: 0, ticket: ticket) }
         groups[0].unread.append(HostedGroup.Question(body: .registry, ticket: ticket))
         touch(0)
     }
@@ -98,9 +100,9 @@ extension NodeState {
 
     /// Forwards an unproposed command to the current leader. A command without a ticket is dropped, because a new
     /// leader does the background work itself.
-    mutating func sendOn(_ proposal: HostedGroup.Proposal, at position: Int) {
+    mutating func forward(_ proposal: HostedGroup.Proposal, at position: Int) {
         guard let ticket = proposal.ticket else { return }
-        guard !ticket.isPassedOn else { return lose(proposal, .noLeader) }
+        guard !ticket.isForwarded else { return lose(proposal, .noLeader) }
         switch (proposal.body, groups[position].key) {
         case (.shard(let command), .shard(let shard)):
             call(.command(shard, command, admits: false), position: position, ticket: ticket)
@@ -110,8 +112,8 @@ extension NodeState {
     }
 
     /// Forwards an unanswered query to the current leader.
-    mutating func sendOn(_ question: HostedGroup.Question, at position: Int) {
-        guard !question.ticket.isPassedOn else { return lose(question, .noLeader) }
+    mutating func forward(_ question: HostedGroup.Question, at position: Int) {
+        guard !question.ticket.isForwarded else { return lose(question, .noLeader) }
         switch (question.body, groups[position].key) {
         case (.shard(let query), .shard(let shard)):
             call(.query(shard, query), position: position, ticket: question.ticket)
@@ -136,8 +138,8 @@ extension NodeState {
 
     private mutating func lose(_ ticket: Ticket, in body: HostedGroup.Proposal.Body, _ loss: Loss) {
         switch body {
-        case .shard: events.append((ticket.conversation, .outcome(ticket.step, .failure(loss))))
-        case .registry: events.append((ticket.conversation, .registry(ticket.step, .failure(loss))))
+        case .shard: events.append((ticket.operation, .outcome(ticket.step, .failure(loss))))
+        case .registry: events.append((ticket.operation, .registry(ticket.step, .failure(loss))))
         }
     }
 
@@ -146,16 +148,16 @@ extension NodeState {
         let isRegistry = key == .registry
         events.append(
             (
-                ticket.conversation,
+                ticket.operation,
                 isRegistry ? .registry(ticket.step, .failure(loss)) : .outcome(ticket.step, .failure(loss))
             ))
     }
 
     mutating func lose(_ question: HostedGroup.Question, _ loss: Loss) {
         switch question.body {
-        case .shard: events.append((question.ticket.conversation, .answer(question.ticket.step, .failure(loss))))
-        case .admission: events.append((question.ticket.conversation, .outcome(question.ticket.step, .failure(loss))))
-        case .registry: events.append((question.ticket.conversation, .registry(question.ticket.step, .failure(loss))))
+        case .shard: events.append((question.ticket.operation, .answer(question.ticket.step, .failure(loss))))
+        case .admission: events.append((question.ticket.operation, .outcome(question.ticket.step, .failure(loss))))
+        case .registry: events.append((question.ticket.operation, .registry(question.ticket.step, .failure(loss))))
         }
     }
 }

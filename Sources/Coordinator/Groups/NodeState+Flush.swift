@@ -10,13 +10,13 @@ extension NodeState {
             swap(&positions, &touched)
             for position in positions {
                 groups[position].isTouched = false
-                watchStanding(of: position)
+                updateLeaderState(of: position)
                 guard groups[position].raft != nil else { continue }
                 proposeGathered(at: position, using: &random)
                 askGathered(at: position)
                 carryReady(of: position)
                 serveReads(at: position)
-                watchStanding(of: position)
+                updateLeaderState(of: position)
                 setTimer(of: position)
             }
         }
@@ -42,7 +42,7 @@ extension NodeState {
                     HostedGroup.Awaited(index: index, term: status.term, ticket: proposal.ticket))
             } catch {
                 switch error {
-                case .notLeader, .transferring: sendOn(proposal, at: position)
+                case .notLeader, .transferring: forward(proposal, at: position)
                 case .overloaded: lose(proposal, .overloaded)
                 case .tooLarge: lose(proposal, .tooLarge)
                 }
@@ -55,8 +55,8 @@ extension NodeState {
     ) -> [UInt8]? {
         switch body {
         case .shard(let command):
-            let draw = Draw(rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
-            return CommandEnvelope(stamp: now.wall, draw: draw, command: command).encoded()
+            let seed = RandomSeed(rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
+            return CommandEnvelope(stamp: now.wall, seed: seed, command: command).encoded()
         case .registry(let command): return try? RegistryEntry(stamp: now.wall, command: command).encoded()
         }
     }
@@ -75,7 +75,7 @@ extension NodeState {
             groups[position].reading.append(HostedGroup.Reading(id: id, index: nil, questions: gathered))
         } catch {
             for question in gathered {
-                if error == .overloaded { lose(question, .overloaded) } else { sendOn(question, at: position) }
+                if error == .overloaded { lose(question, .overloaded) } else { forward(question, at: position) }
             }
         }
     }
@@ -109,7 +109,7 @@ extension NodeState {
                 groups[position].reading[waiting].index = index
             } else {
                 for question in groups[position].reading.remove(at: waiting).questions {
-                    sendOn(question, at: position)
+                    forward(question, at: position)
                 }
             }
         }
@@ -149,7 +149,7 @@ extension NodeState {
                 put(query, to: shard, ticket: question.ticket)
             case (.admission(let command), .shard(let shard)): check(command, at: shard, ticket: question.ticket)
             default:
-                events.append((question.ticket.conversation, .registry(question.ticket.step, .success(.current))))
+                events.append((question.ticket.operation, .registry(question.ticket.step, .success(.current))))
             }
         }
     }

@@ -14,8 +14,9 @@ import HashRing
 
 extension NodeState {
     /// Attaches a ReadIndex request to the leader's heartbeat, if one is due.
-    mutating func confirmOffice(at position: Int) {
-        guard groups[position].isInOffice, groups[position].confirming == nil, let raft = groups[position].raft,
+    mutating func confirmLeadership(at position: Int) {
+        guard groups[position].isEstablishedLeader, groups[position].confirming == nil,
+            let raft = groups[position].raft,
             let due = raft.nextDeadline, due <= now.monotonic
         else { return }
         let id = nextRead()
@@ -30,7 +31,7 @@ extension NodeState {
         guard let index = read.index else { return true }
         groups[position].confirmed = Announcement.Confirmation(index: index.rawValue, at: asked.wall)
         groups[position].safeTime.learn(
-            SafeTime.Word(index: index, moment: asked.monotonic), handedOut: groups[position].handedOut)
+            SafeTime.Confirmation(index: index, moment: asked.monotonic), handedOut: groups[position].handedOut)
         return true
     }
 
@@ -41,7 +42,7 @@ extension NodeState {
         let present = max(told, clocks.wall, now.wall)
         let age = Duration.milliseconds(max(0, present.milliseconds - confirmed.at.milliseconds))
         groups[position].safeTime.learn(
-            SafeTime.Word(
+            SafeTime.Confirmation(
                 index: LogIndex(confirmed.index), moment: now.monotonic - age - Limits.clockDistance),
             handedOut: groups[position].handedOut)
     }

@@ -34,7 +34,7 @@ extension NodeState {
     }
 
     /// Checks the monitored leader. If it is silent, the calls sent to it fail.
-    mutating func lookAtLeader(of key: GroupKey) {
+    mutating func checkLeader(of key: GroupKey) {
         guard let position = position(of: key) else { return }
         groups[position].isWatched = false
         guard let node = routes.leader(of: position), node != identity.node, !groups[position].leads else { return }

@@ -34,9 +34,9 @@ struct NodeState: Sendable {
     var settlements: Settlements
     var sources: SourceCounts
     var touches: Touches
-    var requests = RequestsUnderWay()
+    var requests = PendingRequests()
     var staleReads = StaleReads()
-    var reservations = ReservationsUnderWay()
+    var reservations = PendingReservations()
     var upkeep: [Upkeep]
     var operatorUses = OperatorUses()
 
@@ -57,9 +57,9 @@ struct NodeState: Sendable {
     var persists = PersistQueue()
     var timers = DeadlineQueue<TimedWork>()
     /// Events queued for operations.
-    var events = Deque<(ConversationID, Event)>()
+    var events = Deque<(OperationID, Event)>()
     /// New operations, which are registered after the current event.
-    var beginning: [(ConversationID, any Conversation)] = []
+    var beginning: [(OperationID, any Operation)] = []
     var queries: [QueryID: AskedQuery] = [:]
     var effects: [Effect] = []
 
@@ -67,18 +67,18 @@ struct NodeState: Sendable {
     /// Random words for operations. Refilled before each event.
     var entropy = Entropy()
     /// The operation that is running.
-    var current = ConversationID(rawValue: 0)
+    var current = OperationID(rawValue: 0)
     /// The groups that need a flush, in order.
     var touched: [Int] = []
     /// Recoveries of shards that wait for the founding.
-    var awaitingRegistry: [ConversationID] = []
+    var awaitingRegistry: [OperationID] = []
     /// Parked requests whose group now has a leader.
     var released: [ParkedRequests.Parked] = []
     var ending = Ending.none
     /// Whether new requests are refused.
     var isDraining: Bool { ending == .draining }
 
-    private var lastConversation: UInt64 = 0
+    private var lastOperation: UInt64 = 0
     private var lastQuery: UInt64 = 0
     private var lastRead: UInt64 = 0
 
@@ -112,9 +112,9 @@ struct NodeState: Sendable {
         clocks = Clocks(now, trustsItself: faults.contains(.trustOwnClock))
     }
 
-    mutating func nextConversation() -> ConversationID {
-        lastConversation += 1
-        return ConversationID(rawValue: lastConversation)
+    mutating func nextOperation() -> OperationID {
+        lastOperation += 1
+        return OperationID(rawValue: lastOperation)
     }
 
     mutating func nextQuery() -> QueryID {
@@ -129,15 +129,15 @@ struct NodeState: Sendable {
 
     /// Starts an operation after the current event.
     @discardableResult
-    mutating func start(_ conversation: any Conversation) -> ConversationID {
-        let id = nextConversation()
-        beginning.append((id, conversation))
+    mutating func start(_ operation: any Operation) -> OperationID {
+        let id = nextOperation()
+        beginning.append((id, operation))
         events.append((id, .begin))
         return id
     }
 
     /// Sends ``Event/due`` to the current operation at `due`.
-    mutating func wake(at due: Duration) { timers.add(.conversation(current), due: due) }
+    mutating func wake(at due: Duration) { timers.add(.operation(current), due: due) }
 
     mutating func raise(_ alarm: Alarm) { effects.append(.alarm(alarm)) }
 }

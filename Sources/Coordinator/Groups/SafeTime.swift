@@ -7,7 +7,7 @@ import Consensus
 /// replica, so terms and leaders do not matter here.
 package struct SafeTime: Sendable {
     /// At `moment` nothing was committed beyond `index`.
-    package struct Word: Sendable {
+    package struct Confirmation: Sendable {
         package var index: LogIndex
         /// By this node's monotonic clock.
         package var moment: Duration
@@ -21,7 +21,7 @@ package struct SafeTime: Sendable {
     private var reached: Duration?
     /// The oldest confirmation that this replica has not reached. It is not replaced by newer ones, because under load
     /// the replica would never reach the newest.
-    private var awaited: Word?
+    private var awaited: Confirmation?
 
     package init() {}
 
@@ -31,13 +31,13 @@ package struct SafeTime: Sendable {
         return max(awaited.moment, reached ?? awaited.moment)
     }
 
-    package mutating func learn(_ word: Word, handedOut: LogIndex) {
+    package mutating func learn(_ confirmation: Confirmation, handedOut: LogIndex) {
         reached = moment(handedOut: handedOut)
         if let awaited, awaited.index <= handedOut { self.awaited = nil }
-        if word.index <= handedOut {
-            reached = max(word.moment, reached ?? word.moment)
+        if confirmation.index <= handedOut {
+            reached = max(confirmation.moment, reached ?? confirmation.moment)
         } else if awaited == nil {
-            awaited = word
+            awaited = confirmation
         }
     }
 }

@@ -9,7 +9,7 @@ import HashRing
 extension NodeState {
     mutating func watchMembers() {
         timers.add(.memberWatch, due: now.monotonic + Limits.memberWatchInterval)
-        guard case .serving = groups[0].standing else { return }
+        guard case .serving = groups[0].leaderState else { return }
         // Remove one member at a time, because each authority is cross-signed by the previous one. A second successor
         // of the same authority could restore trust that the first was meant to end.
         let gone = registry.members.first(where: isGone)
@@ -84,7 +84,7 @@ extension NodeState {
 }
 
 /// Reports this node's changed addresses to the registry.
-struct AddressReport: Conversation {
+struct AddressReport: Operation {
     var delivery: DeliveryOutcome { .unknown }
 
     func advance(_ event: Event, in node: inout NodeState) -> Progress {
@@ -92,18 +92,18 @@ struct AddressReport: Conversation {
         case .begin, .due:
             guard let moved = node.unreportedMove else { return .finished }
             node.propose(.putMember(moved), step: 0)
-            return .goesOn
+            return .running
         case .registry(_, .success): return .finished
         case .registry(_, .failure):
             node.wake(at: node.now.monotonic + Limits.recoveryRetry)
-            return .goesOn
-        default: return .goesOn
+            return .running
+        default: return .running
         }
     }
 }
 
 /// Removes a member permanently, and rotates the gossip key and the authority because the member knows their keys.
-struct MemberRemoval: Conversation {
+struct MemberRemoval: Operation {
     let member: Registry.Member
 
     var delivery: DeliveryOutcome { .unknown }

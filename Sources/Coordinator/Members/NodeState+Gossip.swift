@@ -3,12 +3,12 @@ import HashRing
 import Membership
 
 extension NodeState {
-    mutating func take(_ datagram: Datagram, from address: PeerAddress) {
+    mutating func handleDatagram(_ datagram: Datagram, from address: PeerAddress) {
         guard registry.member(NodeID(rawValue: datagram.source.rawValue)) != nil else { return }
         carryOut(gossip.membership.receive(datagram, from: address, now: now.monotonic))
     }
 
-    mutating func take(_ part: PushPull, from node: NodeID) {
+    mutating func handlePushPull(_ part: PushPull, from node: NodeID) {
         guard part.sender.id == MemberID(node) else { return }
         carryOut(gossip.membership.receive(part, now: now.monotonic))
     }

@@ -13,7 +13,7 @@ extension NodeState {
             member.node == identity.node || health(of: member.node) == .dead
                 || gossip.registryVersion(of: member.node) >= version
         }
-        guard isEverywhere || now.monotonic - since >= Limits.gossipKeyPatience else { return }
+        guard isEverywhere || now.monotonic - since >= Limits.gossipKeyTimeout else { return }
         propose(.promoteGossipKey(number), ticket: nil)
     }
 

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 /// Delivers one pair's events in batches until none is left.
-struct Delivery: Conversation {
+struct Delivery: Operation {
     let pair: OutboxPair
     private var through: UInt64 = 0
 
@@ -22,7 +22,7 @@ struct Delivery: Conversation {
             node.noteDelivered(pair, through: through)
             return deliverNext(in: &node)
         case .outcome, .answer: return rest(in: &node)
-        default: return .goesOn
+        default: return .running
         }
     }
 
@@ -42,7 +42,7 @@ struct Delivery: Conversation {
             node.ask(
                 .outbox(target: pair.target, after: channel.next - 1, limit: Limits.eventsPerDelivery), of: pair.source,
                 step: 0)
-            return .goesOn
+            return .running
         }
         return send(Array(channel.kept.prefix(Limits.eventsPerDelivery)), from: channel.next, in: &node)
     }
@@ -59,6 +59,6 @@ struct Delivery: Conversation {
             return deliverNext(in: &node)
         }
         node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, step: 1)
-        return .goesOn
+        return .running
     }
 }

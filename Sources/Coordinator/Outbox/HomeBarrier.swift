@@ -2,9 +2,9 @@ import Checks
 import HashRing
 
 /// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.
-struct HomeBarrier: Conversation {
+struct HomeBarrier: Operation {
     let home: ShardID
-    let waiter: ConversationID
+    let waiter: OperationID
 
     var delivery: DeliveryOutcome { .notApplied }
 
@@ -12,12 +12,12 @@ struct HomeBarrier: Conversation {
         switch event {
         case .begin:
             node.propose(.touch([]), to: home, step: 0)
-            return .goesOn
+            return .running
         case .outcome:
             // Continue even after a failure. The waiter's next request to the shard will report it.
             node.finishDrain(of: waiter)
             return .finished
-        default: return .goesOn
+        default: return .running
         }
     }
 }

@@ -9,7 +9,7 @@ extension NodeState {
     mutating func noteEmitted(_ emitted: [AppliedBatch.EmittedEvent], by source: ShardID) {
         guard let position = position(of: source) else { return }
         for event in emitted {
-            guard groups[position].isInOffice else { continue }
+            guard groups[position].isEstablishedLeader else { continue }
             let pair = OutboxPair(source: source, target: event.target)
             outboxes.emit(event.event, number: event.number, on: pair)
             if servesHere(source) { deliver(pair) }
@@ -31,25 +31,25 @@ extension NodeState {
 
     /// Records that the target has applied all events up to `through`.
     mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
-        var drained: [ConversationID] = []
-        var waitsForCompany = false
+        var drained: [OperationID] = []
+        var needsTimer = false
         var isFull = false
         _ = outboxes.update(pair) { channel in
             guard through >= channel.next else { return }
             channel.kept.removeFirst(Int(min(UInt64(channel.kept.count), through - channel.next + 1)))
             channel.next = through + 1
             channel.last = max(channel.last, through)
-            drained = channel.drains.filter { $0.through <= through }.map(\.conversation)
+            drained = channel.drains.filter { $0.through <= through }.map(\.operation)
             channel.drains.removeAll { $0.through <= through }
             isFull = through - channel.acknowledged >= UInt64(Limits.acknowledgedEvents)
             if !isFull, !channel.acknowledgementDue {
                 channel.acknowledgementDue = true
-                waitsForCompany = true
+                needsTimer = true
             }
         }
-        for conversation in drained { finishDrain(of: conversation) }
+        for operation in drained { finishDrain(of: operation) }
         if isFull { acknowledge(pair) }
-        if waitsForCompany { timers.add(.acknowledgement(pair), due: now.monotonic + Limits.acknowledgementDelay) }
+        if needsTimer { timers.add(.acknowledgement(pair), due: now.monotonic + Limits.acknowledgementDelay) }
     }
 
     /// Tells the source shard which events were delivered, so that it can delete them.
@@ -88,8 +88,8 @@ extension NodeState {
                 return node
             })
         for node in leaders.sorted() {
-            let ticket = Ticket(conversation: current, step: 0)
-            call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainPatience)
+            let ticket = Ticket(operation: current, step: 0)
+            call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
         }
         return leaders.count
     }
@@ -99,8 +99,8 @@ extension NodeState {
         for source in outboxes.sources[target] ?? [] {
             let pair = OutboxPair(source: source, target: target)
             guard let channel = outboxes.channel(pair), channel.next <= channel.last else { continue }
-            let conversation = current
-            _ = outboxes.update(pair) { $0.drains.append((channel.last, conversation)) }
+            let operation = current
+            _ = outboxes.update(pair) { $0.drains.append((channel.last, operation)) }
             deliver(pair)
             open += 1
         }
@@ -113,13 +113,13 @@ extension NodeState {
         return open
     }
 
-    mutating func finishDrain(of conversation: ConversationID) {
-        guard let open = outboxes.draining[conversation] else { return }
+    mutating func finishDrain(of operation: OperationID) {
+        guard let open = outboxes.draining[operation] else { return }
         if open == 1 {
-            outboxes.draining[conversation] = nil
-            events.append((conversation, .drained))
+            outboxes.draining[operation] = nil
+            events.append((operation, .drained))
         } else {
-            outboxes.draining[conversation] = open - 1
+            outboxes.draining[operation] = open - 1
         }
     }
 }

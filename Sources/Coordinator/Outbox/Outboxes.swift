@@ -24,7 +24,7 @@ struct Outboxes: Sendable {
         var isDelivering = false
         var acknowledgementDue = false
         /// The operations that wait for delivery up to a number.
-        var drains: [(through: UInt64, conversation: ConversationID)] = []
+        var drains: [(through: UInt64, operation: OperationID)] = []
 
         var isIdle: Bool { next > last && acknowledged >= last && drains.isEmpty && !isDelivering }
     }
@@ -33,7 +33,7 @@ struct Outboxes: Sendable {
     /// The sources that have undelivered events for a target, in order.
     private(set) var sources: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
-    var draining: [ConversationID: Int] = [:]
+    var draining: [OperationID: Int] = [:]
 
     func channel(_ pair: OutboxPair) -> Channel? { channels[pair] }
 
@@ -100,9 +100,9 @@ struct Outboxes: Sendable {
     }
 
     /// Drops the channels of a shard that this node no longer leads. Returns the waiters, once for each channel.
-    mutating func forget(source: ShardID) -> [ConversationID] {
+    mutating func forget(source: ShardID) -> [OperationID] {
         let dropped = pairs(of: source)
-        let waiters = dropped.flatMap { channels[$0]?.drains.map(\.conversation) ?? [] }
+        let waiters = dropped.flatMap { channels[$0]?.drains.map(\.operation) ?? [] }
         for pair in dropped { remove(pair) }
         return waiters
     }

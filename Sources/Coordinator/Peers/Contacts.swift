@@ -51,13 +51,13 @@ extension NodeState {
         if registry.version > 0 { post(.contacts(registry.contacts), to: node) }
     }
 
-    /// Accepts contacts from a newer registry. `teller` must be a member in this node's registry.
-    mutating func learn(_ contacts: Contacts, from teller: NodeID) {
-        guard contacts.version > registry.version, registry.member(teller) != nil,
+    /// Accepts contacts from a newer registry. `sender` must be a member in this node's registry.
+    mutating func learn(_ contacts: Contacts, from sender: NodeID) {
+        guard contacts.version > registry.version, registry.member(sender) != nil,
             contacts.members.count <= Limits.members,
             contacts.members.contains(where: { $0.node == identity.node })
         else { return }
-        peers.contacts[teller] = contacts
+        peers.contacts[sender] = contacts
         updatePeers()
     }
 
@@ -79,8 +79,8 @@ extension NodeState {
     /// Updates the set of links: all other members at their newest known addresses, and the nodes from contacts.
     mutating func updatePeers() {
         var known: [NodeID: KnownPeer] = [:]
-        for teller in peers.contacts.keys.sorted() {
-            for contact in peers.contacts[teller]?.members ?? [] { known[contact.node] = contact.peer }
+        for sender in peers.contacts.keys.sorted() {
+            for contact in peers.contacts[sender]?.members ?? [] { known[contact.node] = contact.peer }
         }
         for member in registry.members {
             known[member.node] = address(of: member).map { KnownPeer(address: $0, key: member.key) }

@@ -34,27 +34,27 @@ extension NodeState {
     }
 
     private func lead(_ position: Int) -> Announcement.Lead? {
-        guard case .serving(let office) = groups[position].standing else { return nil }
+        guard case .serving(let leadership) = groups[position].leaderState else { return nil }
         let summary = position == 0 ? nil : summaries[position - 1]
         return Announcement.Lead(
-            group: groups[position].key, term: office.term.rawValue, ready: summary?.ready ?? [],
+            group: groups[position].key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
             jobs: summary?.jobs ?? false, confirmed: isClockSkewed ? nil : groups[position].confirmed)
     }
 
     /// Updates the routes after this node has become the group's leader.
-    mutating func tookOffice(at position: Int, term: Term) {
+    mutating func didBecomeLeader(at position: Int, term: Term) {
         _ = routes.note(identity.node, term: term.rawValue, of: position)
         abandonCalls(to: position, butNotAt: identity.node)
         scheduleRebalancing(of: position)
     }
 
-    mutating func take(_ announcement: Announcement, from node: NodeID) {
+    mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
         clocks.note(node, wall: announcement.wall)
         now = clocks.corrected
         for lead in announcement.leads {
             guard let position = position(of: lead.group) else { continue }
             if let confirmed = lead.confirmed { learn(confirmed, told: announcement.wall, at: position) }
-            guard !groups[position].isInOffice else { continue }
+            guard !groups[position].isEstablishedLeader else { continue }
             noteLeader(node, term: lead.term, of: position)
             guard routes.leader(of: position) == node, case .shard(let shard) = lead.group else { continue }
             noteReadiness(lead.ready, of: shard)

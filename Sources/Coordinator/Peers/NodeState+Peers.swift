@@ -34,21 +34,21 @@ extension NodeState {
 
     // MARK: Receiving
 
-    mutating func take(_ message: PeerMessage, from node: NodeID) {
-        guard registry.member(node) != nil || registry.version == 0 else { return takeFromContact(message, node) }
+    mutating func handleMessage(_ message: PeerMessage, from node: NodeID) {
+        guard registry.member(node) != nil || registry.version == 0 else { return handleContactMessage(message, node) }
         switch message {
         case .raft(let messages): for message in messages { receive(message, from: node) }
         case .registrySnapshot(let message, let image): receiveRegistry(message, image: image, from: node)
         case .call(let id, let body): start(ServedCall(peer: node, call: id, body: body))
-        case .answer(let id, let answer): take(answer, to: id, from: node)
-        case .leading(let announcement): take(announcement, from: node)
-        case .pushPull(let part): take(part, from: node)
+        case .answer(let id, let answer): handleAnswer(answer, to: id, from: node)
+        case .leading(let announcement): handleAnnouncement(announcement, from: node)
+        case .pushPull(let part): handlePushPull(part, from: node)
         case .contacts(let contacts): learn(contacts, from: node)
         }
     }
 
     /// Handles a message from a node that is known only from contacts. It may only replicate the registry.
-    private mutating func takeFromContact(_ message: PeerMessage, _ node: NodeID) {
+    private mutating func handleContactMessage(_ message: PeerMessage, _ node: NodeID) {
         guard peers.dialed[node] != nil else { return }
         switch message {
         case .raft(let messages):
@@ -117,7 +117,7 @@ extension NodeState {
     }
 
     /// Campaigns if the group still has no leader.
-    mutating func succeed(_ key: GroupKey) {
+    mutating func campaignIfLeaderless(_ key: GroupKey) {
         guard let position = position(of: key), let raft = groups[position].raft, raft.leaderID == nil,
             raft.status.role == .follower, !isClockSkewed
         else { return }
@@ -137,7 +137,7 @@ extension NodeState {
             }
             return
         }
-        confirmOffice(at: position)
+        confirmLeadership(at: position)
         groups[position].raft?.tick(now: now.monotonic)
         noteSilence(at: position)
         touch(position)

@@ -11,22 +11,24 @@ extension NodeState {
     }
 
     /// Wakes the next long poll, after a woken one could not use the available work.
-    mutating func passOn(_ service: ServiceName) { wakeWaiting(for: service, count: 1) }
+    mutating func wakeNextWaiter(_ service: ServiceName) { wakeWaiting(for: service, count: 1) }
 
     private mutating func wakeWaiting(for service: ServiceName, count: Int) {
-        for conversation in readiness.takeWaiting(for: service, count: count) { events.append((conversation, .ready)) }
+        for operation in readiness.takeWaiting(for: service, count: count) { events.append((operation, .ready)) }
     }
 
     /// The shards that may have work in that lane, in a random order that nothing a client sends can influence.
-    mutating func shuffledShards(of service: ServiceName, lane: Lane, without barren: Set<Barren>) -> [ShardID] {
+    mutating func shuffledShards(of service: ServiceName, lane: Lane, without exhaustedShards: Set<ExhaustedShard>)
+        -> [ShardID]
+    {
         let shards = readiness.shards(of: service, lane: lane)
-            .filter { serves($0) && !barren.contains(Barren(shard: $0, lane: lane)) }
+            .filter { serves($0) && !exhaustedShards.contains(ExhaustedShard(shard: $0, lane: lane)) }
         return entropy.permutation(of: shards)
     }
 }
 
 /// A shard's lane in which a request found no bucket, regardless of the hints.
-struct Barren: Hashable, Sendable {
+struct ExhaustedShard: Hashable, Sendable {
     let shard: ShardID
     let lane: Lane
 }

@@ -67,16 +67,16 @@ struct Readiness: Sendable {
 
     // MARK: Waiting
 
-    mutating func wait(_ conversation: ConversationID, for service: ServiceName, triedIn round: UInt64) -> Bool {
+    mutating func wait(_ operation: OperationID, for service: ServiceName, triedIn round: UInt64) -> Bool {
         guard waiters < Limits.longPolls else { return false }
         waiters += 1
-        waiting[service, default: Waiters()].insert(conversation, triedIn: round)
+        waiting[service, default: Waiters()].insert(operation, triedIn: round)
         return true
     }
 
     /// Removes a long poll. Returns `false` if it had already been woken.
-    mutating func stopWaiting(_ conversation: ConversationID, for service: ServiceName) -> Bool {
-        guard let position = waiting[service]?.queue.firstIndex(where: { $0.conversation == conversation }) else {
+    mutating func stopWaiting(_ operation: OperationID, for service: ServiceName) -> Bool {
+        guard let position = waiting[service]?.queue.firstIndex(where: { $0.operation == operation }) else {
             return false
         }
         waiting[service]?.queue.remove(at: position)
@@ -90,12 +90,12 @@ struct Readiness: Sendable {
     mutating func beginRound(of service: ServiceName) { waiting[service, default: Waiters()].round += 1 }
 
     /// Removes and returns up to `count` long polls that have not tried in this round, oldest first.
-    mutating func takeWaiting(for service: ServiceName, count: Int) -> [ConversationID] {
+    mutating func takeWaiting(for service: ServiceName, count: Int) -> [OperationID] {
         guard var waiters = waiting[service], !waiters.queue.isEmpty else { return [] }
-        var taken: [ConversationID] = []
+        var taken: [OperationID] = []
         while taken.count < count, let first = waiters.queue.first, first.tried < waiters.round {
             waiters.queue.removeFirst()
-            taken.append(first.conversation)
+            taken.append(first.operation)
         }
         waiting[service] = waiters
         self.waiters -= taken.count
@@ -104,13 +104,13 @@ struct Readiness: Sendable {
 
     /// The long polls of one service, ordered by the round of their last attempt.
     struct Waiters: Sendable {
-        var queue = Deque<(conversation: ConversationID, tried: UInt64)>()
+        var queue = Deque<(operation: OperationID, tried: UInt64)>()
         var round: UInt64 = 1
 
-        mutating func insert(_ conversation: ConversationID, triedIn round: UInt64) {
+        mutating func insert(_ operation: OperationID, triedIn round: UInt64) {
             var position = queue.endIndex
             while position > queue.startIndex, queue[position - 1].tried > round { position -= 1 }
-            queue.insert((conversation, round), at: position)
+            queue.insert((operation, round), at: position)
         }
     }
 }

@@ -17,7 +17,7 @@ extension NodeState {
             return
         }
         rebalancing[position].timer = nil
-        guard case .serving = groups[position].standing, ending == .none else { return }
+        guard case .serving = groups[position].leaderState, ending == .none else { return }
         let step = nextStep(at: position)
         take(step, at: position)
         scheduleRebalancing(of: position, soon: step != .rest)
@@ -40,7 +40,7 @@ extension NodeState {
         var reachable = Set(peers.nodes.filter { !gossip.hasLeft($0) })
         reachable.insert(identity.node)
         let lastTransfer = rebalancing[position].lastTransfer
-        let tookOffice = groups[position].standing.office?.since
+        let leaderSince = groups[position].leaderState.leadership?.since
         var plan = RebalancingPlan(
             target: target, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
             configuration: status.configuration, followers: status.followers, committed: status.commit,
@@ -51,8 +51,8 @@ extension NodeState {
             skewed: reachable.filter(clocks.isSkewed),
             mayCopy: key == .registry || copiesUnderWay < Limits.copiesAtOnce,
             mayTransfer: !isClockSkewed
-                && lastTransfer.map { now.monotonic - $0 >= Limits.transferRest } ?? true
-                && tookOffice.map { now.monotonic - $0 >= Limits.officeRest } ?? true)
+                && lastTransfer.map { now.monotonic - $0 >= Limits.transferRetry } ?? true
+                && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true)
         plan.awaitsLearners = !faults.contains(.promoteEarly)
         return plan
     }
@@ -60,7 +60,7 @@ extension NodeState {
     /// The number of shards led here in which a future voter is catching up.
     private var copiesUnderWay: Int {
         groups.indices.dropFirst().count { position in
-            guard groups[position].isInOffice, let raft = groups[position].raft else { return false }
+            guard groups[position].isEstablishedLeader, let raft = groups[position].raft else { return false }
             let status = raft.status
             let voters = ring.target(of: groups[position].key).voters
             return status.followers.contains { follower in
@@ -100,7 +100,7 @@ extension NodeState {
 }
 
 /// Adds or removes one of a group's replicas in the registry.
-struct ReplicaRegistration: Conversation {
+struct ReplicaRegistration: Operation {
     let position: Int
     let command: RegistryCommand
 
@@ -110,12 +110,12 @@ struct ReplicaRegistration: Conversation {
         switch event {
         case .begin:
             node.propose(command, step: 0)
-            return .goesOn
+            return .running
         case .registry:
             node.rebalancing[position].isAsking = false
             node.scheduleRebalancing(of: position, soon: true)
             return .finished
-        default: return .goesOn
+        default: return .running
         }
     }
 }

@@ -117,8 +117,8 @@ struct RebalancingPlan: Sendable {
     private var nextLeader: RebalancingStep {
         guard let leader = target.leader, leader != own, mayTransfer, reachable.contains(leader),
             !skewed.contains(leader), let replica = replica(on: leader), configuration.voters.contains(replica),
-            let standing = follower(replica), standing.isActive,
-            standing.match.rawValue + Limits.transferLag >= committed.rawValue
+            let progress = follower(replica), progress.isActive,
+            progress.match.rawValue + Limits.transferLag >= committed.rawValue
         else { return .rest }
         return .transfer(to: replica)
     }

@@ -4,13 +4,13 @@ import HashRing
 
 /// The first steps of a new leader of group 0: it commits the founding registry if there is none, or its own addresses
 /// if they changed.
-struct RegistryRecovery: Conversation {
+struct RegistryRecovery: Operation {
     let term: Term
 
     var delivery: DeliveryOutcome { .unknown }
 
     func advance(_ event: Event, in node: inout NodeState) -> Progress {
-        guard node.isInOffice(.registry, term: term) else { return .finished }
+        guard node.isEstablishedLeader(.registry, term: term) else { return .finished }
         switch event {
         case .begin, .due:
             if node.registry.version == 0 {
@@ -23,12 +23,12 @@ struct RegistryRecovery: Conversation {
             } else {
                 return serve(in: &node)
             }
-            return .goesOn
+            return .running
         case .registry(_, .success): return serve(in: &node)
         case .registry(_, .failure):
             node.wake(at: node.now.monotonic + Limits.recoveryRetry)
-            return .goesOn
-        default: return .goesOn
+            return .running
+        default: return .running
         }
     }
 

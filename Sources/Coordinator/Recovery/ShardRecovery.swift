@@ -4,7 +4,7 @@ import HashRing
 
 /// The steps of a shard's new leader before it serves. It proposes the registry's configuration, which also reports all
 /// live leases for the expiry timers. Then it resumes undecided slots, unregistrations, jobs and outbox deliveries.
-struct ShardRecovery: Conversation {
+struct ShardRecovery: Operation {
     let shard: ShardID
     let term: Term
 
@@ -21,12 +21,12 @@ struct ShardRecovery: Conversation {
     var delivery: DeliveryOutcome { .unknown }
 
     mutating func advance(_ event: Event, in node: inout NodeState) -> Progress {
-        guard node.isInOffice(.shard(shard), term: term) else { return .finished }
+        guard node.isEstablishedLeader(.shard(shard), term: term) else { return .finished }
         switch event {
         case .begin, .due, .ready:
             guard node.registry.version > 0 else {
                 node.awaitingRegistry.append(node.current)
-                return .goesOn
+                return .running
             }
             node.propose(.configure(node.registry.domain), to: shard, step: Step.configure)
         case .outcome(_, .success): node.ask(.openWork, of: shard, step: Step.openWork)
@@ -36,7 +36,7 @@ struct ShardRecovery: Conversation {
         case .outcome, .answer: node.wake(at: node.now.monotonic + Limits.recoveryRetry)
         default: break
         }
-        return .goesOn
+        return .running
     }
 
     private func takeUp(_ work: OpenWork, in node: inout NodeState) {
@@ -45,7 +45,7 @@ struct ShardRecovery: Conversation {
         node.resumeOutbox(of: shard, heads: work.outbox)
         node.sources.begin(shard, with: work.sources)
         node.serve(.shard(shard))
-        node.lookAfter(shard)
+        node.scheduleUpkeep(shard)
         if let summary = node.summaries[shard.index] { node.noteReadiness(summary.ready, of: shard) }
     }
 }

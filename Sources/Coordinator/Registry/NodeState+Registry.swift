@@ -32,7 +32,7 @@ extension NodeState {
         guard replicated.version >= registry.version else { return }
         let before = registry
         registry = replicated
-        for conversation in awaitingRegistry { events.append((conversation, .ready)) }
+        for operation in awaitingRegistry { events.append((operation, .ready)) }
         awaitingRegistry = []
         if registry.settings != before.settings || before.version == 0 {
             effects.append(.settingsChanged(registry.settings))
@@ -50,7 +50,7 @@ extension NodeState {
             guard let ticket = first.ticket else { continue }
             events.append(
                 (
-                    ticket.conversation,
+                    ticket.operation,
                     .registry(ticket.step, first.index == index ? .success(outcome) : .failure(.fault))
                 ))
         }

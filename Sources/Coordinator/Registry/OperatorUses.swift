@@ -58,7 +58,7 @@ extension NodeState {
 }
 
 /// Reports an operator's use to the registry in the background.
-private struct OperatorUseReport: Conversation {
+private struct OperatorUseReport: Operation {
     let caller: Registry.Operator
 
     var delivery: DeliveryOutcome { .unknown }
@@ -66,7 +66,7 @@ private struct OperatorUseReport: Conversation {
     func advance(_ event: Event, in node: inout NodeState) -> Progress {
         if case .begin = event {
             node.propose(.noteOperatorUse(caller.name), step: 0)
-            return .goesOn
+            return .running
         }
         if case .registry(_, .failure) = event { node.operatorUses.forgetReport(of: caller.secret) }
         return .finished

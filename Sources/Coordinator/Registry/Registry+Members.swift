@@ -60,7 +60,7 @@ extension Registry {
     /// Merges a member's own description into its record. A member cannot change its state, and an invalid or taken
     /// name is ignored.
     func updated(_ known: Member, by own: Member) -> Member {
-        var member = own.standing(as: known)
+        var member = own.withClusterFields(of: known)
         let isTaken = members.contains { $0.node != known.node && $0.name == own.name }
         if isTaken || !Member.isName(own.name) { member.name = known.name }
         return member
@@ -178,7 +178,7 @@ extension Registry.Member {
     package static let longestName = 64
 
     /// This record with the cluster-controlled fields of `other`.
-    fileprivate func standing(as other: Registry.Member) -> Registry.Member {
+    fileprivate func withClusterFields(of other: Registry.Member) -> Registry.Member {
         var member = self
         member.state = other.state
         member.joined = other.joined

@@ -23,7 +23,7 @@ extension NodeState {
         forgetContacts()
         effects.append(.registryChanged(registry))
         serveAwaitedVersions()
-        for position in groups.indices where groups[position].isInOffice {
+        for position in groups.indices where groups[position].isEstablishedLeader {
             scheduleRebalancing(of: position, soon: true)
         }
     }
@@ -32,7 +32,7 @@ extension NodeState {
         guard !awaitingVersion.isEmpty else { return }
         let version = registry.version
         for awaited in awaitingVersion where awaited.version <= version {
-            events.append((awaited.ticket.conversation, .registry(awaited.ticket.step, .success(awaited.outcome))))
+            events.append((awaited.ticket.operation, .registry(awaited.ticket.step, .success(awaited.outcome))))
         }
         awaitingVersion.removeAll { $0.version <= version }
     }
@@ -41,7 +41,7 @@ extension NodeState {
     mutating func giveUpAwaitedVersions() {
         let time = now.monotonic
         for awaited in awaitingVersion where awaited.due <= time {
-            events.append((awaited.ticket.conversation, .registry(awaited.ticket.step, .failure(.deposed))))
+            events.append((awaited.ticket.operation, .registry(awaited.ticket.step, .failure(.deposed))))
         }
         awaitingVersion.removeAll { $0.due <= time }
     }
@@ -83,7 +83,7 @@ extension NodeState {
     }
 
     private mutating func drop(_ position: Int) {
-        if groups[position].standing != .following { stepDown(at: position) }
+        if groups[position].leaderState != .following { stepDown(at: position) }
         loseAwaited(at: position)
         let key = groups[position].key
         var group = HostedGroup(key)

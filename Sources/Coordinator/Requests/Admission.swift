@@ -119,16 +119,16 @@ extension NodeState {
     /// A report that needs a preview is not proposed. The operation receives the ``ReportPreview`` and proposes the
     /// rows that must be written.
     mutating func admit(_ command: Command, to shard: ShardID, step: Int) {
-        admit(command, to: shard, ticket: Ticket(conversation: current, step: step))
+        admit(command, to: shard, ticket: Ticket(operation: current, step: step))
     }
 
     mutating func admit(_ command: Command, to shard: ShardID, ticket: Ticket) {
-        guard let position = position(of: shard), groups[position].isInOffice else {
+        guard let position = position(of: shard), groups[position].isEstablishedLeader else {
             return propose(command, to: shard, ticket: ticket, admits: true)
         }
         if groups[position].inFlight >= Limits.proposalsPerGroup {
             raise(.overloaded(shard))
-            events.append((ticket.conversation, .outcome(ticket.step, .failure(.overloaded))))
+            events.append((ticket.operation, .outcome(ticket.step, .failure(.overloaded))))
         } else if let check = command.check, !callers[shard.index].covers(check) {
             groups[position].unread.append(HostedGroup.Question(body: .admission(of: command), ticket: ticket))
             touch(position)
@@ -145,20 +145,20 @@ extension NodeState {
     }
 
     /// Handles the result of an admission query; `nil` if the store failed.
-    mutating func take(_ result: QueryResult?, admitting command: Command, of asked: AskedQuery) {
+    mutating func handleAdmission(_ result: QueryResult?, admitting command: Command, of asked: AskedQuery) {
         let (shard, ticket) = (asked.shard, asked.ticket)
         guard let result else {
-            return events.append((ticket.conversation, .outcome(ticket.step, .failure(.fault))))
+            return events.append((ticket.operation, .outcome(ticket.step, .failure(.fault))))
         }
         if case .refused(let refusal) = result {
-            return events.append((ticket.conversation, .outcome(ticket.step, .success(.refused(refusal)))))
+            return events.append((ticket.operation, .outcome(ticket.step, .success(.refused(refusal)))))
         }
         // Update the cache here and not in the operation, so that changes from later batches override this result.
         if case .mayReport(let preview) = result {
             let mayBeWritten = !leads(shard) || callers[shard.index].admits(preview, of: command)
             return events.append(
                 (
-                    ticket.conversation,
+                    ticket.operation,
                     mayBeWritten
                         ? .answer(ticket.step, .success(result)) : .outcome(ticket.step, .failure(.overloaded))
                 ))

@@ -13,13 +13,13 @@ extension Coordinator {
         }
         var (asked, isStale) = (request, false)
         if case .stale(let read) = request { (asked, isStale) = (read, true) }
-        guard let shard = asked.seat(in: node), let position = node.position(of: shard),
+        guard let shard = asked.ownerShard(in: node), let position = node.position(of: shard),
             !isStale || node.staleness(of: position) == nil
         else { return beginHere(id, asked, isStale: isStale) }
         switch node.route(to: position) {
         case .here: beginHere(id, asked, isStale: isStale)
         case .elsewhere(let peer) where !isForwarded:
-            node.effects.append(.redirect(id, to: peer))
+            node.effects.append(.forward(id, to: peer))
             node.watchLeader(of: position)
         case .elsewhere: refuseAtOnce(id, .elsewhere)
         case .soon: park(id, request, isForwarded, at: position)
@@ -30,7 +30,7 @@ extension Coordinator {
 
     private mutating func park(_ id: RequestID, _ request: Request, _ isForwarded: Bool, at position: Int) {
         node.parked.park(.init(id: id, request: request, isForwarded: isForwarded), at: position)
-        node.timers.add(.parkedRequest(id, position: position), due: node.now.monotonic + Limits.leaderPatience)
+        node.timers.add(.parkedRequest(id, position: position), due: node.now.monotonic + Limits.leaderWait)
     }
 
     /// Refuses a parked request whose shard got no leader in time.
@@ -68,15 +68,15 @@ extension Coordinator {
         default:
             if !beginClientCall(id, request) { beginOperatorCall(id, request) }
         }
-        if isStale, let conversation = node.requests.conversation(of: id) { node.staleReads.begin(conversation) }
+        if isStale, let operation = node.requests.operation(of: id) { node.staleReads.begin(operation) }
     }
 
     mutating func refuseAtOnce(_ id: RequestID, _ refusal: Refusal) {
         node.effects.append(.reply(id, .failure(refusal)))
     }
 
-    mutating func start(_ id: RequestID, _ conversation: any Conversation, patience: Duration = .zero) {
-        node.requests.add(id, node.start(conversation))
+    mutating func start(_ id: RequestID, _ operation: any Operation, patience: Duration = .zero) {
+        node.requests.add(id, node.start(operation))
         node.timers.add(.request(id), due: node.now.monotonic + Limits.requestTimeout + patience)
     }
 

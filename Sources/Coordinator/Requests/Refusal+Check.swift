@@ -24,5 +24,5 @@ extension Refusal {
     }
 
     /// A shard's reply has the wrong type for its command or query.
-    static let strangeAnswer = Refusal.internalError("a shard answered another question")
+    static let unexpectedReply = Refusal.internalError("a shard answered another question")
 }

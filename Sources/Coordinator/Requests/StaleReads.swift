@@ -4,19 +4,19 @@ import HashRing
 
 /// The operations that allow stale reads, each with the staleness bound of its reads so far.
 struct StaleReads: Sendable {
-    private var ages: [ConversationID: Duration] = [:]
+    private var ages: [OperationID: Duration] = [:]
 
-    mutating func begin(_ conversation: ConversationID) { ages[conversation] = .zero }
+    mutating func begin(_ operation: OperationID) { ages[operation] = .zero }
 
-    func contains(_ conversation: ConversationID) -> Bool { ages[conversation] != nil }
+    func contains(_ operation: OperationID) -> Bool { ages[operation] != nil }
 
     /// Records the staleness of one read. The maximum is kept.
-    mutating func note(_ age: Duration, for conversation: ConversationID) {
-        if let known = ages[conversation] { ages[conversation] = max(known, age) }
+    mutating func note(_ age: Duration, for operation: OperationID) {
+        if let known = ages[operation] { ages[operation] = max(known, age) }
     }
 
     /// Removes an operation and returns its bound; `nil` for a linearizable operation.
-    mutating func finish(_ conversation: ConversationID) -> Duration? { ages.removeValue(forKey: conversation) }
+    mutating func finish(_ operation: OperationID) -> Duration? { ages.removeValue(forKey: operation) }
 }
 
 extension NodeState {
@@ -26,8 +26,8 @@ extension NodeState {
 
     /// Queries the local replica for a stale read. Returns `false` if the query must go to the leader.
     mutating func askReplica(_ query: Query, of shard: ShardID, at position: Int, ticket: Ticket) -> Bool {
-        guard staleReads.contains(ticket.conversation), let age = staleness(of: position) else { return false }
-        staleReads.note(age, for: ticket.conversation)
+        guard staleReads.contains(ticket.operation), let age = staleness(of: position) else { return false }
+        staleReads.note(age, for: ticket.operation)
         put(query, to: shard, ticket: ticket)
         return true
     }

@@ -15,7 +15,7 @@ extension ClusterView {
                 leaders: shards.count { $0.leader == member.node },
                 clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0)
         }
-        let registryMoves = survey.office(of: .registry).map {
+        let registryMoves = survey.leadership(of: .registry).map {
             Self.isAtTarget($0.configuration, .registry, leader: nil, in: node)
         }
         self.init(
@@ -23,7 +23,7 @@ extension ClusterView {
             stateVersion: Int(registry.stateVersion), members: members, shards: shards, ringVersion: node.ring.version,
             balanced: shards.allSatisfy { $0.move == nil && $0.leader != nil } && registryMoves ?? false
                 && !registry.members.contains { $0.state == .joining || $0.isLeaving },
-            healthy: shards.allSatisfy { $0.leader != nil } && survey.office(of: .registry) != nil,
+            healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil,
             underReplicated: shards.count { Self.isUnderReplicated($0, in: node) })
     }
 
@@ -53,7 +53,7 @@ extension ClusterView.Shard {
     fileprivate init(_ shard: ShardID, _ survey: ReportSurvey, in node: NodeState, withDigest: Bool) {
         let key = GroupKey.shard(shard)
         let leader = survey.leader(of: key)
-        let configuration = leader?.office.configuration
+        let configuration = leader?.leadership.configuration
         let holders = node.registry.replicas(of: key)
         // Digests are comparable only at the same index, so older ones are omitted.
         let index = withDigest ? holders.compactMap { survey.replica(of: key, on: $0.node)?.digest?.index }.max() : nil
@@ -69,16 +69,16 @@ extension ClusterView.Shard {
         self.init(
             id: shard, leader: leader?.node, term: leader?.term ?? 0,
             replicas: replicas.sorted { $0.node < $1.node }, target: node.ring.target(of: key).nodes,
-            move: leader.flatMap { ClusterView.Move(shard, $0.node, $0.office, in: node) })
+            move: leader.flatMap { ClusterView.Move(shard, $0.node, $0.leadership, in: node) })
     }
 }
 
 extension ClusterView.Move {
     /// A shard's current move, derived from its leader's configuration; `nil` if it is at its target. Steps that can
     /// proceed are reported first, so `waiting` means that only blocked steps remain.
-    fileprivate init?(_ shard: ShardID, _ leader: NodeID, _ office: NodeReport.Office, in node: NodeState) {
+    fileprivate init?(_ shard: ShardID, _ leader: NodeID, _ leadership: NodeReport.Leadership, in node: NodeState) {
         let key = GroupKey.shard(shard)
-        let configuration = office.configuration
+        let configuration = leadership.configuration
         guard !ClusterView.isAtTarget(configuration, key, leader: leader, in: node) else { return nil }
         let target = node.ring.target(of: key)
         func isReached(_ wanted: NodeID) -> Bool { wanted == node.identity.node || node.peers.isConnected(wanted) }
@@ -95,10 +95,10 @@ extension ClusterView.Move {
                 missing = missing ?? wanted
                 continue
             }
-            let match = replica.flatMap { id in office.catchingUp.first { $0.replica == id }?.match }
+            let match = replica.flatMap { id in leadership.catchingUp.first { $0.replica == id }?.match }
             self.init(
                 to: wanted, stage: replica == nil ? .adding : .copying,
-                percent: match.map { office.lastIndex == 0 ? 100 : Int($0 * 100 / office.lastIndex) })
+                percent: match.map { leadership.lastIndex == 0 ? 100 : Int($0 * 100 / leadership.lastIndex) })
             return
         }
         let successor = target.leader.flatMap { $0 == leader || node.isClockSkewed(at: $0) ? nil : $0 }

@@ -13,7 +13,7 @@ extension NodeState {
     }
 
     func route(to position: Int) -> Route {
-        if groups[position].isInOffice { return .here }
+        if groups[position].isEstablishedLeader { return .here }
         if groups[position].leads { return .soon }
         if let node = routes.leader(of: position), node != identity.node, peers.isConnected(node) {
             return .elsewhere(node)
@@ -32,13 +32,13 @@ extension NodeState {
     /// Whether the shard has a reachable leader that is not known to be recovering.
     func serves(_ shard: ShardID) -> Bool {
         guard let position = position(of: shard) else { return false }
-        if case .recovering = groups[position].standing { return false }
+        if case .recovering = groups[position].leaderState { return false }
         return reaches(position)
     }
 
     /// Whether this node leads the shard and has finished recovery.
     func servesHere(_ shard: ShardID) -> Bool {
-        guard let position = position(of: shard), case .serving = groups[position].standing else { return false }
+        guard let position = position(of: shard), case .serving = groups[position].leaderState else { return false }
         return true
     }
 

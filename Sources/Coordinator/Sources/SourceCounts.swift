@@ -156,7 +156,7 @@ extension NodeState {
     /// Sends tallies to the shard's leader. The result arrives as ``Event/room(_:)``.
     mutating func ask(_ tallies: [SourceTally], of shard: ShardID) {
         guard let position = position(of: shard) else { return events.append((current, .room(nil))) }
-        call(.sources(shard, tallies), position: position, ticket: Ticket(conversation: current, step: 0))
+        call(.sources(shard, tallies), position: position, ticket: Ticket(operation: current, step: 0))
     }
 
     /// Reserves room from this node's share while the counting leader is unavailable.
@@ -228,7 +228,7 @@ extension NodeState {
 }
 
 /// Sends tallies to the leader that counts them.
-struct SourceReport: Conversation {
+struct SourceReport: Operation {
     let shard: ShardID
     let tallies: [SourceTally]
 
@@ -244,7 +244,7 @@ struct SourceReport: Conversation {
         case .begin:
             guard node.count(tallies, at: shard) == nil else { break }
             node.ask(tallies, of: shard)
-            return .goesOn
+            return .running
         case .room(nil):
             for tally in tallies { node.note(tally) }
             return .finished

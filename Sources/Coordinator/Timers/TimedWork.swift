@@ -7,7 +7,7 @@ enum TimedWork: Hashable, Sendable {
     /// A request has timed out.
     case request(RequestID)
     /// Wake an operation.
-    case conversation(ConversationID)
+    case operation(OperationID)
     /// Send the queued `granted` commands to this home shard.
     case settlements(ShardID)
     /// Acknowledge this pair's delivered events.
@@ -43,7 +43,7 @@ enum TimedWork: Hashable, Sendable {
     /// Check the members, if this node leads the registry.
     case memberWatch
     /// The wait for proposals from an ended leadership has timed out.
-    case fate(GroupKey)
+    case proposalOutcome(GroupKey)
     /// Check whether the group's remote leader is silent.
     case watch(GroupKey)
     /// Continue the leadership transfers of a shutdown.

@@ -9,12 +9,12 @@ struct Upkeep: Sendable {
     var lastPurge: Duration?
     var purgeTimer: Duration?
     /// Requests that wait for the shard's jobs to end.
-    var awaitingJobs: [ConversationID] = []
+    var awaitingJobs: [OperationID] = []
 }
 
 extension NodeState {
     /// Starts the jobs and purges that the shard's summary calls for.
-    mutating func lookAfter(_ shard: ShardID) {
+    mutating func scheduleUpkeep(_ shard: ShardID) {
         guard let summary = summaries[shard.index] else { return }
         if summary.jobs { stepJobs(of: shard) } else { finishJobs(of: shard) }
         if let due = summary.nextPurge { schedulePurge(of: shard, due: due) }
@@ -28,7 +28,7 @@ extension NodeState {
 
     mutating func finishJobs(of shard: ShardID) {
         guard !upkeep[shard.index].awaitingJobs.isEmpty else { return }
-        for conversation in upkeep[shard.index].awaitingJobs { events.append((conversation, .ready)) }
+        for operation in upkeep[shard.index].awaitingJobs { events.append((operation, .ready)) }
         upkeep[shard.index].awaitingJobs = []
     }
 
@@ -53,7 +53,7 @@ extension NodeState {
 }
 
 /// Steps a shard's durable jobs until none is left.
-struct JobDriving: Conversation {
+struct JobDriving: Operation {
     let shard: ShardID
 
     init(shard: ShardID) { self.shard = shard }
@@ -64,7 +64,7 @@ struct JobDriving: Conversation {
         switch event {
         case .begin, .outcome(_, .success(.jobStep(more: true))):
             node.propose(.jobStep, to: shard, step: 0)
-            return .goesOn
+            return .running
         case .outcome(_, .failure):
             node.upkeep[shard.index].isStepping = false
             node.timers.add(.job(shard), due: node.now.monotonic + Limits.recoveryRetry)
@@ -72,7 +72,7 @@ struct JobDriving: Conversation {
         case .outcome:
             node.upkeep[shard.index].isStepping = false
             return .finished
-        default: return .goesOn
+        default: return .running
         }
     }
 }

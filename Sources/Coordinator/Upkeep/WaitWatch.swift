@@ -4,7 +4,7 @@ import HashRing
 
 /// Checks once a minute for tasks that have waited longer than `maxWaitSeconds` (N8), and raises an alarm per service.
 /// Runs on the registry's leader. It only reads, so an idle cluster writes nothing.
-struct WaitWatch: Conversation {
+struct WaitWatch: Operation {
     let term: Term
     private var totals = ShardStatistics()
     private var outstanding = 0
@@ -17,7 +17,7 @@ struct WaitWatch: Conversation {
         switch event {
         case .begin: node.wake(at: node.now.monotonic + Limits.waitWatch)
         case .due:
-            guard node.isInOffice(.registry, term: term) else { return .finished }
+            guard node.isEstablishedLeader(.registry, term: term) else { return .finished }
             node.wake(at: node.now.monotonic + Limits.waitWatch)
             if outstanding == 0 { look(in: &node) }
         case .answer(_, let result):
@@ -26,7 +26,7 @@ struct WaitWatch: Conversation {
             if outstanding == 0 { judge(in: &node) }
         default: break
         }
-        return .goesOn
+        return .running
     }
 
     /// Asks each shard once, however many services there are.

@@ -134,7 +134,7 @@ package actor CoordinatorHost: RequestPerforming {
                     post(.answered(id, nil))
                 }
             case .reply(let id, let answer): waiting.removeValue(forKey: id)?.resume(returning: .answered(answer))
-            case .redirect(let id, let node):
+            case .forward(let id, let node):
                 waiting.removeValue(forKey: id)?.resume(returning: .elsewhere(node.description))
             case .settingsChanged(let settings): observer.settingsChanged(settings)
             case .alarm(let alarm):

@@ -65,7 +65,7 @@ struct RecoveryTests {
             if group.group.rawValue == 1 {
                 let name = try #require(ScreenName("lastEntry"))
                 let entry = CommandEnvelope(
-                    stamp: Timestamp(milliseconds: 1), draw: Draw(rawValue: 1),
+                    stamp: Timestamp(milliseconds: 1), seed: RandomSeed(rawValue: 1),
                     command: .addUsers([UserReference(screenName: name)], mark: nil))
                 let last = try log.records(of: group.group, from: group.baseIndex + 1).last
                 write.records = [

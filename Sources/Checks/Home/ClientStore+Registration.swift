@@ -1,0 +1,89 @@
+extension ClientStore {
+    func register(_ id: ClientID, _ registration: Registration) throws -> Outcome {
+        if let refusal = try objection(to: registration, of: id) { return .refused(refusal) }
+        let capability = registration.capability ?? Capability()
+        context.note(.registered(id, registration.secret))
+        guard var client = try clients.find(id) else {
+            let client = HomeClient(
+                id: id, screenName: registration.screenName, secret: registration.secret, capability: capability,
+                at: context.now)
+            try clients.save(client)
+            try activity.add("registered", of: id, at: context.now)
+            return .registered(client.record(at: context.now), created: true)
+        }
+        if !client.isRegistered { client.resume() }
+        client.generation += 1
+        client.screenName = registration.screenName
+        client.secret = registration.secret
+        client.capability = capability
+        client.lastRegisteredAt = context.now
+        client.lastAccessAt = context.now
+        try clients.save(client)
+        try activity.count(
+            "registered", .init(name: "again", value: .flag(true)), times: 1, of: id, at: context.now)
+        return .registered(client.record(at: context.now), created: false)
+    }
+
+    /// Why the registration is refused; `nil` if it is allowed.
+    func objection(to registration: Registration, of id: ClientID) throws -> CheckRefusal? {
+        guard let client = try clients.find(id) else { return registration.invited ? nil : .inviteRequired }
+        switch client.status {
+        case .ending: return .notFinished
+        case .reset: return nil
+        case .active, .throttled, .quarantined, .unregistered:
+            guard client.secret.matches(registration.secret) else { return .identityTaken(field: "secret") }
+            return Self.isSame(client.screenName, registration.screenName) ? nil : .identityTaken(field: "screenName")
+        }
+    }
+
+    /// Screen names are compared folded.
+    private static func isSame(_ one: String, _ other: String) -> Bool {
+        guard let one = ScreenName(one), let other = ScreenName(other) else { return one == other }
+        return one == other
+    }
+
+    func touch(_ ids: [ClientID]) throws -> Outcome {
+        for id in ids {
+            try update(id) { $0.lastAccessAt = max($0.lastAccessAt, context.now) }
+        }
+        return .done
+    }
+
+    func countFault(_ id: ClientID, _ fault: ClientFault, count: Int, lease: LeaseID?) throws -> Outcome {
+        guard try clients.find(id) != nil, count > 0 else { return .done }
+        try update(id) { client in
+            client.counters.faults[Int(fault.rawValue) - 1] += count
+            client.lastAccessAt = context.now
+        }
+        try activity.count(
+            "fault", .init(name: "fault", value: .text("\(fault)")), times: count, of: id, at: context.now, lease: lease
+        )
+        return .done
+    }
+
+    // MARK: Operators
+
+    func quarantine(_ id: ClientID, reason: String) throws -> Outcome {
+        guard let client = try clients.find(id), client.isRegistered else { return .refused(.unknownClient) }
+        try update(id) { client in
+            client.status = .quarantined
+            client.reason = reason
+            client.throttledUntil = nil
+        }
+        try activity.add(
+            "quarantined", of: id, at: context.now, details: [.init(name: "reason", value: .text(reason))])
+        return .done
+    }
+
+    func reinstate(_ id: ClientID) throws -> Outcome {
+        guard let client = try clients.find(id), client.isRegistered else { return .refused(.unknownClient) }
+        try update(id) { client in
+            client.status = .active
+            client.reason = nil
+            client.throttledUntil = nil
+            client.conduct = HomeClient.Conduct()
+        }
+        try activity.add("reinstated", of: id, at: context.now)
+        return .done
+    }
+}

@@ -1,0 +1,160 @@
+extension TaskStore {
+    /// Ends a live lease. Its bucket is closed, or becomes ready again in its old epoch if tasks remain.
+    func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
+        let service = service(of: lease.first)
+        let settings = settings(service)
+        // A mismatch alone does not exclude a client that stops half-way: it may continue the bucket later.
+        let observed = bucket.outcomes.contains { byte in
+            let outcome = PositionOutcome(byte: byte)
+            return outcome.reported && !outcome.isOutdated && (how == .done || !outcome.isMismatched)
+        }
+        let left = bucket.waiting
+        queues.count(service) {
+            $0.leased -= left
+            $0.bucketed += left
+        }
+        countAttempt(of: lease, how, left: left, &bucket)
+        try raiseMarked(&bucket)
+        if bucket.attempts >= settings.maxAttempts {
+            fail(&bucket, .attempts)
+        } else if bucket.apart == nil, bucket.waiting > 0, isToSetApart(bucket, settings) {
+            bucket.apart = now
+            bucket.unproven = 0
+        }
+        for position in bucket.outcomes.indices where bucket[position].reported { bucket[position].endLease() }
+        if observed {
+            bucket.observed = true
+            try exclusions.add(lease.client, bucket.first, bucket.count, until: Exclusions.forEver)
+        }
+        switch how {
+        case .givenBack, .releasedByReport, .cancelled:
+            // A client that gives a bucket back must not get the same users again at once.
+            if settings.coolDownSeconds > 0 {
+                let until = now.adding(seconds: settings.coolDownSeconds).milliseconds
+                try exclusions.add(lease.client, lease.first, lease.count, until: until)
+            }
+        case .live, .done, .expired: break
+        }
+        if bucket.waiting == 0 || context.faults.contains(.closeEarly) {
+            bucket.state = .closed
+            try exclusions.bucketClosed(bucket)
+        } else {
+            bucket.state = .ready
+            offer(bucket)
+        }
+        try buckets.save(bucket)
+        lease.state = how
+        lease.ended = now
+        try leases.save(lease)
+        context.note(.leaseEnded(lease.id))
+        if bucket.state == .closed { remembered.forget(bucket.first) }
+        let ending: OutboxEvent.Ending = how == .done ? .done : .released
+        try channels.emit(
+            .leaseEnded(
+                client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.users, at: now),
+            to: lease.home)
+    }
+
+    /// Updates the bucket's attempt counters for an ended lease.
+    ///
+    /// Only an expiry under a proven client is an attempt. Giving back is not: otherwise a few throwaway clients could
+    /// use up every user's attempts in seconds.
+    private func countAttempt(of lease: Lease, _ how: Lease.State, left: Int, _ bucket: inout Bucket) {
+        switch how {
+        case .live: break
+        case .done: if left > 0 { bucket.rounds += 1 }
+        case .expired: if lease.isProven { bucket.attempts += 1 } else { bucket.unproven += 1 }
+        case .givenBack, .releasedByReport, .cancelled:
+            if lease.isProven {
+                bucket.returned += 1
+            } else if bucket.apart != nil {
+                bucket.unproven += 1
+            }
+        }
+    }
+
+    /// Whether a bucket's users must be leased one by one. Any of these is enough:
+    /// - Only account mismatches remain.
+    /// - Unproven clients let the bucket expire too often.
+    /// - Repeated reports produced no verdict.
+    /// - Proven clients gave it back too often, and it is older than `maxWaitSeconds`.
+    private func isToSetApart(_ bucket: Bucket, _ settings: ServiceSettings) -> Bool {
+        bucket.outcomes.allSatisfy { !PositionOutcome(byte: $0).isWaiting || PositionOutcome(byte: $0).isMismatched }
+            || bucket.unproven >= settings.maxAttempts || bucket.rounds >= bucket.redundancy + settings.maxAttempts
+            || bucket.returned >= settings.maxAttempts
+                && bucket.formed.adding(seconds: settings.maxWaitSeconds) <= now
+    }
+
+    /// Users that were marked urgent while they were leased go to the urgent lane now.
+    private func raiseMarked(_ bucket: inout Bucket) throws {
+        let raised = bucket.outcomes.indices.filter { bucket[$0].raised && bucket[$0].isWaiting }
+        guard !raised.isEmpty else { return }
+        for position in bucket.outcomes.indices where bucket[position].raised && !bucket[position].isWaiting {
+            bucket[position].raised = false
+        }
+        let service = service(of: bucket.first)
+        let entries = try bucketUsers(bucket).entries
+        for position in raised {
+            guard let user = try users.find(uid: entries[position].uid) else { continue }
+            bucket[position] = .moved
+            try appendUrgent(user, service)
+        }
+        queues.count(service) {
+            $0.bucketed -= raised.count
+            $0.pending += raised.count
+        }
+    }
+
+    /// Fails all waiting positions. They stay failed until they are rechecked.
+    private func fail(_ bucket: inout Bucket, _ failure: TaskFailure) {
+        let waiting = bucket.waiting
+        guard waiting > 0 else { return }
+        for position in bucket.outcomes.indices where bucket[position].isWaiting {
+            bucket[position] = .failed(bucket[position].isMismatched ? .accountMismatch : failure)
+        }
+        queues.count(service(of: bucket.first)) {
+            $0.bucketed -= waiting
+            $0.failed += waiting
+        }
+    }
+
+    // MARK: Users that are leased one by one
+
+    /// Adds a bucket to the index of grantable buckets, or updates its entry.
+    func offer(_ bucket: Bucket) {
+        if bucket.apart == nil {
+            ready[bucket.queue, default: ReadyBuckets()].put(bucket)
+        } else {
+            apart[bucket.queue, default: ReadyBuckets()].put(bucket)
+        }
+    }
+
+    /// Removes a bucket from the index of grantable buckets.
+    func withdraw(_ bucket: Bucket) {
+        if bucket.apart == nil { ready[bucket.queue]?.remove(bucket) } else { apart[bucket.queue]?.remove(bucket) }
+    }
+
+    /// When the next bucket that was set apart reaches `maxWaitSeconds`. O(buckets set apart).
+    var nextGivingUp: Timestamp? {
+        queues.all.compactMap { queue in
+            guard let service = context.service(queue.service), service.state == .active else { return nil }
+            return apart[queue.id]?.firstApart?.adding(seconds: service.settings.maxWaitSeconds)
+        }.min()
+    }
+
+    /// Fails a bounded number of users that were set apart and got no verdict within `maxWaitSeconds`. Skips services
+    /// that are not active.
+    func giveUpApart() throws {
+        for queue in queues.all {
+            guard let service = context.service(queue.service), service.state == .active else { continue }
+            let due = now.adding(seconds: -service.settings.maxWaitSeconds)
+            let entries = (apart[queue.id]?.entries ?? []).filter { $0.apart.map { $0 <= due } ?? false }
+            for entry in entries.prefix(Limits.purgeRows) {
+                guard var bucket = try buckets.bucket(at: entry.first) else { continue }
+                fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)
+                try readyChanged(&bucket)
+                remembered.forget(bucket.first)
+            }
+        }
+    }
+}

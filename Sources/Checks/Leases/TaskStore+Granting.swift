@@ -1,0 +1,118 @@
+extension TaskStore {
+    /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.
+    func grant(_ order: GrantOrder) throws -> Outcome {
+        if let lease = try leases.find(order.lease) {
+            return .granted(try record(lease, asGranted: lease.state != .live))
+        }
+        if try refusals.contains(order.lease) { return .nothingToGrant }
+        guard now <= order.notAfter, context.service(order.service)?.state == .active,
+            let queue = queues.find(Marking(service: order.service, lane: order.lane)),
+            var bucket = try choose(order, from: queue)
+        else {
+            try refusals.add(order.lease, .none, at: max(now, order.notAfter))
+            return .nothingToGrant
+        }
+        let isGrantedAgain =
+            context.faults.contains(.grantTwice) && bucket.waiting > 0 && leases.live(on: bucket.first) == nil
+        if !isGrantedAgain { withdraw(bucket) }
+        bucket.state = .leased
+        try buckets.save(bucket)
+        let waiting = bucket.waiting
+        queues.count(order.service) {
+            $0.bucketed -= waiting
+            $0.leased += waiting
+        }
+        totals.leasesGranted += 1
+        context.note(.granted(order.lease, order.client, order.secret, users: waiting))
+        let settings = settings(order.service)
+        let positions = bucket.outcomes.map { PositionOutcome(byte: $0).isWaiting ? UInt8(1) : 0 }
+        let lease = try leases.add(
+            Lease(
+                number: 0, id: order.lease, first: bucket.first, count: bucket.count, client: order.client,
+                secret: order.secret, home: order.home, slot: order.slot, granted: now,
+                deadline: now.adding(seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds)), state: .live,
+                attempt: bucket.attempts + 1, users: waiting, reported: false,
+                positions: waiting == bucket.count ? nil : positions, isProven: order.isProven))
+        return .granted(try record(lease, bucket: bucket))
+    }
+
+    /// Picks a random bucket from the oldest epoch that has one for this client, or else forms a new bucket. Users that
+    /// were set apart come first for proven clients and last for others.
+    private func choose(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
+        if order.isProven, let bucket = try chooseApart(order, from: queue) { return bucket }
+        let allowance = max(1, order.allowance)
+        if let bucket = try chooseReady(order, from: queue, allowance) { return bucket }
+        if let bucket = try chooseFormed(order, from: queue, allowance) { return bucket }
+        return order.isProven ? nil : try chooseApart(order, from: queue)
+    }
+
+    private func chooseFormed(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {
+        let size = min(settings(order.service).bucketSize, allowance)
+        for _ in 0..<Limits.formingAttempts {
+            guard let bucket = try form(queue, size: size, for: order.client) else { return nil }
+            if !exclusions.excludes(order.client, bucket.first, bucket.count, at: now) { return bucket }
+        }
+        return nil
+    }
+
+    private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {
+        guard
+            let entry = ready[queue]?.choose(
+                allowance: allowance, seed: context.choice,
+                excluded: { exclusions.excludes(order.client, $0.first, $0.count, at: now) }),
+            let bucket = try buckets.bucket(at: entry.first)
+        else { return nil }
+        return entry.waiting <= allowance ? bucket : try split(bucket, keeping: allowance)
+    }
+
+    /// Picks a single user that was set apart.
+    private func chooseApart(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
+        let leaseSeconds = settings(order.service).leaseSeconds
+        guard
+            let entry = apart[queue]?.choose(
+                allowance: 1, seed: context.choice,
+                excluded: {
+                    !order.isProven && isReserved($0, leaseSeconds: leaseSeconds)
+                        || exclusions.excludes(order.client, $0.first, $0.count, at: now)
+                }),
+            let bucket = try buckets.bucket(at: entry.first)
+        else { return nil }
+        return entry.waiting <= 1 ? bucket : try split(bucket, keeping: 1)
+    }
+
+    /// Whether users that were set apart are still reserved for proven clients. The reservation lasts one lease
+    /// duration and doubles each time an unproven client fails to report. So unproven clients cannot hold a user until
+    /// it fails.
+    private func isReserved(_ entry: ReadyBuckets.Entry, leaseSeconds: Int) -> Bool {
+        guard let apart = entry.apart else { return false }
+        return now < apart.adding(seconds: leaseSeconds << min(entry.unproven, 16))
+    }
+
+    /// Splits a bucket after its `count`-th waiting position and returns the front. The rest stays ready in its epoch.
+    private func split(_ bucket: Bucket, keeping count: Int) throws -> Bucket {
+        var cut = 0
+        var seen = 0
+        while seen < count {
+            if bucket[cut].isWaiting { seen += 1 }
+            cut += 1
+        }
+        var front = bucket
+        front.outcomes = Array(bucket.outcomes[..<cut])
+        var rest = bucket
+        rest.first = bucket.first.advanced(by: cut)
+        rest.outcomes = Array(bucket.outcomes[cut...])
+        rest.uid = bucket.uid == 0 ? 0 : bucket.uid + Int64(cut)
+        remembered.forget(bucket.first)
+        try buckets.saveShortened(front)
+        try buckets.add(rest)
+        if bucket.observed || bucket.waiting < bucket.count { try observations.split(bucket.first, at: cut) }
+        if bucket.observed {
+            for (client, until) in exclusions.excluded(from: rest.first, rest.count, at: now)
+            where until == Exclusions.forEver {
+                try exclusions.add(client, rest.first, rest.count, until: until)
+            }
+        }
+        offer(rest)
+        return front
+    }
+}

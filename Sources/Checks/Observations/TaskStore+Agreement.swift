@@ -1,0 +1,75 @@
+import HashRing
+
+/// One client's result for one user, with its lease.
+struct Observation {
+    var client: ClientID
+    var lease: LeaseID
+    var home: ShardID
+    var at: Timestamp
+    var row: ObservationRows.Row
+}
+
+extension TaskStore {
+    /// The rows reported under a lease, by position. Works even if its bucket was split since.
+    func rows(of lease: Lease) throws -> [Int: ObservationRows.Row] {
+        var rows: [Int: ObservationRows.Row] = [:]
+        for record in try observations.records(of: lease.first, count: lease.count) where record.lease == lease.number {
+            let start = Int(record.bucket.rawValue - lease.first.rawValue)
+            for row in record.rows { rows[start + row.position] = row }
+        }
+        return rows
+    }
+
+    /// All observations of a bucket by position, oldest first.
+    func loadObservations(of bucket: TaskKey) throws -> [Int: [Observation]] {
+        var said: [Int: [Observation]] = [:]
+        for record in try observations.records(of: bucket) {
+            guard let lease = try leases.find(number: record.lease) else { continue }
+            for row in record.rows {
+                said[row.position, default: []].append(
+                    Observation(client: lease.client, lease: lease.id, home: lease.home, at: record.at, row: row))
+            }
+        }
+        return said
+    }
+
+    /// All observations of a task and of the tasks that it was moved from, oldest first.
+    func loadObservations(of key: TaskKey) throws -> [Observation] {
+        var said: [Observation] = []
+        var next: TaskKey? = key
+        while let key = next {
+            if let (bucket, position) = try status(of: key).bucket {
+                said.insert(contentsOf: try loadObservations(of: bucket.first)[position] ?? [], at: 0)
+            }
+            next = try latest(from: tasks.task(key)?.previous, service: service(of: key))
+            if let earlier = next, try status(of: earlier).outcome != .moved { next = nil }
+        }
+        return said
+    }
+
+    /// Whether `row` completes a verdict: enough distinct clients agree. Conditional results do not count (N14).
+    func agrees(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws -> Bool {
+        let key = report.bucket.first.advanced(by: row.position)
+        if report.said == nil { report.said = try loadObservations(of: report.bucket.first) }
+        let earlier =
+            report.bucket.hasEarlier ? try loadObservations(of: key) : report.said?[row.position] ?? []
+        guard !row.isConditional else { return false }
+        // Only each client's latest observation counts.
+        var others: [ClientID: Observation] = [:]
+        for observation in earlier where observation.client != report.lease.client {
+            others[observation.client] = observation
+        }
+        let agreeing = others.values.count { $0.row.verdict == row.verdict && !$0.row.isConditional }
+        guard agreeing + 1 >= report.bucket.redundancy else { return false }
+        if !others.isEmpty {
+            report.judged[report.lease.client, default: Judged()].judged += 1
+            report.judged[report.lease.client, default: Judged()].agreeing += 1
+            for (client, observation) in others {
+                report.judged[client, default: Judged()].judged += 1
+                if observation.row.verdict == row.verdict { report.judged[client, default: Judged()].agreeing += 1 }
+                report.homes[client] = observation.home
+            }
+        }
+        return true
+    }
+}

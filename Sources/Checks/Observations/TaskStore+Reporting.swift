@@ -1,0 +1,224 @@
+extension TaskStore {
+    /// Applies a report row by row. The lease ends when no user remains or `release` is set.
+    func report(
+        _ id: LeaseID, _ client: ClientID, _ secret: SecretHash, rows: [ReportedResult], release: Bool
+    ) throws -> Outcome {
+        switch try holding(id, client, secret) {
+        case .refused(let refusal): return .refused(refusal)
+        case .ended(let lease):
+            guard let receipt = try repeated(rows, under: lease) else { return .refused(.leaseGone) }
+            try countAgain(receipt.replayed, of: lease)
+            return .reported(receipt)
+        case .held(var lease, let held):
+            let report = try judge(rows, under: lease, held)
+            var bucket = report.bucket
+            try store(report, &lease)
+            let receipt = report.answer(release: release)
+            switch receipt.state {
+            case .done: try end(&lease, &bucket, .done)
+            case .released: try end(&lease, &bucket, .releasedByReport)
+            case .open where !report.changes.isEmpty:
+                try buckets.save(bucket)
+                try leases.save(lease)
+            case .open: break
+            }
+            try countAgain(receipt.replayed, of: lease)
+            return .reported(receipt)
+        }
+    }
+
+    /// Previews a report without changing anything.
+    func mayReport(
+        _ id: LeaseID, _ client: ClientID, _ secret: SecretHash, rows: [ReportedResult], release: Bool
+    ) throws -> QueryResult {
+        switch try holding(id, client, secret) {
+        case .refused(let refusal): return .refused(refusal)
+        case .ended(let lease):
+            guard let receipt = try repeated(rows, under: lease) else { return .refused(.leaseGone) }
+            if context.faults.contains(.countReplays) {
+                return .mayReport(
+                    ReportPreview(receipt: ReportReceipt(), rows: Array(rows.indices), isOver: false))
+            }
+            return .mayReport(ReportPreview(receipt: receipt, rows: [], isOver: true))
+        case .held(let lease, let bucket):
+            let report = try judge(rows, under: lease, bucket)
+            return .mayReport(
+                ReportPreview(
+                    receipt: report.answer(release: release), rows: report.changes.values.sorted(), isOver: false))
+        }
+    }
+
+    /// The receipt for a repeated report on a lease that its holder's results ended. Rows accepted earlier count as
+    /// `replayed`. Returns `nil`, meaning `leaseGone`, if the report has a new row or the lease ended in another way.
+    private func repeated(_ rows: [ReportedResult], under lease: Lease) throws -> ReportReceipt? {
+        guard lease.state == .done || lease.state == .releasedByReport, let bucket = try buckets.bucket(at: lease.first)
+        else { return nil }
+        let users = try users(of: lease, bucket)
+        let taken = try self.rows(of: lease)
+        var receipt = ReportReceipt()
+        receipt.state = lease.state == .done ? .done : .released
+        for (row, result) in rows.enumerated() {
+            if let position = users.position(of: result.screenName, hint: row) {
+                if taken[position] == nil, try isMismatch(result, under: lease, uid: users.entries[position].uid) {
+                    receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .accountMismatch))
+                    continue
+                }
+                guard let said = taken[position], said.agrees(with: result) else { return nil }
+                receipt.replayed += 1
+            } else if try wasDeleted(result.screenName, from: lease, users) {
+                receipt.discarded += 1
+            } else {
+                return nil
+            }
+        }
+        if lease.state == .releasedByReport {
+            receipt.remaining = users.entries.indices.count {
+                lease.holds($0) && taken[$0] == nil && users.entries[$0].user != nil
+            }
+        }
+        return receipt
+    }
+
+    /// Implements ``PlantedFault/countReplays``.
+    private func countAgain(_ replayed: Int, of lease: Lease) throws {
+        guard context.faults.contains(.countReplays), replayed > 0 else { return }
+        try channels.emit(
+            .resultsAccepted(
+                client: lease.client, counts: [VerdictCount(verdict: .dm, count: replayed)], conclusive: 0,
+                agreeing: 0, judged: 0, at: now), to: lease.home)
+    }
+
+    /// Evaluates the rows one by one without writing.
+    private func judge(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket) throws -> ReportInProgress {
+        var report = ReportInProgress(
+            lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service(of: lease.first))
+        for (row, result) in rows.enumerated() { try judge(result, row: row, &report) }
+        return report
+    }
+
+    private func judge(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
+        guard let position = report.users.position(of: result.screenName, hint: row),
+            report.lease.holds(position)
+        else {
+            if try wasDeleted(result.screenName, from: report.lease, report.users) {
+                report.receipt.discarded += 1
+            } else {
+                report.reject(row, .notInBucket)
+            }
+            return
+        }
+        // A client may correct which account it has seen.
+        let outcome = report.bucket[position]
+        let uid = report.users.entries[position].uid
+        guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated else {
+            if try report.taken(position, by: self)?.agrees(with: result) == true {
+                report.receipt.replayed += 1
+            } else {
+                let isMismatch = try isMismatch(result, under: report.lease, uid: uid)
+                report.reject(row, isMismatch ? .accountMismatch : .conflictsWithEarlier)
+            }
+            return
+        }
+        if let note = result.note, note.utf8.count > Limits.noteLength {
+            report.reject(row, .malformedRow)
+            return
+        }
+        if let stated = result.accountID, let known = report.users.entries[position].user?.accountID, stated != known,
+            !stated.isRounded(from: known)
+        {
+            // A rounded stored id is an error of the imported list and still means this account.
+            guard known.isRounded(from: stated) else {
+                if try outcome.isOpen || !isMismatch(result, under: report.lease, uid: uid) {
+                    report.changes[position] = row
+                    try judgeMismatch(stated, position, &report)
+                }
+                return report.reject(row, .accountMismatch)
+            }
+            report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
+        }
+        report.changes[position] = row
+        report.bucket[position].dismissMismatch()
+        try take(
+            ObservationRows.Row(
+                position: position, verdict: result.verdict, followsChecker: result.followsChecker,
+                checkedAt: result.checkedAt, note: result.note), &report)
+    }
+
+    /// Accepts one row. It completes a verdict, or the position waits for another client.
+    private func take(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws {
+        let position = row.position
+        report.rows.append(row)
+        report.receipt.accepted += 1
+        report.accepted[Int(row.verdict.rawValue)] += 1
+        let alone = report.bucket.redundancy <= 1 && !report.bucket.observed && !row.isConditional
+        let made = try alone || agrees(row, &report)
+        guard made else {
+            report.bucket[position].reported = true
+            if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
+            return
+        }
+        report.bucket[position] = .verdict(row.verdict)
+        report.verdicts[Int(row.verdict.rawValue)] += 1
+        if report.bucket.hasEarlier {
+            let key = report.bucket.first.advanced(by: position)
+            if let old = try verdict(from: tasks.task(key)?.previous, service: report.service) {
+                report.replaced[Int(old.rawValue)] += 1
+            }
+        }
+    }
+
+    /// Writes the accepted rows as one record, updates the counters and emits events.
+    private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
+        for found in report.accounts { try note(found, by: lease) }
+        queues.count(report.service) {
+            $0.leased -= report.failed
+            $0.failed += report.failed
+        }
+        if !report.rows.isEmpty {
+            lease.reported = true
+            let rows = report.rows.sorted { $0.position < $1.position }
+            try observations.add(bucket: lease.first, lease: lease.number, at: now, rows: rows)
+            totals.resultsAccepted += rows.count
+            if context.keepsResultHistory { totals.history.record(rows.count, at: now) }
+            let finished = report.verdicts.reduce(0, +)
+            queues.count(report.service) {
+                $0.leased -= finished
+                $0.done += finished
+                for verdict in $0.byVerdict.indices {
+                    $0.byVerdict[verdict] += report.verdicts[verdict] - report.replaced[verdict]
+                }
+            }
+            let counts = Verdict.allCases.compactMap { verdict -> VerdictCount? in
+                let count = report.accepted[Int(verdict.rawValue)]
+                return count > 0 ? VerdictCount(verdict: verdict, count: count) : nil
+            }
+            let own = report.judged[lease.client] ?? Judged()
+            try channels.emit(
+                .resultsAccepted(
+                    client: lease.client, counts: counts, conclusive: report.rows.count(where: \.isConclusive),
+                    agreeing: own.agreeing, judged: own.judged, at: now),
+                to: lease.home)
+            for client in report.judged.keys.sorted() where client != lease.client {
+                guard let other = report.judged[client], let home = report.homes[client] else { continue }
+                try channels.emit(
+                    .resultsAccepted(
+                        client: client, counts: [], conclusive: 0, agreeing: other.agreeing, judged: other.judged,
+                        at: now),
+                    to: home)
+            }
+        }
+        let unassignedRows = report.receipt.rejected.count { $0.reason == .notInBucket }
+        if unassignedRows > 0 {
+            try channels.emit(
+                .faults(client: lease.client, fault: .unassignedUser, count: unassignedRows, lease: lease.id, at: now),
+                to: lease.home)
+        }
+    }
+
+    /// Whether `name` belongs to a user of this lease that has been deleted.
+    private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
+        let gone = try tombstones.deleted(name)
+        guard !gone.isEmpty else { return false }
+        return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
+    }
+}

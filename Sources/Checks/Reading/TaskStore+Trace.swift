@@ -1,0 +1,100 @@
+extension TaskStore {
+    /// A user's events in order. They are derived from the other tables and not stored separately.
+    func trace(_ name: ScreenName, _ page: Page) throws -> QueryResult {
+        guard let user = try users.find(name) else { return .refused(.unknownUser) }
+        var events = [EventRecord(at: user.added, kind: "added")]
+        var known: Set<ServiceName> = []
+        let mismatches = try self.mismatches.all(of: user.uid)
+        for task in try chain(from: user.last).reversed() {
+            let service = service(of: task.key)
+            let again = !known.insert(service).inserted
+            events.append(
+                EventRecord(
+                    at: try tasks.arrival(of: task.key), kind: again ? "markedAgain" : "marked", service: service,
+                    details: [EventRecord.Detail(name: "lane", value: .text(lane(of: task.key).name))]))
+            if let (bucket, position) = try status(of: task.key).bucket {
+                events += try trace(task.key, in: bucket, at: position, service: service, mismatches)
+            }
+        }
+        if let correction = try self.mismatches.correction(of: user.uid) {
+            events.append(
+                EventRecord(
+                    at: correction.at, kind: "accountReplaced",
+                    details: [.init(name: "accountID", value: .text(correction.account.text))]))
+        }
+        let ordered = events.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }
+            .map(\.element)
+        return .events(try Listing(all: ordered, page))
+    }
+
+    private func trace(
+        _ key: TaskKey, in bucket: Bucket, at position: Int, service: ServiceName, _ mismatches: [AccountMismatch]
+    ) throws -> [EventRecord] {
+        var events = [EventRecord(at: bucket.formed, kind: "bucketed", service: service)]
+        let holders = try leases.leases(covering: key).filter { $0.holds(Int(key.rawValue - $0.first.rawValue)) }
+        for (number, lease) in holders.enumerated() {
+            func event(_ kind: String, _ at: Timestamp, _ details: [EventRecord.Detail] = []) -> EventRecord {
+                EventRecord(
+                    at: at, kind: kind, service: service, client: lease.client, lease: lease.id, details: details)
+            }
+            events.append(event("leased", lease.granted, [.init(name: "attempt", value: .number(lease.attempt))]))
+            if let dead = lease.dead { events.append(event("leaseDead", dead)) }
+            let said = try loadObservations(of: bucket.first)[position]?.filter { $0.lease == lease.id } ?? []
+            for observation in said {
+                var details: [EventRecord.Detail] = [.init(name: "verdict", value: .text(observation.row.verdict.name))]
+                if observation.row.followsChecker { details.append(.init(name: "followsChecker", value: .flag(true))) }
+                if let note = observation.row.note { details.append(.init(name: "note", value: .text(note))) }
+                events.append(event("reported", observation.at, details))
+            }
+            for mismatch in mismatches where mismatch.lease == lease.id {
+                let account = EventRecord.Detail(name: "accountID", value: .text(mismatch.account.text))
+                events.append(event("accountMismatch", mismatch.at, [account]))
+            }
+            // Only the last lease can have produced the verdict. After each earlier lease the user was requeued.
+            let isLast = number == holders.count - 1
+            if let ended = lease.ended, !isLast || bucket[position].verdict == nil {
+                switch lease.state {
+                case .live: break
+                case .done where isLast && bucket[position].failure != nil: break
+                case .done: events.append(event("requeued", ended))
+                case .releasedByReport, .givenBack: events.append(event("givenBack", ended))
+                case .cancelled: events.append(event("leaseCancelled", ended))
+                case .expired: events.append(event("leaseExpired", ended))
+                }
+            }
+        }
+        if let apart = bucket.apart, events.contains(where: { $0.at >= apart }) {
+            events.append(EventRecord(at: apart, kind: "setApart", service: service))
+        }
+        if let failure = bucket[position].failure, let last = events.map(\.at).max() {
+            let isAgreed = mismatches.contains { mismatch in
+                mismatches.count { $0.account == mismatch.account } >= Limits.agreeingMismatches
+            }
+            let isAtOnce = failure == .attempts || failure == .accountMismatch && isAgreed
+            let end = bucket.apart?.adding(seconds: settings(service).maxWaitSeconds)
+            events.append(
+                EventRecord(
+                    at: isAtOnce ? last : max(last, end ?? last), kind: "failed", service: service,
+                    details: [
+                        .init(name: "reason", value: .text(failure.name)),
+                        .init(name: "attempt", value: .number(bucket.attempts)),
+                    ]))
+        }
+        return events
+    }
+}
+
+extension Listing {
+    /// One page of an in-memory list. The cursor is an index.
+    init(all: [Item], _ page: Page) throws {
+        var start = 0
+        if let cursor = page.after {
+            var reader = PackedReader(cursor)
+            start = min(reader.count(), all.count)
+        }
+        let end = min(all.count, start + max(1, page.limit))
+        var writer = PackedWriter()
+        writer.count(end)
+        self.init(items: Array(all[start..<end]), next: end < all.count ? writer.bytes : nil)
+    }
+}

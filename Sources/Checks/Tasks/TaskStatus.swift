@@ -1,0 +1,68 @@
+/// The status of a task, derived from its bucket, or from its mark if it has no bucket yet.
+struct TaskStatus {
+    var key: TaskKey
+    /// The task's bucket and position; `nil` if it has no bucket yet.
+    var bucket: (bucket: Bucket, position: Int)?
+    var outcome: PositionOutcome
+
+    var state: TaskState {
+        if outcome.failure != nil { return .failed }
+        guard let bucket else { return .pending }
+        if !outcome.isWaiting { return .done }
+        return bucket.bucket.state == .leased ? .leased : .bucketed
+    }
+
+    /// Attempts that were begun.
+    var attempt: Int {
+        guard let bucket = bucket?.bucket else { return 0 }
+        return bucket.attempts + (state == .leased || state == .done ? 1 : 0)
+    }
+}
+
+extension TaskStore {
+    func status(of key: TaskKey) throws -> TaskStatus {
+        if key.number < queues[key.queue].formed, let bucket = try buckets.bucket(containing: key),
+            let position = bucket.position(of: key)
+        {
+            return TaskStatus(key: key, bucket: (bucket, position), outcome: bucket[position])
+        }
+        let outcome: PositionOutcome =
+            switch try tasks.task(key)?.mark {
+            case .moved: .moved
+            case .deleted: .deleted
+            case .waiting, nil: .waiting
+            }
+        return TaskStatus(key: key, bucket: nil, outcome: outcome)
+    }
+
+    /// The user's latest task of a service, searching backward from `key`.
+    func latest(from key: TaskKey?, service: ServiceName) throws -> TaskKey? {
+        var next = key
+        while let key = next {
+            if self.service(of: key) == service { return key }
+            next = try tasks.task(key)?.previous
+        }
+        return nil
+    }
+
+    /// All tasks of a user, newest first.
+    func chain(from key: TaskKey?) throws -> [Task] {
+        var chain: [Task] = []
+        var next = key
+        while let key = next, let task = try tasks.task(key) {
+            chain.append(task)
+            next = task.previous
+        }
+        return chain
+    }
+
+    /// The user's latest verdict for a service, searching backward from the task `previous`.
+    func verdict(from previous: TaskKey?, service: ServiceName) throws -> Verdict? {
+        var next = try latest(from: previous, service: service)
+        while let key = next {
+            if let verdict = try status(of: key).outcome.verdict { return verdict }
+            next = try latest(from: tasks.task(key)?.previous, service: service)
+        }
+        return nil
+    }
+}

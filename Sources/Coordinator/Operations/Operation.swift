@@ -1,0 +1,56 @@
+import Checks
+import HashRing
+
+/// Identifies an operation on this node. Never reused.
+struct OperationID: Hashable, Comparable, Sendable {
+    let rawValue: UInt64
+    static func < (left: OperationID, right: OperationID) -> Bool { left.rawValue < right.rawValue }
+}
+
+/// The recipient of an answer: an operation and one of its steps.
+struct Ticket: Hashable, Sendable {
+    let operation: OperationID
+    let step: Int
+    /// Whether the call came from another node. Such a call is not forwarded again; the caller gets a leader hint.
+    var isForwarded = false
+}
+
+/// A state machine that executes one request or background duty. Events advance it.
+///
+/// Operations exist only in memory. A new leader resumes unfinished work from the shard's committed state
+/// (``ShardRecovery``).
+protocol Operation: Sendable {
+    /// The outcome to report if the request times out now.
+    var delivery: DeliveryOutcome { get }
+    /// Handles one event. The first is always ``Event/begin``.
+    mutating func advance(_ event: Event, in node: inout NodeState) -> Progress
+}
+
+/// Whether an operation expects more events.
+enum Progress: Sendable { case running, finished }
+
+/// An input to an operation. The `Int` of an answer is the step number from its ``Ticket``.
+enum Event: Sendable {
+    case begin
+    /// A command was applied or has failed.
+    case outcome(Int, Result<Outcome, Loss>)
+    case answer(Int, Result<QueryResult, Loss>)
+    case registry(Int, Result<RegistryOutcome, Loss>)
+    /// How many users the client's network may be shown; `nil` if the leader that counts them is unavailable.
+    case room(Int?)
+    /// Another node's report.
+    case report(Int, NodeReport, from: NodeID)
+    /// The node that was asked for its report does not answer.
+    case silent(Int)
+    /// Pending events for a home shard have been delivered.
+    case drained
+    /// The awaited condition may hold now, for example new work for a long poll.
+    case ready
+    /// The client is being unregistered and must not get any more leases.
+    case ending
+    /// The operation's timer fired.
+    case due
+    /// The caller no longer waits. It may have retried at another node or made the opposite call. The operation
+    /// finishes what it has started and starts nothing new.
+    case abandoned
+}
