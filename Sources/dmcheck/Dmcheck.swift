@@ -32,7 +32,7 @@ struct Dmcheck: AsyncParsableCommand {
                 try command.run()
             }
         } catch {
-            Ending(of: error).leave()
+            CommandExit(of: error).leave()
         }
     }
 }

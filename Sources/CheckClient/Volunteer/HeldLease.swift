@@ -30,7 +30,7 @@ struct HeldLease: Sendable {
     /// Users not handed to the checker yet, in the bucket's order.
     var waiting: ArraySlice<UserReference>
     /// Users in the checker, by folded name.
-    var inHand: [String: UserReference] = [:]
+    var beingChecked: [String: UserReference] = [:]
     /// Results not reported yet.
     var rows: [Row] = []
     /// Results in the report that is being sent.
@@ -63,10 +63,10 @@ struct HeldLease: Sendable {
     }
 
     /// Whether no user is waiting or being checked.
-    var isChecked: Bool { waiting.isEmpty && inHand.isEmpty }
+    var isChecked: Bool { waiting.isEmpty && beingChecked.isEmpty }
 
     /// The number of users that are waiting or being checked.
-    var unchecked: Int { waiting.count + inHand.count }
+    var unchecked: Int { waiting.count + beingChecked.count }
 
     /// When to stop work on a lease that cannot be renewed: just before its deadline, in time to give back the rest.
     var endsAt: Double? {

@@ -25,7 +25,7 @@ extension Volunteer {
     /// The checker cannot judge this user, and asking again would not help.
     mutating func skip(_ screenName: String, of lease: String) {
         change(lease) { lease, _ in
-            if lease.inHand.removeValue(forKey: screenName.lowercased()) != nil { lease.unanswered += 1 }
+            if lease.beingChecked.removeValue(forKey: screenName.lowercased()) != nil { lease.unanswered += 1 }
         }
         remark(.checkerRemark("the platform does not tell who may write to \(screenName); given back"), on: lease)
     }
@@ -35,8 +35,8 @@ extension Volunteer {
         isWorkSaved = false
         var left: [UserReference] = []
         change(lease) { lease, _ in
-            left = lease.inHand.values.sorted { $0.screenName < $1.screenName }
-            lease.inHand = [:]
+            left = lease.beingChecked.values.sorted { $0.screenName < $1.screenName }
+            lease.beingChecked = [:]
             lease.run = .none(notBefore: now)
         }
         if !isPaying || failure?.mayBeCharged == false {

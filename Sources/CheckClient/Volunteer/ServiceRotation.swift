@@ -82,7 +82,7 @@ extension Volunteer {
 
     mutating func serviceListingFailed(_ error: ClientError, now: Double) {
         // An older node does not have this call.
-        guard error.isPassing else { return chooseServices(from: [], now: now) }
+        guard error.isTransient else { return chooseServices(from: [], now: now) }
         serviceListing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
         say(waitingFor: .listing, "cannot list the services: \(error)")
     }

@@ -10,7 +10,7 @@ extension Volunteer {
         switch (call, answer) {
         case (.register, .registered): registered(now: now)
         case (.listServices, .services(let offered)): chooseServices(from: offered, now: now)
-        case (.listLeases, .leases(let listed)): recollected(listed, now: now)
+        case (.listLeases, .leases(let listed)): handleLeaseList(listed, now: now)
         case (.lease, .granted(let grant)): granted(grant, now: now)
         case (.renew(let lease), .renewed(let renewal)): renewed(lease, renewal, now: now)
         case (.report(let lease, let report), .received(let receipt)):
@@ -34,13 +34,13 @@ extension Volunteer {
         case .register: registrationFailed(error, now: now)
         case .listServices: serviceListingFailed(error, now: now)
         case .listLeases:
-            recollection.failed(retryAfter: retryAfter, now: now, jitter: &jitter)
+            leaseListing.failed(retryAfter: retryAfter, now: now, jitter: &jitter)
             say(waitingFor: .listing, "cannot list the leases held: \(error)")
         case .lease: leasingFailed(error, now: now)
         case .renew(let lease): renewalFailed(lease, error, now: now)
         case .report(let lease, let report): reportFailed(lease, report, error, now: now)
         case .giveBack(let lease):
-            if error.isPassing {
+            if error.isTransient {
                 change(lease) { $0.report.failed(retryAfter: retryAfter, now: now, jitter: &$1) }
             } else {
                 remove(lease)
@@ -82,7 +82,7 @@ extension Volunteer {
         var moments: [Double] = []
         switch phase {
         case .registering: moments += [registration.readyAt].compactMap(\.self)
-        case .recollecting: moments += [recollection.readyAt, serviceListing.readyAt].compactMap(\.self)
+        case .listingLeases: moments += [leaseListing.readyAt, serviceListing.readyAt].compactMap(\.self)
         case .working: moments += workMoments(now: now)
         case .stopping(let until, _):
             moments += [until, until - Limits.lastReportSeconds] + leases.compactMap(\.report.readyAt)
@@ -117,7 +117,7 @@ extension Volunteer {
         }
         moments += runs.values
         if let reopening = budget.reopening(now: now) { moments.append(reopening) }
-        if let look = lookAtOthersAt, let ready = recollection.readyAt { moments.append(max(look, ready)) }
+        if let look = checkOtherLeasesAt, let ready = leaseListing.readyAt { moments.append(max(look, ready)) }
         return moments
     }
 }
@@ -129,7 +129,7 @@ extension ClientError {
     }
 
     /// Whether the error is transient, so that a retry may succeed.
-    package var isPassing: Bool {
+    package var isTransient: Bool {
         switch self {
         case .refused(let problem): problem.status == 429 || problem.status == 408 || problem.status >= 500
         case .unreachable, .untrusted, .malformedAnswer, .cancelled: true

@@ -17,7 +17,7 @@ extension Volunteer {
             startRun(at: place, users: count, now: now)
         }
         if runs.isEmpty, window.available(now: now) == 0, leases.contains(where: { !$0.waiting.isEmpty }) {
-            tellOfWindow(now: now)
+            announceWindowWait(now: now)
         }
     }
 
@@ -28,10 +28,10 @@ extension Volunteer {
         totals.checked += count
         let users = Array(lease.waiting.prefix(count))
         leases[place].waiting.removeFirst(count)
-        for user in users { leases[place].inHand[user.screenName.lowercased()] = user }
+        for user in users { leases[place].beingChecked[user.screenName.lowercased()] = user }
         leases[place].run = .underWay(silentSince: now, isProductive: false)
         runs[lease.id] = .infinity
-        toldWaits.subtract([.window, .dailyLimit])
+        announcedWaits.subtract([.window, .dailyLimit])
         isWorkSaved = false
         effects.append(.check(lease: lease.id, users))
     }
@@ -51,7 +51,7 @@ extension Volunteer {
         if isPaying { paid.add(result, at: now) }
         if case .stopping = phase, !isPaying { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }), leases[place].isInRun else { return }
-        guard let user = leases[place].inHand.removeValue(forKey: result.screenName.lowercased()) else {
+        guard let user = leases[place].beingChecked.removeValue(forKey: result.screenName.lowercased()) else {
             remark(.notAsked(screenName: result.screenName), on: lease)
             return
         }
@@ -59,7 +59,7 @@ extension Volunteer {
         chargedFailures = 0
         answers += 1
         hasCheckerWorked = true
-        if leases[place].inHand.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
+        if leases[place].beingChecked.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
         leases[place].run = .underWay(silentSince: now, isProductive: true)
         var result = result
         result.screenName = user.screenName
@@ -88,8 +88,8 @@ extension Volunteer {
             if let failure { say(.checkerFailed(failure)) }
             return
         }
-        let left = leases[place].inHand.values.sorted { $0.screenName < $1.screenName }
-        leases[place].inHand = [:]
+        let left = leases[place].beingChecked.values.sorted { $0.screenName < $1.screenName }
+        leases[place].beingChecked = [:]
         leases[place].run = .none(notBefore: now)
         if let failure = failure ?? (isProductive || left.isEmpty ? nil : "it ended without a single result") {
             leases[place].waiting += left
@@ -123,7 +123,7 @@ extension Volunteer {
     /// Ends work on a lease: its next report gives back what has no result.
     mutating func giveUp(at place: Int) {
         leases[place].unanswered += leases[place].unchecked
-        leases[place].inHand = [:]
+        leases[place].beingChecked = [:]
         leases[place].waiting = []
         leases[place].run = .none(notBefore: .infinity)
         abandonRun(of: leases[place].id)

@@ -4,14 +4,14 @@ extension Volunteer {
     /// Leases worth asking for: one for each worker that will soon have nothing to do.
     var wantedLeases: Int {
         guard noMoreLeases == nil else { return 0 }
-        let supplied = leases.count { !$0.waiting.isEmpty || $0.inHand.count > Limits.usersBeforeNextLease }
+        let supplied = leases.count { !$0.waiting.isEmpty || $0.beingChecked.count > Limits.usersBeforeNextLease }
         return max(0, min(configuration.workers - supplied, min(cap, configuration.workers * 2) - leases.count))
     }
 
     mutating func askForLeases(now: Double) {
         guard leasing.isReady(now), wantedLeases > 0, now >= restUntil, canAffordLease(now: now) else { return }
         guard window.available(now: now) > 0 else {
-            tellOfWindow(now: now)
+            announceWindowWait(now: now)
             return
         }
         if leaseRequest == nil {
@@ -38,17 +38,17 @@ extension Volunteer {
         for lease in new { hold(lease, now: now) }
         let isIdle = services.advance(wasGranted: !new.isEmpty)
         if !new.isEmpty {
-            toldWaits = []
+            announcedWaits = []
             say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
         } else if isIdle {
             let pause = grant.retryAfterSeconds ?? 1
             leasing.pause(pause, now: now)
-            if leases.isEmpty { tellOfNothing(grant, pause) }
+            if leases.isEmpty { announceNoGrant(grant, pause) }
         }
     }
 
     /// Explains to the user why no lease was granted.
-    private mutating func tellOfNothing(_ grant: Grant, _ pause: Double) {
+    private mutating func announceNoGrant(_ grant: Grant, _ pause: Double) {
         if pause >= Limits.shownWaitSeconds {
             say(
                 waitingFor: .cluster,
@@ -64,7 +64,7 @@ extension Volunteer {
     }
 
     /// Announces a wait for the platform's limit, unless the wait is short.
-    mutating func tellOfWindow(now: Double) {
+    mutating func announceWindowWait(now: Double) {
         let pause = window.nextMoment(now: now) - now
         guard pause >= Limits.shownWaitSeconds else { return }
         let length = VolunteerNotice.duration(window.seconds)
@@ -75,7 +75,7 @@ extension Volunteer {
     }
 
     mutating func leasingFailed(_ error: ClientError, now: Double) {
-        if case .stopping = phase, error.isPassing {
+        if case .stopping = phase, error.isTransient {
             // The outcome is unknown. If a lease was granted, it will expire.
             leasing.succeeded()
             return
@@ -88,7 +88,7 @@ extension Volunteer {
             leaseRequest = nil
             leasing.failed(retryAfter: nil, now: now, jitter: &jitter)
         default:
-            if error.isPassing {
+            if error.isTransient {
                 leasing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
                 say(waitingFor: .leasing, "no lease yet: \(error)")
             } else {
@@ -124,7 +124,7 @@ extension Volunteer {
                 lease.renewal.succeeded()
                 lease.renewable = false
             }
-        } else if error.isPassing {
+        } else if error.isTransient {
             change(lease) { $0.renewal.failed(retryAfter: error.retryAfter, now: now, jitter: &$1) }
         } else {
             lose(lease, "\(error)")

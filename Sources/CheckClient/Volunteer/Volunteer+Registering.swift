@@ -3,10 +3,10 @@ import Foundation
 extension Volunteer {
     mutating func registered(now: Double) {
         registration.succeeded()
-        toldWaits.remove(.registering)
+        announcedWaits.remove(.registering)
         say(.registered)
         guard case .registering = phase else { return }
-        phase = .recollecting
+        phase = .listingLeases
     }
 
     mutating func registrationFailed(_ error: ClientError, now: Double) {
@@ -14,7 +14,7 @@ extension Volunteer {
         let isHopeless =
             switch error {
             case .untrusted, .malformedAnswer: leases.isEmpty
-            default: !error.isPassing
+            default: !error.isTransient
             }
         if isHopeless {
             stop(.failed("cannot register: \(error)"), now: now)
@@ -29,7 +29,7 @@ extension Volunteer {
         switch call {
         case .lease: leasing.pause(0, now: now)
         case .listServices: serviceListing.pause(0, now: now)
-        case .listLeases: recollection.pause(0, now: now)
+        case .listLeases: leaseListing.pause(0, now: now)
         case .renew(let lease): change(lease) { lease, _ in lease.renewal.pause(0, now: now) }
         case .report(let lease, _), .giveBack(let lease):
             change(lease) { lease, _ in
@@ -43,7 +43,7 @@ extension Volunteer {
         switch phase {
         case .registering, .finished: return
         case .stopping(_, let outcome): finish(outcome)
-        case .recollecting, .working:
+        case .listingLeases, .working:
             guard !isUnknown else {
                 stop(
                     .failed("the cluster refuses this client's token right after registering it; use another profile"),
@@ -57,10 +57,10 @@ extension Volunteer {
     }
 
     /// Handles the list of the client's leases, to resume work after a restart or a new registration.
-    mutating func recollected(_ listed: [Lease], now: Double) {
-        recollection.succeeded()
+    mutating func handleLeaseList(_ listed: [Lease], now: Double) {
+        leaseListing.succeeded()
         switch phase {
-        case .recollecting:
+        case .listingLeases:
             isUnknown = false
             phase = .working
             let listedIDs = Set(listed.map(\.id))
@@ -96,7 +96,7 @@ extension Volunteer {
             return deadline > now ? deadline : now + max(1, lease.deadline.timeIntervalSince(lease.grantedAt) / 20)
         }.min()
         // Add jitter, so that one process renews the lease first and the others see that.
-        lookAtOthersAt = next.map { now + ($0 - now) * Double.random(in: 1...1.01, using: &jitter) }
+        checkOtherLeasesAt = next.map { now + ($0 - now) * Double.random(in: 1...1.01, using: &jitter) }
         if !left.isEmpty {
             say(
                 waitingFor: .others,
@@ -106,9 +106,9 @@ extension Volunteer {
     }
 
     /// Lists the leases again when due, because other processes with this profile may have ended.
-    mutating func lookAtOthers(now: Double) {
-        guard let look = lookAtOthersAt, now >= look, recollection.isReady(now) else { return }
-        recollection.begin()
+    mutating func checkOtherLeases(now: Double) {
+        guard let look = checkOtherLeasesAt, now >= look, leaseListing.isReady(now) else { return }
+        leaseListing.begin()
         call(.listLeases)
     }
 

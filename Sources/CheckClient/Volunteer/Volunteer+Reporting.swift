@@ -33,7 +33,7 @@ extension Volunteer {
         if receipt.rejected.count > Limits.shownRemarks {
             say(.moreRefused(rows: receipt.rejected.count - Limits.shownRemarks))
         }
-        toldWaits.remove(.reporting)
+        announcedWaits.remove(.reporting)
         say(.reported(accepted: receipt.accepted, remaining: receipt.remaining))
         change(lease) { lease, _ in
             lease.report.succeeded()
@@ -45,7 +45,7 @@ extension Volunteer {
     }
 
     mutating func reportFailed(_ lease: String, _ report: Report, _ error: ClientError, now: Double) {
-        if error.isPassing {
+        if error.isTransient {
             change(lease) { lease, jitter in
                 lease.takeBackRows()
                 lease.report.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
@@ -73,7 +73,7 @@ extension Volunteer {
             // A second signal stops at once, unless it is a duplicate, as when a process group is signalled.
             if now >= until - Limits.stopSeconds + Limits.secondStopSeconds { finish(first) }
         case .finished: break
-        case .registering, .recollecting, .working:
+        case .registering, .listingLeases, .working:
             for lease in leases { abandonRun(of: lease.id) }
             if !leasing.inFlight { leaseRequest = nil }
             phase = .stopping(until: now + Limits.stopSeconds, outcome)

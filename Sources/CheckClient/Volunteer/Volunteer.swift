@@ -46,7 +46,7 @@ package struct Volunteer: Sendable {
     enum Phase: Sendable {
         case registering
         /// Listing the leases that the client already holds.
-        case recollecting
+        case listingLeases
         case working
         /// Sending the remaining results, at most until `until`.
         case stopping(until: Double, VolunteerOutcome)
@@ -66,13 +66,13 @@ package struct Volunteer: Sendable {
     /// Ids of this process's leases. Other processes with the same profile keep theirs while they renew them.
     var ownLeases: Set<String>
     /// When to check whether other processes have abandoned their leases.
-    var lookAtOthersAt: Double?
+    var checkOtherLeasesAt: Double?
     /// Whether the saved leases and look-ups are up to date.
     var isWorkSaved = true
 
     var registration = Retry()
     var serviceListing = Retry()
-    var recollection = Retry()
+    var leaseListing = Retry()
     var leasing = Retry()
     /// Whether it is recovering from a `401`. Another `401` right after registering is fatal.
     var isUnknown = false
@@ -102,7 +102,7 @@ package struct Volunteer: Sendable {
     var effects: [VolunteerEffect] = []
     var wakeAt: Double?
     /// The waits that were already announced. Progress clears them.
-    var toldWaits: Set<VolunteerNotice.Wait> = []
+    var announcedWaits: Set<VolunteerNotice.Wait> = []
 
     package internal(set) var totals = VolunteerTotals()
 
@@ -171,10 +171,10 @@ package struct Volunteer: Sendable {
                 call(.register)
             }
             checkLeases(now: now)
-        case .recollecting:
+        case .listingLeases:
             listServices(now: now)
-            if !services.names.isEmpty, recollection.isReady(now) {
-                recollection.begin()
+            if !services.names.isEmpty, leaseListing.isReady(now) {
+                leaseListing.begin()
                 call(.listLeases)
             }
             checkLeases(now: now)
@@ -186,7 +186,7 @@ package struct Volunteer: Sendable {
             listServices(now: now)
             renewLeases(now: now)
             askForLeases(now: now)
-            lookAtOthers(now: now)
+            checkOtherLeases(now: now)
             if let noMoreLeases, leases.isEmpty { finish(.failed(noMoreLeases)) }
         case .stopping(let until, let outcome):
             reportLeases(now: now, stopping: true)
@@ -208,7 +208,7 @@ package struct Volunteer: Sendable {
 
     /// Announces a wait once, not at every retry.
     mutating func say(waitingFor wait: VolunteerNotice.Wait, _ text: String) {
-        if toldWaits.insert(wait).inserted { say(.waiting(wait, text)) }
+        if announcedWaits.insert(wait).inserted { say(.waiting(wait, text)) }
     }
 
     mutating func finish(_ outcome: VolunteerOutcome) {

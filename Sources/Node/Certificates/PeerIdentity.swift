@@ -39,7 +39,7 @@ package struct PeerIdentity: Hashable, Sendable {
 }
 
 /// The identity that a peer claims, and the key that it proved in the TLS handshake.
-struct ShownIdentity: Sendable {
+struct PresentedIdentity: Sendable {
     let peer: PeerIdentity
     /// SHA-256 of the public key.
     let key: [UInt8]

@@ -96,7 +96,7 @@ public enum Recovery {
         for replica in replicas {
             let holders = registry.holders(of: replica.key)
             let survivors = Set(holders.filter { !lost.contains($0.node) }.map(\.id)).union([replica.id])
-            switch replica.standing(among: survivors) {
+            switch replica.candidacy(among: survivors) {
             case .leftAlone: continue
             case .alone: chosen.append(replica)
             case .among(let others):

@@ -48,7 +48,7 @@ struct SurvivingReplica {
     /// Decides whether this replica should become the only voter.
     ///
     /// - Parameter survivors: the group's replicas on surviving nodes, including this one.
-    func standing(among survivors: Set<ReplicaID>) -> Standing {
+    func candidacy(among survivors: Set<ReplicaID>) -> Candidacy {
         if isEmpty || configuration.hasQuorum(survivors.contains) { return .leftAlone }
         let voters = configuration.replicas.filter { configuration.isVoter($0) && survivors.contains($0) }
         // If no voter survived, fall back to the learners.
@@ -58,7 +58,7 @@ struct SurvivingReplica {
         return others.isEmpty ? .alone : .among(others)
     }
 
-    enum Standing: Hashable {
+    enum Candidacy: Hashable {
         /// The group has a majority, or this replica is not a candidate.
         case leftAlone
         /// This replica is the only candidate.

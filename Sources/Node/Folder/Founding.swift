@@ -6,7 +6,7 @@ import Logging
 import ShardStore
 
 /// A node's stored state, read from its folder at start or created for an empty folder.
-struct FoundNode: Sendable {
+struct StoredNodeState: Sendable {
     let identity: IdentityFile
     let node: NodeID
     /// The replication factor chosen when the cluster was founded.
@@ -37,7 +37,7 @@ enum Founding {
 
     static func open(
         _ configuration: NodeConfiguration, in folder: DataFolder, logger: Logger
-    ) async throws -> FoundNode {
+    ) async throws -> StoredNodeState {
         let known = try IdentityFile.read(folder.identity)
         let logExists = PrivateFile.names(in: folder.path).contains("node.db")
         if known != nil, !logExists {
@@ -105,7 +105,7 @@ enum Founding {
 
     private static func read(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, known: IdentityFile?
-    ) throws -> FoundNode {
+    ) throws -> StoredNodeState {
         let damaged = StartError(
             "node.db of \(folder.path) lacks a part of its identity", remedy: "restore it from a backup of this folder")
         func fact(_ fact: Fact) throws -> String {
@@ -131,7 +131,7 @@ enum Founding {
         let groups = try log.groups()
         guard groups.first?.group == GroupID(rawValue: 0) else { throw damaged }
         let registry = try log.registryState()
-        return FoundNode(
+        return StoredNodeState(
             identity: identity, node: node, replicas: replicas,
             keys: ClusterKeys(placement: placement, tombstone: tombstone),
             operators: registry == nil ? [try foundingOperator(of: node, in: folder)] : [], groups: groups,

@@ -76,7 +76,7 @@ package enum JoiningFolder {
                 }
                 if attempt == 0 {
                     logger.notice(
-                        "the cluster does not take this node in yet; asking again for a while",
+                        "cannot join the cluster yet; retrying",
                         metadata: ["reason": "\(reason)"])
                 }
                 try await Task.sleep(for: pause)

@@ -72,13 +72,13 @@ public final class OwnerSocket: Sendable {
 public final class StoppedNode {
     /// Prevents the node from starting meanwhile.
     private let lock: FolderLock
-    private let kept: KeptChanges
+    private let kept: QueuedOperatorChanges
     /// The stored registry with the queued changes applied.
     private var registry: Registry
 
     init(_ folder: DataFolder) throws {
         lock = try FolderLock(path: folder.processNumber)
-        kept = KeptChanges(path: folder.operatorChanges)
+        kept = QueuedOperatorChanges(path: folder.operatorChanges)
         guard let image = try NodeLog(path: folder.log).registryState() else {
             throw StartError("the node of \(folder.path) has never served", remedy: "start it first")
         }
@@ -130,7 +130,7 @@ struct RefusedChange: Error, CustomStringConvertible {
 }
 
 /// The queue of operator changes in a stopped node's folder. It stores only hashes of secrets.
-struct KeptChanges: Sendable {
+struct QueuedOperatorChanges: Sendable {
     private struct Entry: Codable {
         var create: String?
         var revoke: String?

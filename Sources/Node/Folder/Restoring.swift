@@ -13,7 +13,7 @@ import ShardStore
 /// Builds the coordinator's initial state from the logs and each shard's applied index.
 enum Restoring {
     static func node(
-        _ found: FoundNode, _ configuration: NodeConfiguration, key: [UInt8], secrets: ClusterSecrets,
+        _ found: StoredNodeState, _ configuration: NodeConfiguration, key: [UInt8], secrets: ClusterSecrets,
         summaries: [ShardID: ShardSummary], in folder: DataFolder
     ) throws -> RestoredNode {
         let groups = try zip(found.groups, found.records).map { stored, records in
@@ -39,7 +39,7 @@ enum Restoring {
     }
 
     private static func group(
-        _ stored: StoredGroup, _ records: [LogRecord], _ found: FoundNode, _ summaries: [ShardID: ShardSummary],
+        _ stored: StoredGroup, _ records: [LogRecord], _ found: StoredNodeState, _ summaries: [ShardID: ShardSummary],
         _ folder: DataFolder
     ) throws -> RestoredNode.Group {
         let shard = ShardID(rawValue: stored.group.rawValue)

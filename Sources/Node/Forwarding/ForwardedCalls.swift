@@ -61,7 +61,7 @@ package final class ForwardedCalls: Sendable {
     /// - Parameters:
     ///   - send: sends the call. Returns `false` if nothing was sent.
     ///   - onCancel: notifies the other node. Called again after `send` if the task was already cancelled.
-    package func passOn(
+    package func forward(
         to node: NodeName, within patience: Duration, send: @escaping @Sendable (CallNumber) -> Bool,
         onCancel: @escaping @Sendable (CallNumber) -> Void
     ) async -> ForwardedAnswer {

@@ -6,7 +6,7 @@ import NIOCore
 
 extension NodeResponder: ForwardedCallResponding {
     /// Answers a call locally or forwards it to the leader. Retries for a limited time while leadership changes.
-    func answerAnywhere(
+    func answerOrForward(
         _ original: ForwardedCall, here: () async throws -> Answer
     ) async throws -> Answer {
         var deadline: ContinuousClock.Instant?
@@ -21,7 +21,7 @@ extension NodeResponder: ForwardedCallResponding {
                 // If the client of a long poll disconnects, cancel the poll on the other node too.
                 let answer =
                     original.isLeaseRequest
-                    ? await whilePeerListens { await forward(original, node) } : await forward(original, node)
+                    ? await whilePeerIsConnected { await forward(original, node) } : await forward(original, node)
                 switch answer {
                 // The error describes only this attempt. An earlier one may have succeeded and even caused it: a
                 // repeated deletion gives 404.
@@ -38,7 +38,7 @@ extension NodeResponder: ForwardedCallResponding {
                 case .elsewhere: break
                 }
                 let now = ContinuousClock.now
-                let end = deadline ?? now + environment.forwardingPatience
+                let end = deadline ?? now + environment.forwardingRetryTime
                 deadline = end
                 guard now < end else {
                     throw Refusal.unavailable(outcome, retryAfterSeconds: 1)
@@ -101,7 +101,7 @@ extension ForwardedCall {
     /// The timeout for the answer: the request timeout, half of it again for transit, and extra time for a long poll or
     /// a snapshot.
     var patience: Duration {
-        let extra = isLeaseRequest ? Limits.longestWaitSeconds : isSnapshot ? BackupDesk.longestCopySeconds : 0
+        let extra = isLeaseRequest ? Limits.longestWaitSeconds : isSnapshot ? BackupProvider.longestCopySeconds : 0
         return Limits.requestTimeout + Limits.requestTimeout / 2 + .seconds(extra)
     }
 

@@ -30,16 +30,16 @@ package struct HTTPEnvironment: Sendable {
     /// Forwards a call to another node.
     package var forward: @Sendable (ForwardedCall, NodeName) async -> ForwardedAnswer = { _, _ in .elsewhere }
     /// How long forwarding is retried after the first failure; slightly longer than an election.
-    package var forwardingPatience = Duration.milliseconds(1200)
+    package var forwardingRetryTime = Duration.milliseconds(1200)
     /// The source and the performer of calls forwarded by other nodes; `nil` without a peer network.
-    package var passedOn: (calls: ForwardedCalls, performer: any RequestPerforming)?
+    package var forwardedCalls: (calls: ForwardedCalls, performer: any RequestPerforming)?
     /// Detects process pauses. Requests that arrived during a pause are not executed.
-    package var standstill = Standstill()
+    package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
     let inviteLinks = InviteLinks()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
-    var backups: BackupDesk?
+    var backups: BackupProvider?
 
     package init(
         performer: any RequestPerforming, settings: @escaping @Sendable () -> ClusterSettings,

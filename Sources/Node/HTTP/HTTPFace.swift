@@ -38,7 +38,7 @@ package struct HTTPFaceConfiguration: Sendable {
             certificateChain: certificates.map { .certificate($0) }, privateKey: .privateKey(key))
         tls.minimumTLSVersion = .tlsv12
         tls.applicationProtocols = ["http/1.1"]
-        tls.shutdownTimeout = HTTPLimits.farewell
+        tls.shutdownTimeout = HTTPLimits.tlsShutdownTimeout
         return tls
     }
 }
@@ -51,7 +51,7 @@ package struct HTTPFace: Service {
     private static let beat = TimeAmount.milliseconds(500)
 
     private let server: any Service
-    private let standstill: Standstill
+    private let pauseDetector: PauseDetector
     private let eventLoop: any EventLoop
 
     /// - Parameters:
@@ -61,7 +61,7 @@ package struct HTTPFace: Service {
         configuration: HTTPFaceConfiguration, environment: HTTPEnvironment, routes: RouteTable,
         eventLoopGroup: any EventLoopGroup, running: @escaping @Sendable (Int) async -> Void
     ) {
-        standstill = environment.standstill
+        pauseDetector = environment.pauseDetector
         eventLoop = eventLoopGroup.next()
         let bodies = BodyBudget(
             total: configuration.limits.bodyMemory, share: configuration.limits.bodyMemoryPerSource)
@@ -71,14 +71,14 @@ package struct HTTPFace: Service {
         let responder = NodeResponder(
             table: routes, environment: environment, limits: RateLimits(), bodies: bodies,
             metrics: HTTPMetrics(routes: routes.routes, registry: environment.metrics), connections: connections)
-        if let (calls, performer) = environment.passedOn {
+        if let (calls, performer) = environment.forwardedCalls {
             var inner = environment
             inner.performer = performer
             calls.connect(
                 NodeResponder(
                     table: Endpoints(inner).table(), environment: inner, limits: RateLimits(), bodies: bodies,
                     metrics: HTTPMetrics(routes: routes.routes, registry: environment.metrics),
-                    connections: connections, isPassedOn: true))
+                    connections: connections, isForwarded: true))
         }
         let http = GuardedHTTP1(
             limits: configuration.limits, node: configuration.node, connections: connections,
@@ -107,8 +107,8 @@ package struct HTTPFace: Service {
     }
 
     package func run() async throws {
-        let beats = eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.beat) { [standstill] _ in
-            standstill.beat()
+        let beats = eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.beat) { [pauseDetector] _ in
+            pauseDetector.beat()
         }
         defer { beats.cancel() }
         try await server.run()

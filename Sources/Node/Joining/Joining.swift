@@ -126,7 +126,7 @@ private struct Link {
                     }
                     let handler = try NIOSSLClientHandler(context: context, serverHostname: Joining.serverName) {
                         chain, promise in
-                        if ShownChain(chain).leads(to: authority) {
+                        if PresentedChain(chain).leads(to: authority) {
                             verdict.succeed()
                             promise.succeed(.certificateVerified)
                         } else {

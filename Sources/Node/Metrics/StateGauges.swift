@@ -10,7 +10,7 @@ struct StateGauges: Sendable {
     private let oldest: Gauge
     private let tasks: [(gauge: Gauge, count: any KeyPath<ShardCounts, Int> & Sendable)]
     private let clients: [(gauge: Gauge, state: ClientState)]
-    private let store: [(counter: Following, total: any KeyPath<StoreFigures, Int64> & Sendable)]
+    private let store: [(counter: MirroredCounter, total: any KeyPath<StoreFigures, Int64> & Sendable)]
 
     init(registry: PrometheusRegistry) {
         users = Gauge(label: "dmcheck_users", factory: registry)
@@ -27,10 +27,10 @@ struct StateGauges: Sendable {
             (Gauge(label: "dmcheck_clients", dimensions: [("state", $0.rawValue)], factory: registry), $0)
         }
         store = [
-            (Following("dmcheck_store_statements_total", registry), \.statements),
-            (Following("dmcheck_store_rows_total", registry), \.rows),
-            (Following("dmcheck_store_bytes_written_total", registry), \.bytesWritten),
-            (Following("dmcheck_store_fsyncs_total", registry), \.fsyncs),
+            (MirroredCounter("dmcheck_store_statements_total", registry), \.statements),
+            (MirroredCounter("dmcheck_store_rows_total", registry), \.rows),
+            (MirroredCounter("dmcheck_store_bytes_written_total", registry), \.bytesWritten),
+            (MirroredCounter("dmcheck_store_fsyncs_total", registry), \.fsyncs),
         ]
     }
 
@@ -49,7 +49,7 @@ struct StateGauges: Sendable {
 
     /// A counter that mirrors an external total. It never decreases, because concurrent scrapes can report out of
     /// order.
-    private final class Following: Sendable {
+    private final class MirroredCounter: Sendable {
         private let counter: Counter
         private let last = Mutex<Int64>(0)
 

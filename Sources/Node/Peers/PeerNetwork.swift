@@ -14,7 +14,7 @@ import Synchronization
 package final class PeerNetwork: Service {
     private let listen: HostPort
     private let inbox: Inbox
-    private let switchboard: Switchboard
+    private let peerConnections: PeerConnections
     private let metrics: PeerMetrics
     /// The address and send queue of each peer.
     private let peers = Mutex<[NodeID: (address: HostPort, queue: FrameQueue)]>([:])
@@ -30,7 +30,7 @@ package final class PeerNetwork: Service {
         self.listen = listen
         self.inbox = Inbox(folder: inbox)
         self.metrics = PeerMetrics(factory: metrics)
-        switchboard = Switchboard(
+        peerConnections = PeerConnections(
             identity: PeerIdentity(cluster: cluster, node: identity), certificates: certificates, limits: limits,
             loop: eventLoopGroup.next(), metrics: self.metrics, logger: logger)
     }
@@ -41,7 +41,7 @@ package final class PeerNetwork: Service {
     /// - Throws: if the inbox cannot be created or the port cannot be bound.
     package func start(_ events: any PeerEvents) async throws -> Int {
         try inbox.prepare()
-        return try await switchboard.start(events, at: listen)
+        return try await peerConnections.start(events, at: listen)
     }
 
     /// Sets the peers to dial and redial. Closes links to all others, and connections from nodes that
@@ -59,13 +59,13 @@ package final class PeerNetwork: Service {
                 }
             }
             peers = next
-            switchboard.onLoop { [next] in $0.setPeers(next) }
+            peerConnections.onLoop { [next] in $0.setPeers(next) }
         }
     }
 
     /// Sets additional addresses to probe for unreachable peers. Results go to ``PeerEvents/found(_:at:)``.
     package func look(at addresses: [HostPort]) {
-        switchboard.onLoop { $0.look(at: addresses) }
+        peerConnections.onLoop { $0.look(at: addresses) }
     }
 
     /// Queues a frame for ordered delivery. It never blocks: if the link is down or the queue is full, the frame is
@@ -78,7 +78,7 @@ package final class PeerNetwork: Service {
         guard (1...PeerLimits.frameBytes).contains(frame.count) else { return dropped(.size) }
         guard let queue = peers.withLock({ $0[node]?.queue }) else { return dropped(.unreachable) }
         switch queue.put(frame, bytes: frame.count) {
-        case .wake: switchboard.onLoop { $0.drain(node) }
+        case .wake: peerConnections.onLoop { $0.drain(node) }
         case .queued: break
         case .full: return dropped(.full)
         case .closed: return dropped(.unreachable)
@@ -95,8 +95,8 @@ package final class PeerNetwork: Service {
     /// background, and its address remembered for a while.
     package func sendDatagram(_ bytes: [UInt8], to address: HostPort) {
         guard (1...PeerLimits.datagramBytes).contains(bytes.count) else { return metrics.droppedDatagrams(.size) }
-        switch switchboard.outbox.put((bytes, address), bytes: bytes.count) {
-        case .wake: switchboard.onLoop { $0.drainDatagrams() }
+        switch peerConnections.outbox.put((bytes, address), bytes: bytes.count) {
+        case .wake: peerConnections.onLoop { $0.drainDatagrams() }
         case .queued: break
         case .full: metrics.droppedDatagrams(.full)
         case .closed: metrics.droppedDatagrams(.unreachable)
@@ -113,39 +113,39 @@ package final class PeerNetwork: Service {
 
     private func sender(to name: NodeName) -> FileSender? {
         guard let node = NodeID(name), let address = peers.withLock({ $0[node]?.address }) else { return nil }
-        return FileSender(switchboard: switchboard, node: node, address: address)
+        return FileSender(peerConnections: peerConnections, node: node, address: address)
     }
 
     /// Uses these certificates for new handshakes. Open connections are not affected.
     package func renew(_ certificates: PeerCertificates) {
-        switchboard.onLoop { $0.renew(certificates) }
+        peerConnections.onLoop { $0.renew(certificates) }
     }
 
     /// Serves until a graceful shutdown, then closes everything.
     package func run() async throws {
         await withDiscardingTaskGroup { group in
             await withTaskCancellationOrGracefulShutdownHandler {
-                for await job in switchboard.jobs { group.addTask { await self.perform(job) } }
-            } onCancelOrGracefulShutdown: { [switchboard] in
-                switchboard.jobQueue.finish()
+                for await job in peerConnections.jobs { group.addTask { await self.perform(job) } }
+            } onCancelOrGracefulShutdown: { [peerConnections] in
+                peerConnections.jobQueue.finish()
             }
-            await switchboard.stop()
+            await peerConnections.stop()
             group.cancelAll()
         }
     }
 
-    private func perform(_ job: Switchboard.Job) async {
-        guard let events = await switchboard.events else { return }
+    private func perform(_ job: PeerConnections.Job) async {
+        guard let events = await peerConnections.events else { return }
         switch job {
         case .join(let channel, let request, let key):
             let answer = await events.join(request, key: key)
             guard answer.count <= PeerLimits.frameBytes else { return channel.abort() }
             try? await channel.writeAndFlush(ByteBuffer.frame(answer))
-            await switchboard.isAnswered(channel)
+            await peerConnections.isAnswered(channel)
             try? await channel.close()
         case .file(let channel, let node):
             await FileReceiver(inbox: inbox, events: events, metrics: metrics).receive(channel, from: node)
-            await switchboard.fileInIsOver()
+            await peerConnections.endIncomingFile()
         }
     }
 }

@@ -92,10 +92,10 @@ extension Endpoints {
     /// Waits for work. An interrupted poll has no effect, so the client can retry on another node at once.
     private func longPoll(_ call: Call, _ order: LeaseOrder) async throws -> Response {
         let performer = environment.performer
-        let (result, madeRoom) = await environment.longPolls.wait(for: call.caller, from: call.peer.source) {
-            await whilePeerListens { await performer.perform(.lease(call.caller, order)) }
+        let (result, wasEvicted) = await environment.longPolls.wait(for: call.caller, from: call.peer.source) {
+            await whilePeerIsConnected { await performer.perform(.lease(call.caller, order)) }
         }
-        if madeRoom, case .answered(.failure(.timeout(.notApplied))) = result {
+        if wasEvicted, case .answered(.failure(.timeout(.notApplied))) = result {
             // The poll was evicted. Ask once more without waiting.
             var now = order
             now.waitSeconds = 0

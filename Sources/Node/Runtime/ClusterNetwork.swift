@@ -130,12 +130,12 @@ final class ClusterNetwork: PeerEvents, Sendable {
         if before?.authorityCertificate != registry.secrets.authorityCertificate
             || before?.crossCertificates != registry.secrets.crossCertificates
         {
-            lookAtCertificate()
+            requestCertificateCheck()
         }
     }
 
     /// Requests a certificate check through ``authorityChanges``.
-    func lookAtCertificate() { authorityChange.yield() }
+    func requestCertificateCheck() { authorityChange.yield() }
 
     private func adopt(_ secrets: ClusterSecrets) {
         let keys = secrets.gossip.compactMap { try? GossipKey(number: $0.number, secret: $0.bytes) }
@@ -171,7 +171,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
     /// Forwards a client's call to another node.
     func forward(_ call: ForwardedCall, to name: NodeName) async -> ForwardedAnswer {
         let bytes = call.encoded()
-        return await calls.passOn(to: name, within: call.patience) { [self] id in
+        return await calls.forward(to: name, within: call.patience) { [self] id in
             send(.call, id.bytes + bytes, to: name)
         } onCancel: { [self] id in
             send(.cancel, id.bytes, to: name)
@@ -260,7 +260,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     /// How long to wait after a removal notice for another member to accept a link. The sender of the notice may itself
     /// have been removed while this node was offline.
-    private static let removalPatience = Duration.seconds(2)
+    private static let removalGracePeriod = Duration.seconds(2)
 
     /// Stops a node that was removed while it was offline. A node that has had a link only logs the notice; its
     /// operator stops it.
@@ -268,7 +268,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         guard state.withLock({ $0.removedBy.insert(node).inserted }) else { return }
         let name = state.withLock { state in state.registry?.member(node)?.name ?? node.description }
         Task {
-            try? await Task.sleep(for: Self.removalPatience)
+            try? await Task.sleep(for: Self.removalGracePeriod)
             guard let fail = state.withLock({ state in state.wasAdmitted ? nil : state.fail }) else {
                 return logger.error("a member says that this node was removed", metadata: ["saidBy": "\(name)"])
             }
@@ -290,7 +290,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
     }
 
     func join(_ request: [UInt8], key: [UInt8]?) async -> [UInt8] {
-        await JoinDesk(performer: performer).answer(request, key: key)
+        await JoinHandler(performer: performer).answer(request, key: key)
     }
 
     /// This node's current registry.

@@ -56,14 +56,14 @@ package actor CoordinatorHost: RequestPerforming {
     // MARK: Requests
 
     package nonisolated func perform(_ request: Request) async -> Performed {
-        await perform(request, isPassedOn: false)
+        await perform(request, isForwarded: false)
     }
 
-    nonisolated func perform(_ request: Request, isPassedOn: Bool) async -> Performed {
+    nonisolated func perform(_ request: Request, isForwarded: Bool) async -> Performed {
         let id = requests.next()
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                deliver(.request(id, request, isForwarded: isPassedOn, continuation))
+                deliver(.request(id, request, isForwarded: isForwarded, continuation))
                 // A cancellation that arrived before the request was ignored, so repeat it.
                 if Task.isCancelled { deliver(.abandoned(id)) }
             }

@@ -28,7 +28,7 @@ struct NodeNetwork {
     }
 
     static func open(
-        _ found: FoundNode, _ certificates: CertificateFolder.Contents, _ configuration: NodeConfiguration,
+        _ found: StoredNodeState, _ certificates: CertificateFolder.Contents, _ configuration: NodeConfiguration,
         in folder: DataFolder, limits: PeerLimits, logger: Logger, metrics: PrometheusRegistry
     ) async throws -> NodeNetwork {
         let registry = try found.registry.map { try Registry(image: $0.bytes) }

@@ -24,7 +24,8 @@ struct NodeServices: ServiceLifecycle.Service {
 
     /// Opens log and shards and rebuilds the coordinator from them.
     static func open(
-        _ found: FoundNode, _ configuration: NodeConfiguration, folder: DataFolder, disks: MultiThreadedEventLoopGroup,
+        _ found: StoredNodeState, _ configuration: NodeConfiguration, folder: DataFolder,
+        disks: MultiThreadedEventLoopGroup,
         network: ClusterNetwork, key: [UInt8], secrets: ClusterSecrets, metrics: PrometheusRegistry,
         clock: any NodeClock,
         logger: Logger, crashPoints: CrashPoints
@@ -70,10 +71,11 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node)
         environment.forward = { await network.forward($0, to: $1) }
-        environment.passedOn = (network.calls, PassedOnPerformer(host: host))
+        environment.forwardedCalls = (network.calls, ForwardedCallPerformer(host: host))
         environment.bluesky = configuration.bluesky
-        BackupDesk.discardLeftovers(in: folder)
-        environment.backups = BackupDesk(host: host, appliers: appliers, folder: folder, network: network, clock: clock)
+        BackupProvider.discardLeftovers(in: folder)
+        environment.backups = BackupProvider(
+            host: host, appliers: appliers, folder: folder, network: network, clock: clock)
         return NodeServices(
             host: host, observer: observer, environment: environment, routes: Endpoints(environment).table(),
             network: network, log: log,
@@ -87,15 +89,15 @@ struct NodeServices: ServiceLifecycle.Service {
     /// It sleeps between polls, because replaying the log needs the processor.
     ///
     /// - Throws: a fatal fault, or ``StartError`` with the reasons after ``readinessPolls`` polls.
-    func takeOffice() async throws {
+    func waitUntilReady() async throws {
         var reasons: [String] = []
-        for _ in 0..<Self.officeTurns {
+        for _ in 0..<Self.readinessPolls {
             if let fault = observer.firstFault { throw fault }
             if case .answered(.success(.readiness(let found))) = await host.perform(.readiness) {
                 if found.isEmpty { return }
                 reasons = found
             }
-            try await Task.sleep(for: Self.officePause)
+            try await Task.sleep(for: Self.readinessPollInterval)
         }
         throw StartError(
             "the node does not become ready: \(reasons.joined(separator: " "))", remedy: "see its log, then start again"
@@ -103,9 +105,9 @@ struct NodeServices: ServiceLifecycle.Service {
     }
 
     /// The poll interval; short compared with the 70 ms that a start takes.
-    private static let officePause = Duration.milliseconds(2)
+    private static let readinessPollInterval = Duration.milliseconds(2)
     /// Ten minutes of polls; far longer than replaying the longest log.
-    private static let officeTurns = 300_000
+    private static let readinessPolls = 300_000
 
     /// Runs the node's core. Drains on graceful shutdown, and throws on a fatal fault.
     func run() async throws {

@@ -18,7 +18,7 @@ struct OwnerAccess: Service {
 
     func run() async throws {
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { await cancelWhenGracefulShutdown { await commitKeptChanges() } }
+            group.addTask { await cancelWhenGracefulShutdown { await commitQueuedChanges() } }
             group.addTask { await serve() }
         }
         // Do not return early: the node stops when any service returns.
@@ -35,7 +35,7 @@ struct OwnerAccess: Service {
             configuration.limits.connections = 16
             var environment = environment
             environment.anonymous = .node
-            environment.passedOn = nil
+            environment.forwardedCalls = nil
             environment.metrics = PrometheusRegistry()
             let face = HTTPFace(
                 configuration: configuration, environment: environment,
@@ -47,14 +47,14 @@ struct OwnerAccess: Service {
             withExtendedLifetime(socket) {}
         } catch {
             environment.logger.warning(
-                "no socket for the owner of the data folder: operators are changed with a token only",
+                "cannot open the socket in the data folder: managing operators needs a token",
                 metadata: ["path": "\(folder.socket)", "error": "\(error)"])
         }
     }
 
     /// Commits the queued changes in order. A refused change is logged and dropped.
-    private func commitKeptChanges() async {
-        let kept = KeptChanges(path: folder.operatorChanges)
+    private func commitQueuedChanges() async {
+        let kept = QueuedOperatorChanges(path: folder.operatorChanges)
         do {
             while let change = try kept.read().first {
                 switch await environment.performer.perform(.changeOperator(.node, change)) {
@@ -65,7 +65,7 @@ struct OwnerAccess: Service {
                     environment.logger.notice("\(change)", metadata: ["by": "\(Caller.node), before this start"])
                 case .answered(.failure(let refusal)):
                     environment.logger.error(
-                        "a change that was asked for before this start is refused: \(change)",
+                        "a queued operator change was refused: \(change)",
                         metadata: ["reason": "\(RefusedChange(refusal))"])
                 }
                 try kept.write(Array(try kept.read().dropFirst()))
@@ -73,7 +73,7 @@ struct OwnerAccess: Service {
         } catch is CancellationError {
             // The remaining changes stay queued for the next start.
         } catch {
-            environment.logger.error("changes of operators are not committed", metadata: ["error": "\(error)"])
+            environment.logger.error("cannot commit the queued operator changes", metadata: ["error": "\(error)"])
         }
     }
 }

@@ -38,8 +38,8 @@ package struct Redirected: Error, Hashable {
 }
 
 /// Executes the requests of forwarded calls. They are never forwarded a second time.
-struct PassedOnPerformer: RequestPerforming {
+struct ForwardedCallPerformer: RequestPerforming {
     let host: CoordinatorHost
 
-    func perform(_ request: Request) async -> Performed { await host.perform(request, isPassedOn: true) }
+    func perform(_ request: Request) async -> Performed { await host.perform(request, isForwarded: true) }
 }

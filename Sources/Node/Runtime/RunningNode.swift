@@ -76,7 +76,7 @@ package final class RunningNode: Sendable {
             throw error
         }
         await services.host.start()
-        if link.isAlone { try await services.takeOffice() }
+        if link.isAlone { try await services.waitUntilReady() }
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
         var listen = HTTPFaceConfiguration(
             host: configuration.http.host, port: configuration.http.port, node: configuration.name,
@@ -97,12 +97,12 @@ package final class RunningNode: Sendable {
                 .init(service: NamedService(link.network.peers)), .init(service: NamedService(services)),
                 .init(
                     service: NamedService(
-                        CertificateKeeper(
+                        CertificateRenewer(
                             folder: folder, node: found.identity.node, network: link.network,
                             served: certificate, advertise: configuration.advertise, logger: logger))),
                 .init(
                     service: NamedService(
-                        MemberReturn(
+                        MemberReconnector(
                             network: link.network, host: services.host, node: found.node, configuration: configuration,
                             certificate: certificates.node, logger: logger))),
                 .init(

@@ -106,18 +106,19 @@ package final class RuntimeObserver: Sendable {
                 metadata: ["service": "\(service)", "oldest": "\(oldest.milliseconds)"]
             )
         case .overloaded(let shard):
-            logger.warning("a shard refuses work: too much is under way", metadata: ["shard": "\(shard)"])
+            logger.warning("a shard is overloaded and rejects requests", metadata: ["shard": "\(shard)"])
         case .clockSkewed(let milliseconds):
             logger.error(
-                "this node's clock is not its peers': it leads nothing until that is mended",
+                "clock skew too large: this node gives up leadership until its clock is corrected",
                 metadata: ["aheadMilliseconds": "\(milliseconds)"])
         case .memberLost(let node):
-            logger.warning("a node is dead for so long that its replicas are replaced", metadata: ["node": "\(node)"])
+            logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])
         case .storeFault(let shard):
             logger.error("a shard's store failed a query", metadata: ["shard": "\(shard)"])
         case .forgotten(let group, let index):
             logger.critical(
-                "the log lacks what this node has confirmed", metadata: ["group": "\(group)", "through": "\(index)"])
+                "the log has lost entries that this node acknowledged",
+                metadata: ["group": "\(group)", "through": "\(index)"])
         }
         alarms.increment()
     }

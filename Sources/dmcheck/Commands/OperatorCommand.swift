@@ -35,7 +35,7 @@ struct OperatorCommand: AsyncParsableCommand {
             case .stopped(let node):
                 let answer = try JSONCoding.decode(Verbatim<OperatorToken>.self, from: try node.create(name))
                 Terminal.output(cluster.json ? try answer.json.line : answer.value.token)
-                Terminal.complain("dmcheck: \(OperatorCommand.later); the token works from then on")
+                Terminal.printError("dmcheck: \(OperatorCommand.later); the token works from then on")
             case .running(let socket):
                 defer { withExtendedLifetime(socket) {} }
                 try await cluster.show(.createOperator(name), at: socket.path) { $0.token }

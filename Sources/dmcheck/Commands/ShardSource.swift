@@ -17,7 +17,7 @@ struct ShardSource {
             if round > 0 { try await Task.sleep(for: Self.pause) }
             do {
                 return try await attempt(shard, writer)
-            } catch let error as ClientError where Self.mayPass(error) {
+            } catch let error as ClientError where Self.isRetryable(error) {
                 last = error
             } catch let error as BackupError where error == .cutShort(shard: String(shard)) {
                 last = error
@@ -44,7 +44,7 @@ struct ShardSource {
     }
 
     /// Whether a retry may succeed: no node answered, or the shard's leader changed.
-    private static func mayPass(_ error: ClientError) -> Bool {
+    private static func isRetryable(_ error: ClientError) -> Bool {
         switch error {
         case .unreachable: true
         case .refused(let problem): [404, 503, 504].contains(problem.status)

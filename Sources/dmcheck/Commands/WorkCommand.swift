@@ -84,7 +84,7 @@ struct WorkCommand: AsyncParsableCommand {
         let environment = ProcessInfo.processInfo.environment
         let access = try await volunteer.open(node)
         if checker == nil {
-            Terminal.complain("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
+            Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
         let checker = try (checker ?? .demo).checker(environment: environment, tokenFile: checkerTokenFile)
         do {
@@ -135,7 +135,7 @@ struct WorkCommand: AsyncParsableCommand {
             guard limitPerDay == nil else {
                 throw CommandFailure("cannot write \(path).state, which --limit-per-day needs; give another --profile")
             }
-            Terminal.complain("dmcheck: \(error)")
+            Terminal.printError("dmcheck: \(error)")
             return nil
         }
     }

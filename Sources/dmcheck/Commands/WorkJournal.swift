@@ -35,7 +35,7 @@ final class WorkJournal: Sendable {
             Terminal.progress(progress(totals))
         } else {
             Terminal.endProgress()
-            Terminal.complain("dmcheck: \(notice)".shown())
+            Terminal.printError("dmcheck: \(notice)".shown())
             if totals.checked > 0 { Terminal.progress(progress(totals)) }
         }
     }
@@ -61,7 +61,7 @@ final class WorkJournal: Sendable {
     func end() {
         Terminal.endProgress()
         if !json, centsPerUser > 0, let totals = latest.withLock({ $0 }), totals.accepted > 0 {
-            Terminal.complain("dmcheck: \(progress(totals))")
+            Terminal.printError("dmcheck: \(progress(totals))")
         }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }
     }

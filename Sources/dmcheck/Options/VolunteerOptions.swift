@@ -88,7 +88,7 @@ struct VolunteerOptions: ParsableArguments {
             throw CommandFailure(
                 "the profile \(path) has the name \(opened.screenName); leave --name out, or give another --profile")
         }
-        if isNew, profile == nil { Terminal.complain("dmcheck: your new profile is \(path)") }
+        if isNew, profile == nil { Terminal.printError("dmcheck: your new profile is \(path)") }
         return opened
     }
 

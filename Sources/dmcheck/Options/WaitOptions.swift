@@ -54,14 +54,14 @@ extension ClusterClient {
                 left = rest
             } catch {
                 // The cluster may briefly have no leader during a change. The operation continues.
-                guard error.isPassing else { throw error }
+                guard error.isTransient else { throw error }
                 left = "\(error)"
             }
             Terminal.progress(left)
             if left != last.left { last = (left, clock.now, false) }
             if !Terminal.showsProgress, !last.isSaid, clock.now - last.since >= Self.silence {
                 last.isSaid = true
-                Terminal.complain("still waiting: \(left)")
+                Terminal.printError("still waiting: \(left)")
             }
             guard clock.now < deadline else {
                 throw CommandFailure(

@@ -49,13 +49,13 @@ package enum Terminal {
             raise(SIGPIPE)
         } else {
             let reason = String(cString: strerror(fault)).lowercased()
-            complain("dmcheck: cannot write to standard output: \(reason); the output is not complete")
+            printError("dmcheck: cannot write to standard output: \(reason); the output is not complete")
         }
         exit(1)
     }
 
     /// Writes a line to standard error.
-    package static func complain(_ line: String) {
+    package static func printError(_ line: String) {
         // A failure to write to standard error cannot be reported.
         _ = writeAll(Array((line.shown(keepingLines: true) + "\n").utf8), to: STDERR_FILENO)
     }
@@ -89,6 +89,6 @@ struct LogStream: TextOutputStream, Sendable {
 
     func write(_ event: String) {
         let line = event.hasSuffix("\n") ? event.dropLast() : event[...]
-        Terminal.complain(line.shown())
+        Terminal.printError(line.shown())
     }
 }

@@ -7,13 +7,13 @@ struct ForwardedCallsTests {
     private let calls = ForwardedCalls()
 
     /// Passes a call on; `send` may do anything while the call waits already.
-    private func passOn(_ seconds: Int, send: @escaping @Sendable (CallNumber) -> Bool) async -> ForwardedAnswer {
-        await calls.passOn(to: "n2", within: .seconds(seconds), send: send, onCancel: { _ in })
+    private func forward(_ seconds: Int, send: @escaping @Sendable (CallNumber) -> Bool) async -> ForwardedAnswer {
+        await calls.forward(to: "n2", within: .seconds(seconds), send: send, onCancel: { _ in })
     }
 
     @Test("one that finds no link was not carried out", .timeLimit(.minutes(1)))
     func noLink() async {
-        guard case .elsewhere = await passOn(15, send: { _ in false }) else {
+        guard case .elsewhere = await forward(15, send: { _ in false }) else {
             Issue.record("it is something else")
             return
         }
@@ -21,7 +21,7 @@ struct ForwardedCallsTests {
 
     @Test("one whose link breaks is lost, and its answer comes too late", .timeLimit(.minutes(1)))
     func linkBreaks() async {
-        let answer = await passOn(15) { [calls] number in
+        let answer = await forward(15) { [calls] number in
             calls.lose(at: "n2")
             calls.take(.answered(status: 204, headers: [], contentType: nil, body: []), to: number, from: "n2")
             return true
@@ -34,7 +34,7 @@ struct ForwardedCallsTests {
 
     @Test("another node's answer, or its end, is nobody's", .timeLimit(.minutes(1)))
     func others() async {
-        let answer = await passOn(15) { [calls] number in
+        let answer = await forward(15) { [calls] number in
             calls.take(.elsewhere, to: number, from: "n3")
             calls.lose(at: "n3")
             calls.take(.answered(status: 204, headers: [], contentType: nil, body: []), to: number, from: "n2")
@@ -48,7 +48,7 @@ struct ForwardedCallsTests {
 
     @Test("one whose answer got lost ends when its time is over, not before", .timeLimit(.minutes(1)))
     func answerLost() async {
-        let answer = await passOn(3) { [calls] _ in
+        let answer = await forward(3) { [calls] _ in
             for _ in 0..<4 { calls.passRound() }
             return true
         }
@@ -56,7 +56,7 @@ struct ForwardedCallsTests {
             Issue.record("it is \(answer)")
             return
         }
-        let early = await passOn(3) { [calls] number in
+        let early = await forward(3) { [calls] number in
             for _ in 0..<3 { calls.passRound() }
             calls.take(.answered(status: 204, headers: [], contentType: nil, body: []), to: number, from: "n2")
             return true
@@ -77,7 +77,7 @@ struct ForwardedCallsTests {
         let task = Task { [calls] in
             // Begins once its task is cancelled.
             for await _ in gate {}
-            return await calls.passOn(to: "n2", within: .seconds(15)) { _ in
+            return await calls.forward(to: "n2", within: .seconds(15)) { _ in
                 said.note(.call)
                 return true
             } onCancel: { _ in

@@ -14,7 +14,7 @@ struct RepeatedForwardingTests {
                 return next
             },
             // Other tests run at the same time, and a third attempt may come late.
-            forwardingPatience: .seconds(60),
+            forwardingRetryTime: .seconds(60),
             { server in
                 server.coordinator.leaseOwner.withLock { $0 = "n2" }
                 let body = Array(#"{"results":[{"screenName":"ann","verdict":"dm"}]}"#.utf8)

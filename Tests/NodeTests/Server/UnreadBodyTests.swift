@@ -103,7 +103,7 @@ struct UnreadBodyTests {
     func strangersHarmNobody() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
-                for _ in 0..<RateLimits.strangersPerSecond + 2 {
+                for _ in 0..<RateLimits.unverifiedTokensPerSecond + 2 {
                     try await connection.send(TestServer.request("GET", "/v1/settings", token: Self.stranger))
                     _ = try await connection.answer()
                 }
@@ -119,7 +119,7 @@ struct UnreadBodyTests {
             try await RawConnection.open(port: server.port) { connection in
                 var last: RawAnswer?
                 // The first of a connection needs no turn.
-                for _ in 0..<RateLimits.strangersPerSecond + 2 {
+                for _ in 0..<RateLimits.unverifiedTokensPerSecond + 2 {
                     try await connection.send(TestServer.request("GET", "/v1/settings", token: Self.stranger))
                     last = try await connection.answer()
                 }

@@ -18,9 +18,9 @@ struct TestServer {
     /// Starts a server, runs `body` against it, and shuts it down gracefully.
     static func run<Value: Sendable>(
         limits: HTTPLimits = HTTPLimits(), certificate: ServedCertificate? = nil, proxies: TrustedProxies = .init(),
-        protectsPages: Bool = false, standstill: Standstill = .never, passedOn: ForwardedCalls? = nil,
+        protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
         forward: @escaping @Sendable (ForwardedCall, NodeName) async -> ForwardedAnswer = { _, _ in .elsewhere },
-        forwardingPatience: Duration = .milliseconds(1200),
+        forwardingRetryTime: Duration = .milliseconds(1200),
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
         let coordinator = StandInCoordinator()
@@ -33,9 +33,9 @@ struct TestServer {
             monotonicMilliseconds: { 0 }, metrics: PrometheusRegistry(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         environment.forward = forward
-        environment.forwardingPatience = forwardingPatience
-        environment.standstill = standstill
-        environment.passedOn = passedOn.map { ($0, coordinator) }
+        environment.forwardingRetryTime = forwardingRetryTime
+        environment.pauseDetector = pauseDetector
+        environment.forwardedCalls = forwardedCalls.map { ($0, coordinator) }
         let (ports, listening) = AsyncStream<Int>.makeStream()
         let table = Endpoints(environment).table()
         var configuration = HTTPFaceConfiguration(
@@ -100,10 +100,10 @@ final class Mutable<Value: Sendable>: Sendable {
     func set(_ change: (inout Value) -> Void) { storage.withLock { change(&$0) } }
 }
 
-extension Standstill {
+extension PauseDetector {
     /// For tests of other things: many run at once, and the machine may be slow.
-    fileprivate static var never: Standstill {
+    fileprivate static var never: PauseDetector {
         let instant = ContinuousClock.now
-        return Standstill { instant }
+        return PauseDetector { instant }
     }
 }

@@ -17,13 +17,13 @@ final class OpenConnections: Sendable {
     private struct Connection {
         let channel: any Channel
         let address: InternetAddress?
-        var hasShownWrongToken = false
+        var hasSentWrongToken = false
     }
 
     private struct State {
         var connections: [ObjectIdentifier: Connection] = [:]
-        var sources: Places<ObjectIdentifier, Source>
-        var clients: Places<ObjectIdentifier, Caller>
+        var sources: SlotPool<ObjectIdentifier, Source>
+        var clients: SlotPool<ObjectIdentifier, Caller>
         var isFull = false
     }
 
@@ -40,8 +40,8 @@ final class OpenConnections: Sendable {
         limit = limits.connections
         state = Mutex(
             State(
-                sources: Places(limit: limits.connections, share: limits.connectionsPerSource),
-                clients: Places(limit: limits.connections, share: limits.connectionsPerClient)))
+                sources: SlotPool(limit: limits.connections, share: limits.connectionsPerSource),
+                clients: SlotPool(limit: limits.connections, share: limits.connectionsPerClient)))
     }
 
     /// Registers a new connection, or closes it if no slot can be freed.
@@ -58,7 +58,7 @@ final class OpenConnections: Sendable {
     private func enter(_ channel: any Channel, from address: InternetAddress?, isProxy: Bool) {
         let id = ObjectIdentifier(channel)
         let source = isProxy ? nil : address.map { Source($0) } ?? .local
-        let (loser, isNews) = state.withLock { state -> ((any Channel)?, Bool) in
+        let (loser, becameFull) = state.withLock { state -> ((any Channel)?, Bool) in
             state.connections[id] = Connection(channel: channel, address: address)
             let entry = state.sources.enter(id, of: source)
             let wasFull = state.isFull
@@ -71,9 +71,9 @@ final class OpenConnections: Sendable {
             case .full: return (channel, state.isFull && !wasFull)
             }
         }
-        if isNews {
+        if becameFull {
             logger.warning(
-                "all places for HTTP connections are taken; whoever idles longest makes room",
+                "HTTP connection limit reached: closing the longest idle connections",
                 metadata: ["connections": "\(limit)"])
         }
         loser?.abort()
@@ -111,8 +111,8 @@ final class OpenConnections: Sendable {
         loser?.abort()
     }
 
-    func set(_ id: ObjectIdentifier, hasShownWrongToken: Bool) {
-        state.withLock { $0.connections[id]?.hasShownWrongToken = hasShownWrongToken }
+    func set(_ id: ObjectIdentifier, hasSentWrongToken: Bool) {
+        state.withLock { $0.connections[id]?.hasSentWrongToken = hasSentWrongToken }
     }
 
     /// Determines the origin of a request.
@@ -122,14 +122,15 @@ final class OpenConnections: Sendable {
         var peer = HTTPPeer(
             address: proxies.client(behind: near, forwardedFor: request.headerFields[values: .forwardedFor]).description
         )
-        peer.hasShownWrongToken = connection.hasShownWrongToken
+        peer.hasSentWrongToken = connection.hasSentWrongToken
         peer.isLoopback = near.isLoopback && !protectsPages && !proxies.contains(near) && Self.isDirect(request)
         return peer
     }
 
     /// Whether a loopback request is really local. Rejects a foreign `Host` (DNS rebinding) and proxy headers.
     private static func isDirect(_ request: HTTPRequest) -> Bool {
-        guard let authority = request.authority, !request.headerFields.contains(where: { passedOn.contains($0.name) })
+        guard let authority = request.authority,
+            !request.headerFields.contains(where: { proxyHeaders.contains($0.name) })
         else { return false }
         let host =
             authority.hasPrefix("[")
@@ -138,7 +139,7 @@ final class OpenConnections: Sendable {
     }
 
     /// Headers that proxies add.
-    private static let passedOn = Set(
+    private static let proxyHeaders = Set(
         ["X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via"]
             .compactMap { HTTPField.Name($0) })
 }

@@ -42,7 +42,7 @@ package final class PeerPresence: Sendable {
 }
 
 /// Runs work in a task that is cancelled when the peer goes away, the node shuts down or the caller is cancelled.
-package func whilePeerListens<Value: Sendable>(_ work: @escaping @Sendable () async -> Value) async -> Value {
+package func whilePeerIsConnected<Value: Sendable>(_ work: @escaping @Sendable () async -> Value) async -> Value {
     let task = Task { await work() }
     let presence = PeerPresence.current
     presence?.whenGone { task.cancel() }

@@ -8,8 +8,8 @@ final class LongPolls: Sendable {
     private struct State {
         var number: UInt64 = 0
         var ends: [UInt64: @Sendable () -> Void] = [:]
-        var sources = Places<UInt64, Source>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerSource)
-        var clients = Places<UInt64, Caller>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerClient)
+        var sources = SlotPool<UInt64, Source>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerSource)
+        var clients = SlotPool<UInt64, Caller>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerClient)
 
         /// Frees a poll's slot. Returns its cancel function, or `nil` if it was already removed.
         mutating func remove(_ number: UInt64) -> (@Sendable () -> Void)? {
@@ -26,7 +26,7 @@ final class LongPolls: Sendable {
     /// - Returns: the result, and whether the poll was evicted.
     func wait<Value: Sendable>(
         for client: Caller, from source: Source, _ work: @escaping @Sendable () async -> Value
-    ) async -> (value: Value, madeRoom: Bool) {
+    ) async -> (value: Value, wasEvicted: Bool) {
         let task = Task { await work() }
         let (number, losers) = state.withLock { state in
             state.number += 1

@@ -16,13 +16,13 @@ package final class RateLimits: Sendable {
     private let strangers = Mutex(RateLimiter<Source>(limit: keys))
 
     /// Calls per second with unverified tokens from one source. This limits the load that guessing puts on other nodes.
-    package static let strangersPerSecond = 500
+    package static let unverifiedTokensPerSecond = 500
 
     package init() {}
 
     /// Counts a call with a token that is probably wrong.
     package func stranger(from source: Source, at milliseconds: Int64) -> TokenBucket.Verdict {
-        let policy = TokenBucket.Policy(capacity: Self.strangersPerSecond, windowMilliseconds: 1000)
+        let policy = TokenBucket.Policy(capacity: Self.unverifiedTokensPerSecond, windowMilliseconds: 1000)
         return strangers.withLock { $0.take(source, policy: policy, at: milliseconds) }
     }
 

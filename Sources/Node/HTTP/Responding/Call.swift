@@ -77,7 +77,7 @@ package struct HTTPPeer: Sendable {
     /// Whether the request is local and not proxied. It then needs no token for the dashboard and the metrics.
     package var isLoopback: Bool
     /// Whether a call with a wrong token came over the same connection before.
-    var hasShownWrongToken = false
+    var hasSentWrongToken = false
 
     package init(address: String) {
         let parsed = InternetAddress(address)

@@ -17,12 +17,12 @@ struct NodeResponder: Sendable {
     let metrics: HTTPMetrics
     let connections: OpenConnections
     /// Whether this responder serves forwarded calls. The forwarding node has already applied the rate limits.
-    var isPassedOn = false
+    var isForwarded = false
     private let confirmed = ConfirmedCallers()
 
     init(
         table: RouteTable, environment: HTTPEnvironment, limits: RateLimits, bodies: BodyBudget, metrics: HTTPMetrics,
-        connections: OpenConnections, isPassedOn: Bool = false
+        connections: OpenConnections, isForwarded: Bool = false
     ) {
         self.table = table
         self.environment = environment
@@ -30,7 +30,7 @@ struct NodeResponder: Sendable {
         self.bodies = bodies
         self.metrics = metrics
         self.connections = connections
-        self.isPassedOn = isPassedOn
+        self.isForwarded = isForwarded
     }
 
     /// The state of one request.
@@ -57,7 +57,7 @@ struct NodeResponder: Sendable {
             var logger = environment.logger
             logger[metadataKey: "trace"] = "\(trace.traceID)"
             self.logger = logger
-            readAt = environment.standstill.now
+            readAt = environment.pauseDetector.now
         }
     }
 
@@ -158,8 +158,8 @@ struct NodeResponder: Sendable {
     private func countRequest(_ exchange: inout Exchange) async throws(Problem) {
         guard exchange.caller != .nobody else { throw .unauthenticated }
         // The forwarding node has already counted the request.
-        guard !isPassedOn else { return }
-        try await countStranger(&exchange)
+        guard !isForwarded else { return }
+        try await limitUnverifiedToken(&exchange)
         // Operators' imports and scripts are not rate limited.
         guard case .client = exchange.caller else { return }
         let perSecond = environment.settings().requestsPerSecondPerClient
@@ -176,22 +176,22 @@ struct NodeResponder: Sendable {
     /// Limits unverified tokens per source, but only on connections that already sent a wrong token. So a client is not
     /// refused because of others at its address. An attacker can avoid the limit only with one handshake per guess,
     /// which costs more than the query to a home shard.
-    private func countStranger(_ exchange: inout Exchange) async throws(Problem) {
+    private func limitUnverifiedToken(_ exchange: inout Exchange) async throws(Problem) {
         let now = environment.monotonicMilliseconds()
-        guard exchange.peer.hasShownWrongToken, !confirmed.contains(exchange.caller, at: now) else { return }
+        guard exchange.peer.hasSentWrongToken, !confirmed.contains(exchange.caller, at: now) else { return }
         let verdict = limits.stranger(from: exchange.peer.source, at: now)
         guard !verdict.isAllowed else { return }
         // Many callers share a proxy's connection. Operators can be verified locally, so let them through.
         if case .operator = exchange.caller, (try? await authenticate(exchange.caller, as: .either)) != nil { return }
         let policy = RatePolicy(
-            name: "source", quota: RateLimits.strangersPerSecond, windowSeconds: 1, verdict: verdict)
+            name: "source", quota: RateLimits.unverifiedTokensPerSecond, windowSeconds: 1, verdict: verdict)
         exchange.policy = policy
         throw .rateLimited(
             "Too many callers from this address are not known here.", retryAfterSeconds: policy.waitSeconds)
     }
 
     private func countRegistration(_ exchange: inout Exchange) throws(Problem) {
-        guard !isPassedOn else { return }
+        guard !isForwarded else { return }
         let perMinute = environment.settings().registrationsPerMinutePerSource
         let verdict = limits.registration(
             from: exchange.peer.source, perMinute: perMinute, at: environment.monotonicMilliseconds())
@@ -266,9 +266,9 @@ struct NodeResponder: Sendable {
         let original = ForwardedCall(
             exchange.request, peer: exchange.peer.address, trace: exchange.trace, body: bytes)
         let stale = checked.query["consistency"] == "stale" ? StaleRead() : nil
-        return try await answerAnywhere(original) {
+        return try await answerOrForward(original) {
             do {
-                if !original.isRead { try refuseIfHeldUp(exchange) }
+                if !original.isRead { try refuseIfDelayed(exchange) }
                 let answer = try await StaleRead.$current.withValue(stale) { try await route.perform(checked) }
                 return stale?.marked(answer) ?? answer
             } catch let malformed as MalformedCall {
@@ -280,10 +280,10 @@ struct NodeResponder: Sendable {
 
     /// Refuses a write that may have waited through a process pause. Its client may have timed out and sent the
     /// opposite call to another node since.
-    private func refuseIfHeldUp(_ exchange: Exchange) throws {
-        guard environment.standstill.mayHaveHeldUp(callReadAt: exchange.readAt) else { return }
+    private func refuseIfDelayed(_ exchange: Exchange) throws {
+        guard environment.pauseDetector.mayHaveDelayed(callReadAt: exchange.readAt) else { return }
         // The forwarding node retries if its client is still waiting.
-        if isPassedOn { throw Refusal.elsewhere }
+        if isForwarded { throw Refusal.elsewhere }
         throw Problem.unavailable(
             "The node stood still, and this call may have waited for it.", retryAfterSeconds: 1, outcome: .notApplied)
     }
@@ -294,14 +294,14 @@ struct NodeResponder: Sendable {
     private func remember(_ exchange: Exchange, _ answer: Answer, on channel: any Channel) {
         if answer.status == 401 {
             confirmed.remove(exchange.caller)
-            return connections.set(ObjectIdentifier(channel), hasShownWrongToken: true)
+            return connections.set(ObjectIdentifier(channel), hasSentWrongToken: true)
         }
         if case .client = exchange.caller { connections.serve(exchange.caller, on: channel) }
         guard let position = exchange.position, answer.status < 300 else { return }
         switch table.routes[position].access {
         case .token: confirmed.insert(exchange.caller, at: environment.monotonicMilliseconds())
         // After a registration the client's token is valid.
-        case .registration: connections.set(ObjectIdentifier(channel), hasShownWrongToken: false)
+        case .registration: connections.set(ObjectIdentifier(channel), hasSentWrongToken: false)
         case .anyone, .operatorUnlessLoopback: break
         }
     }

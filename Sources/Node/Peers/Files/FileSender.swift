@@ -7,7 +7,7 @@ import NIOSSL
 
 /// Sends one file to a peer.
 struct FileSender: Sendable {
-    let switchboard: Switchboard
+    let peerConnections: PeerConnections
     let node: NodeID
     let address: HostPort
 
@@ -17,14 +17,14 @@ struct FileSender: Sendable {
 
     func send(header: [UInt8], path: String) async throws(FileTransferError) {
         guard header.count <= PeerLimits.fileHeaderBytes else { throw .tooLarge }
-        guard await switchboard.mayBeginFileOut() else { throw .busy }
+        guard await peerConnections.beginOutgoingFile() else { throw .busy }
         do {
             try await transfer(header, path)
-            switchboard.metrics.filesOut.increment()
-            await switchboard.fileOutIsOver()
+            peerConnections.metrics.filesOut.increment()
+            await peerConnections.endOutgoingFile()
         } catch {
-            switchboard.metrics.filesFailed.increment()
-            await switchboard.fileOutIsOver()
+            peerConnections.metrics.filesFailed.increment()
+            await peerConnections.endOutgoingFile()
             throw error
         }
     }
@@ -55,14 +55,14 @@ struct FileSender: Sendable {
     private func stream(_ file: DiskFile, _ outbound: Outbound) async throws -> ByteBuffer {
         let clock = ContinuousClock()
         let start = clock.now
-        var pace = Pace(bytesPerSecond: PeerLimits.fileBytesPerSecond)
+        var pace = TransferPacer(bytesPerSecond: PeerLimits.fileBytesPerSecond)
         var hash = SHA256()
         while true {
             let chunk = try await file.read(PeerLimits.fileChunkBytes)
             if chunk.readableBytes == 0 { return ByteBuffer(bytes: hash.finalize()) }
             chunk.withUnsafeReadableBytes { hash.update($0) }
             try await outbound.write(FileMessage.chunk(chunk).framed)
-            switchboard.metrics.bytesOut.increment(by: chunk.readableBytes)
+            peerConnections.metrics.bytesOut.increment(by: chunk.readableBytes)
             let wait = pace.wait(after: chunk.readableBytes, elapsed: start.duration(to: clock.now))
             if wait > .zero { try await clock.sleep(for: wait) }
         }
@@ -80,22 +80,22 @@ struct FileSender: Sendable {
     }
 
     private func connect() async throws -> Connection {
-        let certificates = await switchboard.certificates
-        let (limits, metrics) = (switchboard.limits, switchboard.metrics)
-        let (switchboard, node, address) = (switchboard, node, address)
-        return try await ClientBootstrap(group: switchboard.loop)
+        let certificates = await peerConnections.certificates
+        let (limits, metrics) = (peerConnections.limits, peerConnections.metrics)
+        let (peerConnections, node, address) = (peerConnections, node, address)
+        return try await ClientBootstrap(group: peerConnections.loop)
             .connectTimeout(limits.dialing)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .connect(host: address.host, port: address.port) { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandlers([
-                        try switchboard.handshake(certificates.sending, with: node, at: address),
+                        try peerConnections.handshake(certificates.sending, with: node, at: address),
                         ByteToMessageHandler(FrameDecoder(limit: 1)),
-                        Introduction(metrics: metrics, isDialling: true) { _, use, _ in
+                        PeerAuthenticator(metrics: metrics, isDialling: true) { _, use, _ in
                             use == .file ? nil : .use
                         },
                     ])
-                    try FileStall.watch(channel, limits)
+                    try FileStallHandler.watch(channel, limits)
                     return try Connection(wrappingChannelSynchronously: channel)
                 }
             }

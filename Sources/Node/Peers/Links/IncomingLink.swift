@@ -8,15 +8,15 @@ final class IncomingLink: ChannelInboundHandler {
     typealias OutboundOut = ByteBuffer
 
     private let node: NodeID
-    private let switchboard: Switchboard
+    private let peerConnections: PeerConnections
     private let events: any PeerEvents
     private let metrics: PeerMetrics
     /// Whether delivery has stopped, because the link failed or a newer one replaced it.
     private var isOver = false
 
-    init(from node: NodeID, switchboard: Switchboard, events: any PeerEvents, metrics: PeerMetrics) {
+    init(from node: NodeID, peerConnections: PeerConnections, events: any PeerEvents, metrics: PeerMetrics) {
         self.node = node
-        self.switchboard = switchboard
+        self.peerConnections = peerConnections
         self.events = events
         self.metrics = metrics
     }
@@ -43,7 +43,7 @@ final class IncomingLink: ChannelInboundHandler {
 
     func channelInactive(context: ChannelHandlerContext) {
         let (node, channel) = (node, context.channel)
-        switchboard.assumeIsolated { $0.incomingIsDown(from: node, channel) }
+        peerConnections.assumeIsolated { $0.incomingIsDown(from: node, channel) }
         context.fireChannelInactive()
     }
 }

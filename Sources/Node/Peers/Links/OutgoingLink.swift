@@ -10,14 +10,14 @@ final class OutgoingLink: ChannelInboundHandler {
 
     private let node: NodeID
     private let dial: UInt64
-    private let switchboard: Switchboard
+    private let peerConnections: PeerConnections
     private let metrics: PeerMetrics
     private var isWelcome = false
 
-    init(to node: NodeID, dial: UInt64, switchboard: Switchboard, metrics: PeerMetrics) {
+    init(to node: NodeID, dial: UInt64, peerConnections: PeerConnections, metrics: PeerMetrics) {
         self.node = node
         self.dial = dial
-        self.switchboard = switchboard
+        self.peerConnections = peerConnections
         self.metrics = metrics
     }
 
@@ -25,20 +25,20 @@ final class OutgoingLink: ChannelInboundHandler {
         let (node, dial, channel) = (node, dial, context.channel)
         let frame = unwrapInboundIn(data)
         guard frame.readableBytes == 0 else {
-            guard !isWelcome, Array(frame.readableBytesView) == Farewell.removed else {
+            guard !isWelcome, Array(frame.readableBytesView) == RemovalNotice.removed else {
                 metrics.refused(.unexpected)
                 return channel.abort()
             }
-            return switchboard.assumeIsolated { $0.wasRemoved(by: node, dial: dial) }
+            return peerConnections.assumeIsolated { $0.wasRemoved(by: node, dial: dial) }
         }
         guard !isWelcome else { return }
         isWelcome = true
-        switchboard.assumeIsolated { $0.linkIsUp(to: node, dial: dial, channel) }
+        peerConnections.assumeIsolated { $0.linkIsUp(to: node, dial: dial, channel) }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         let node = node
-        if context.channel.isWritable { switchboard.assumeIsolated { $0.drain(node) } }
+        if context.channel.isWritable { peerConnections.assumeIsolated { $0.drain(node) } }
         context.fireChannelWritabilityChanged()
     }
 
@@ -50,7 +50,7 @@ final class OutgoingLink: ChannelInboundHandler {
 
     func channelInactive(context: ChannelHandlerContext) {
         let (node, dial) = (node, dial)
-        switchboard.assumeIsolated { $0.linkIsDown(to: node, dial: dial) }
+        peerConnections.assumeIsolated { $0.linkIsDown(to: node, dial: dial) }
         context.fireChannelInactive()
     }
 }

@@ -18,18 +18,20 @@ struct UnidentifiedConnections {
     /// Connections of one kind share a pool of slots.
     private struct Kind: Hashable {
         var isMember: Bool
-        var hasSpoken: Bool
+        var hasStartedHandshake: Bool
     }
 
     private var connections: [ObjectIdentifier: Connection] = [:]
-    private var places: [Kind: Places<ObjectIdentifier, Source>] = [:]
+    private var places: [Kind: SlotPool<ObjectIdentifier, Source>] = [:]
 
     /// - Parameter limit: connections in all; each kind has a quarter.
     init(limit: Int) {
         let quarter = limit / 4
-        for hasSpoken in [false, true] {
-            places[Kind(isMember: true, hasSpoken: hasSpoken)] = Places(limit: quarter, share: quarter)
-            places[Kind(isMember: false, hasSpoken: hasSpoken)] = Places(limit: quarter, share: quarter / 4)
+        for hasStartedHandshake in [false, true] {
+            places[Kind(isMember: true, hasStartedHandshake: hasStartedHandshake)] = SlotPool(
+                limit: quarter, share: quarter)
+            places[Kind(isMember: false, hasStartedHandshake: hasStartedHandshake)] = SlotPool(
+                limit: quarter, share: quarter / 4)
         }
     }
 
@@ -41,19 +43,22 @@ struct UnidentifiedConnections {
     )? {
         connections[ObjectIdentifier(channel)] = Connection(
             channel: channel, source: source, isMember: isMember, end: end)
-        return place(channel, hasSpoken: false)
+        return place(channel, hasStartedHandshake: false)
     }
 
     /// Records that the connection has started its handshake.
     ///
     /// - Returns: the evicted connection, which the caller must close.
-    mutating func hasSpoken(_ channel: any Channel) -> (any Channel)? { place(channel, hasSpoken: true) }
+    mutating func hasStartedHandshake(_ channel: any Channel) -> (any Channel)? {
+        place(channel, hasStartedHandshake: true)
+    }
 
-    private mutating func place(_ channel: any Channel, hasSpoken: Bool) -> (any Channel)? {
+    private mutating func place(_ channel: any Channel, hasStartedHandshake: Bool) -> (any Channel)? {
         let id = ObjectIdentifier(channel)
         guard let connection = connections[id] else { return nil }
-        places[Kind(isMember: connection.isMember, hasSpoken: false)]?.leave(id)
-        let entry = places[Kind(isMember: connection.isMember, hasSpoken: hasSpoken)]?.enter(id, of: connection.source)
+        places[Kind(isMember: connection.isMember, hasStartedHandshake: false)]?.leave(id)
+        let entry = places[Kind(isMember: connection.isMember, hasStartedHandshake: hasStartedHandshake)]?.enter(
+            id, of: connection.source)
         guard case .instead(of: let oldest) = entry, let loser = connections[oldest]?.channel else { return nil }
         _ = remove(loser)
         return loser
@@ -66,8 +71,8 @@ struct UnidentifiedConnections {
         let id = ObjectIdentifier(channel)
         guard let connection = connections.removeValue(forKey: id) else { return false }
         connection.end.cancel()
-        for hasSpoken in [false, true] {
-            places[Kind(isMember: connection.isMember, hasSpoken: hasSpoken)]?.leave(id)
+        for hasStartedHandshake in [false, true] {
+            places[Kind(isMember: connection.isMember, hasStartedHandshake: hasStartedHandshake)]?.leave(id)
         }
         return true
     }

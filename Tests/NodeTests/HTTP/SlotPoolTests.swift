@@ -2,10 +2,10 @@ import Node
 import Testing
 
 @Suite("Places are shared out, and whoever idles longest makes room")
-struct PlacesTests {
+struct SlotPoolTests {
     @Test("an owner has its share and no more, and another finds a place all the same")
     func shares() {
-        var places = Places<Int, String>(limit: 10, share: 3)
+        var places = SlotPool<Int, String>(limit: 10, share: 3)
         #expect((1...3).map { places.enter($0, of: "greedy") } == [.free, .free, .free])
         #expect(places.enter(4, of: "greedy") == .instead(of: 1))
         #expect(places.enter(5, of: "modest") == .free)
@@ -14,7 +14,7 @@ struct PlacesTests {
 
     @Test("when all places are taken, the longest idle goes, whoever owns it")
     func full() {
-        var places = Places<Int, String>(limit: 3, share: 2)
+        var places = SlotPool<Int, String>(limit: 3, share: 2)
         for (holder, owner) in [(1, "a"), (2, "b"), (3, "a")] { _ = places.enter(holder, of: owner) }
         places.set(1, isIdle: false)
         #expect(places.enter(4, of: "c") == .instead(of: 2))
@@ -24,7 +24,7 @@ struct PlacesTests {
 
     @Test("nobody at work loses its place")
     func work() {
-        var places = Places<Int, String>(limit: 9, share: 2)
+        var places = SlotPool<Int, String>(limit: 9, share: 2)
         for holder in [1, 2] {
             _ = places.enter(holder, of: "a")
             places.set(holder, isIdle: false)
@@ -37,14 +37,14 @@ struct PlacesTests {
 
     @Test("whoever speaks for many has no share")
     func proxies() {
-        var places = Places<Int, String>(limit: 8, share: 2)
+        var places = SlotPool<Int, String>(limit: 8, share: 2)
         #expect((1...8).allSatisfy { places.enter($0, of: nil) == .free })
         #expect(places.enter(9, of: nil) == .instead(of: 1))
     }
 
     @Test("a flood leaves the table as small as it was")
     func flood() {
-        var places = Places<Int, Int>(limit: 16, share: 4)
+        var places = SlotPool<Int, Int>(limit: 16, share: 4)
         for holder in 0..<10_000 { _ = places.enter(holder, of: holder) }
         #expect(places.count == 16)
         for holder in 0..<10_000 { places.leave(holder) }

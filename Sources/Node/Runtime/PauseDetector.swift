@@ -4,7 +4,7 @@ import Synchronization
 ///
 /// Calls that arrive during a pause wait in socket buffers. Their clients may have timed out and sent the opposite call
 /// to another node since. So a call that may have waited must not change anything.
-package final class Standstill: Sendable {
+package final class PauseDetector: Sendable {
     private struct State {
         /// When the process was last known to run.
         var lastBeat: ContinuousClock.Instant?
@@ -29,7 +29,7 @@ package final class Standstill: Sendable {
     func beat() { state.withLock { beat(&$0) } }
 
     /// Whether a call read at `instant` may have been delayed by a pause, before or after it was read.
-    func mayHaveHeldUp(callReadAt instant: ContinuousClock.Instant) -> Bool {
+    func mayHaveDelayed(callReadAt instant: ContinuousClock.Instant) -> Bool {
         state.withLock { state in
             beat(&state)
             return state.end.map { instant < $0 + Self.reading } ?? false

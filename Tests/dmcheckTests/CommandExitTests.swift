@@ -3,9 +3,9 @@ import Testing
 import dmcheck
 
 @Suite("How the program ends")
-struct EndingTests {
+struct CommandExitTests {
     /// The ending of a command line that is not run because it cannot be, or is help.
-    private func ending(_ arguments: String...) async -> Ending? {
+    private func ending(_ arguments: String...) async -> CommandExit? {
         await CommandLineParsing.ending(of: arguments)
     }
 
@@ -42,7 +42,7 @@ struct EndingTests {
     func refusal() {
         let problem = Problem(
             slug: "unauthenticated", status: 401, title: "Not authenticated", detail: "the token is\nunknown")
-        let ending = Ending(of: ClientError.refused(problem))
+        let ending = CommandExit(of: ClientError.refused(problem))
         #expect(ending.code == 1)
         #expect(
             ending.standardError

@@ -7,7 +7,7 @@ import ServiceLifecycle
 /// the `--join` addresses for the current members.
 ///
 /// No token is needed if known members are at those addresses: ``PeerNetwork/look(at:)`` finds them.
-struct MemberReturn: Service {
+struct MemberReconnector: Service {
     let network: ClusterNetwork
     let host: CoordinatorHost
     let node: NodeID
@@ -40,12 +40,12 @@ struct MemberReturn: Service {
                 pauses: [], logger: logger)
             guard let welcome = try answer.welcome() else {
                 return logger.warning(
-                    "the cluster does not take this member back", metadata: ["reason": "\(answer.refusal ?? "none")"])
+                    "the cluster refused to readmit this node", metadata: ["reason": "\(answer.refusal ?? "none")"])
             }
             host.post(.contacts(welcome.registry.contacts))
-            logger.notice("the cluster has said where its members are")
+            logger.notice("received the current addresses of the members")
         } catch {
-            logger.warning("nobody says where the members are", metadata: ["error": "\(error)"])
+            logger.warning("cannot get the addresses of the members", metadata: ["error": "\(error)"])
         }
     }
 }

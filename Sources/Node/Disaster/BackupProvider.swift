@@ -6,7 +6,7 @@ import ShardStore
 import Synchronization
 
 /// Provides the parts of a backup from a running node: its registry and snapshots of the shards that it leads.
-struct BackupDesk: Sendable {
+struct BackupProvider: Sendable {
     let host: CoordinatorHost
     let appliers: [ShardID: ShardApplier]
     let folder: DataFolder

@@ -3,13 +3,14 @@ import Node
 import Testing
 
 @Suite("A node that stood still changes nothing for calls that waited for it", .timeLimit(.minutes(1)))
-struct StandstillTests {
+struct PauseDetectorTests {
     private let clock = Mutable(ContinuousClock.now)
 
     private func run(
-        passedOn: ForwardedCalls? = nil, _ body: @escaping @Sendable (TestServer) async throws -> Void
+        forwardedCalls: ForwardedCalls? = nil, _ body: @escaping @Sendable (TestServer) async throws -> Void
     ) async throws {
-        try await TestServer.run(standstill: Standstill { [clock] in clock.value }, passedOn: passedOn, body)
+        try await TestServer.run(
+            pauseDetector: PauseDetector { [clock] in clock.value }, forwardedCalls: forwardedCalls, body)
     }
 
     private static func unregister(_ server: TestServer) async throws -> RawAnswer? {
@@ -56,9 +57,9 @@ struct StandstillTests {
     }
 
     @Test("a call that another node has passed on goes back to it")
-    func passedOn() async throws {
+    func forwardedCalls() async throws {
         let calls = ForwardedCalls()
-        try await run(passedOn: calls) { [clock] server in
+        try await run(forwardedCalls: calls) { [clock] server in
             let call = ForwardedCall(
                 method: "DELETE", path: "/v1/clients/7",
                 headers: [("Authorization", "Bearer \(StandInCoordinator.clientToken)")], peer: "192.0.2.7", body: [])

@@ -6,7 +6,7 @@ import ServiceLifecycle
 
 /// Renews the node's certificate when the authority changes, and well before it expires. On the founding node, also
 /// deletes `ca.key` once the registry stores the key.
-struct CertificateKeeper: Service {
+struct CertificateRenewer: Service {
     let folder: DataFolder
     let node: String
     let network: ClusterNetwork
@@ -22,7 +22,9 @@ struct CertificateKeeper: Service {
         await cancelWhenGracefulShutdown {
             await withTaskGroup(of: Void.self) { group in
                 group.addTask {
-                    repeat { network.lookAtCertificate() } while (try? await Task.sleep(for: Self.interval)) != nil
+                    repeat {
+                        network.requestCertificateCheck()
+                    } while (try? await Task.sleep(for: Self.interval)) != nil
                 }
                 group.addTask { await served?.publicCertificate?.watch() }
                 for await _ in network.authorityChanges {

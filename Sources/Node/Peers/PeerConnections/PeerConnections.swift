@@ -6,7 +6,7 @@ import NIOCore
 /// Manages all connections between this node and its peers.
 ///
 /// It runs on one event loop, so ``PeerEvents`` calls are ordered and its state needs no lock.
-actor Switchboard {
+actor PeerConnections {
     nonisolated let loop: any EventLoop
     nonisolated let executor: any SerialExecutor
     nonisolated let identity: PeerIdentity
@@ -39,7 +39,7 @@ actor Switchboard {
     var unidentified: UnidentifiedConnections
     /// The source of each peer's latest link. Connections from these sources use reserved slots.
     var memberSources: [NodeID: Source] = [:]
-    var joinGate = JoinGate()
+    var joinLimiter = JoinLimiter()
     /// The numbers of incoming and outgoing file transfers.
     var filesIn = 0
     var filesOut = 0
@@ -74,7 +74,7 @@ actor Switchboard {
     }
 
     /// Schedules `body` on the event loop, in order of submission.
-    nonisolated func onLoop(_ body: @escaping @Sendable (isolated Switchboard) -> Void) {
+    nonisolated func onLoop(_ body: @escaping @Sendable (isolated PeerConnections) -> Void) {
         loop.execute { self.assumeIsolated(body) }
     }
 

@@ -5,12 +5,12 @@ import NIOTLS
 /// Checks the peer's identity when the TLS handshake completes, and blocks all data until then.
 ///
 /// The handshake proves only that the peer holds its key. The `judge` closure decides whether to accept it.
-final class Introduction: ChannelInboundHandler, RemovableChannelHandler {
+final class PeerAuthenticator: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
 
     /// Returns `nil` to accept the connection, or the reason to refuse it.
-    typealias Judge = (ShownIdentity, PeerCertificates.Use?, any Channel) throws -> PeerMetrics.Refusal?
+    typealias Judge = (PresentedIdentity, PeerCertificates.Use?, any Channel) throws -> PeerMetrics.Refusal?
 
     private enum State {
         case waiting(Judge)
@@ -48,8 +48,8 @@ final class Introduction: ChannelInboundHandler, RemovableChannelHandler {
         }
     }
 
-    private static func identity(_ context: ChannelHandlerContext) -> ShownIdentity? {
-        ShownIdentity(try? context.pipeline.syncOperations.handler(type: NIOSSLHandler.self).peerCertificate)
+    private static func identity(_ context: ChannelHandlerContext) -> PresentedIdentity? {
+        PresentedIdentity(try? context.pipeline.syncOperations.handler(type: NIOSSLHandler.self).peerCertificate)
     }
 
     private func refuse(_ reason: PeerMetrics.Refusal, _ context: ChannelHandlerContext) {

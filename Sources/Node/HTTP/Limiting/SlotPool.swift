@@ -1,6 +1,6 @@
 /// A fixed number of slots with a quota per owner. When no slot is free, the holder that has been idle longest is
 /// evicted. Idle time is measured by the order of calls, not by a clock.
-package struct Places<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: Sendable {
+package struct SlotPool<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: Sendable {
     package enum Entry: Hashable, Sendable {
         case free
         /// This holder was evicted to free the slot.

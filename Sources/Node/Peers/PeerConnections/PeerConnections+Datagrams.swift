@@ -5,7 +5,7 @@ import NIOPosix
 
 typealias DatagramQueue = BoundedQueue<(bytes: [UInt8], address: HostPort)>
 
-extension Switchboard {
+extension PeerConnections {
     /// Delay before a failed socket is bound again.
     private static let rebindDelay = TimeAmount.milliseconds(100)
 
@@ -42,9 +42,9 @@ extension Switchboard {
 
     private func rebind(_ address: HostPort) {
         loop.scheduleTask(in: Self.rebindDelay) {
-            self.assumeIsolated { switchboard in
-                guard !switchboard.isStopped else { return }
-                switchboard.bindDatagrams(address).whenFailure { _ in self.assumeIsolated { $0.rebind(address) } }
+            self.assumeIsolated { peerConnections in
+                guard !peerConnections.isStopped else { return }
+                peerConnections.bindDatagrams(address).whenFailure { _ in self.assumeIsolated { $0.rebind(address) } }
             }
         }
     }

@@ -1,5 +1,5 @@
 /// Limits the average rate of a transfer since its start. The caller supplies the time.
-struct Pace: Sendable {
+struct TransferPacer: Sendable {
     private let bytesPerSecond: Int
     private var bytes = 0
 

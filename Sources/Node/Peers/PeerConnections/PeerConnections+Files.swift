@@ -1,27 +1,27 @@
 import HashRing
 import NIOCore
 
-extension Switchboard {
+extension PeerConnections {
     /// Accepts an incoming file transfer, or answers `busy`.
     func takeFile(_ node: NodeID, _ channel: any Channel) throws {
         guard filesIn < PeerLimits.filesAtOnce else {
             channel.writeAndFlush(FileAnswer.busy.framed).whenComplete { _ in channel.close(promise: nil) }
             return
         }
-        try FileStall.watch(channel, limits)
+        try FileStallHandler.watch(channel, limits)
         let wrapped = try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
         filesIn += 1
         jobQueue.yield(.file(wrapped, from: node))
     }
 
-    func fileInIsOver() { filesIn -= 1 }
+    func endIncomingFile() { filesIn -= 1 }
 
     /// Takes a slot for an outgoing transfer. On success, call ``endOutgoingFile()`` afterwards.
-    func mayBeginFileOut() -> Bool {
+    func beginOutgoingFile() -> Bool {
         guard !isStopped, filesOut < PeerLimits.filesAtOnce else { return false }
         filesOut += 1
         return true
     }
 
-    func fileOutIsOver() { filesOut -= 1 }
+    func endOutgoingFile() { filesOut -= 1 }
 }

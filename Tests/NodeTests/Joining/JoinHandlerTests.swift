@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 
 @Suite("Who answers newcomers")
-struct JoinDeskTests {
+struct JoinHandlerTests {
     @Test("a newcomer that proves no key, or cannot be given a certificate, does not spend its token")
     func unreadableKey() async throws {
         let asked = Asked()
@@ -53,7 +53,7 @@ struct JoinDeskTests {
     }
 
     private func answer(to request: [UInt8], key: [UInt8]?, by performer: Asked?) async throws -> JoinAnswer {
-        try #require(JoinAnswer(encoded: await JoinDesk(performer: performer).answer(request, key: key)))
+        try #require(JoinAnswer(encoded: await JoinHandler(performer: performer).answer(request, key: key)))
     }
 }
 

@@ -3,7 +3,7 @@ import Cryptography
 import Foundation
 
 /// Handles join requests. The registry checks the token, then this node issues the certificate.
-package struct JoinDesk: Sendable {
+package struct JoinHandler: Sendable {
     /// Sends requests to the registry; `nil` while the node is starting.
     private let performer: (any RequestPerforming)?
 

@@ -1,15 +1,15 @@
 import Checks
 
 /// Limits join connections per source and minute, and concurrent join requests. The caller supplies the time.
-struct JoinGate: Sendable {
+struct JoinLimiter: Sendable {
     private static let policy = TokenBucket.Policy(capacity: PeerLimits.joinsPerMinute, windowMilliseconds: 60_000)
 
     private var sources = RateLimiter<Source>(limit: PeerLimits.joinSources)
-    private var requests = Places<ObjectIdentifier, Source>(
+    private var requests = SlotPool<ObjectIdentifier, Source>(
         limit: PeerLimits.joinsAtOnce, share: PeerLimits.joinsAtOncePerSource)
 
     /// Whether `source` may start another handshake.
-    mutating func mayGreet(_ source: Source, at milliseconds: Int64) -> Bool {
+    mutating func allowsHandshake(_ source: Source, at milliseconds: Int64) -> Bool {
         sources.take(source, policy: Self.policy, at: milliseconds).isAllowed
     }
 

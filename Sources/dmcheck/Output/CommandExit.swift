@@ -3,7 +3,7 @@ import CheckClient
 import Foundation
 
 /// The output and exit code for a command that threw an error.
-package struct Ending: Hashable, Sendable {
+package struct CommandExit: Hashable, Sendable {
     package let standardOutput: String
     package let standardError: String
     package let code: Int32
@@ -40,7 +40,7 @@ package struct Ending: Hashable, Sendable {
     /// Prints the output and exits.
     func leave() -> Never {
         if !standardOutput.isEmpty { Terminal.output(standardOutput) }
-        if !standardError.isEmpty { Terminal.complain(standardError) }
+        if !standardError.isEmpty { Terminal.printError(standardError) }
         exit(code)
     }
 }

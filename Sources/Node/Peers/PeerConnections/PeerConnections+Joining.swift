@@ -2,11 +2,11 @@ import Metrics
 import NIOCore
 import NIOSSL
 
-extension Switchboard {
+extension PeerConnections {
     /// Sets up a join connection. Its client has a key but no certificate from the authority.
-    func welcomeNewcomer(_ channel: any Channel) throws {
+    func acceptJoinConnection(_ channel: any Channel) throws {
         let now = NIODeadline.now().uptimeNanoseconds / 1_000_000
-        guard joinGate.mayGreet(channel.source, at: Int64(clamping: now)) else {
+        guard joinLimiter.allowsHandshake(channel.source, at: Int64(clamping: now)) else {
             metrics.refused(.busy)
             return channel.abort()
         }
@@ -14,19 +14,19 @@ extension Switchboard {
             NIOSSLServerHandler.provingKeys(certificates.admitting),
             ByteToMessageHandler(FrameDecoder(limit: PeerLimits.joinRequestBytes)),
             JoinLink(metrics: metrics) { channel, request in
-                self.assumeIsolated { $0.newcomerAsks(channel, request) }
+                self.assumeIsolated { $0.handleJoinRequest(channel, request) }
             },
         ])
     }
 
-    private func newcomerAsks(_ channel: any Channel, _ request: [UInt8]) {
+    private func handleJoinRequest(_ channel: any Channel, _ request: [UInt8]) {
         isIdentified(channel)
         let id = ObjectIdentifier(channel)
-        guard joinGate.enter(id, from: channel.source) else {
+        guard joinLimiter.enter(id, from: channel.source) else {
             metrics.refused(.busy)
             return channel.abort()
         }
-        channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.joinGate.leave(id) } }
+        channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.joinLimiter.leave(id) } }
         metrics.joins.increment()
         let end = loop.scheduleTask(in: limits.joinAnswer) { channel.abort() }
         channel.closeFuture.whenComplete { _ in end.cancel() }
@@ -36,5 +36,5 @@ extension Switchboard {
     }
 
     /// Frees the join slot after the answer, without waiting for the client to close.
-    func isAnswered(_ channel: any Channel) { joinGate.leave(ObjectIdentifier(channel)) }
+    func isAnswered(_ channel: any Channel) { joinLimiter.leave(ObjectIdentifier(channel)) }
 }

@@ -3,7 +3,7 @@ import Foundation
 import NIOSSL
 
 /// The certificate chain that the server of a join connection presents, leaf first.
-struct ShownChain: Sendable {
+struct PresentedChain: Sendable {
     private let certificates: [Certificate]
 
     /// Skips certificates that cannot be parsed.

@@ -4,7 +4,7 @@ import NIOCore
 ///
 /// It sits between TLS and the frame decoder, so part of a large frame also counts as activity. Silence is counted in
 /// timer ticks, not by the clock. After a pause of this process, pending input is therefore read before a timeout.
-final class Pulse: ChannelInboundHandler {
+final class KeepAliveHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 

@@ -5,7 +5,7 @@ import NIOPosix
 import NIOSSL
 import NIOTLS
 
-extension Switchboard {
+extension PeerConnections {
     /// Listens for peers and newcomers.
     ///
     /// - Returns: the port.
@@ -37,12 +37,12 @@ extension Switchboard {
         channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.isIdentified(channel) } }
         let names = SNIHandler { name in
             channel.eventLoop.makeCompletedFuture {
-                try self.assumeIsolated { switchboard in
-                    switchboard.giveUp(switchboard.unidentified.hasSpoken(channel))
+                try self.assumeIsolated { peerConnections in
+                    peerConnections.giveUp(peerConnections.unidentified.hasStartedHandshake(channel))
                     if name == .hostname(Joining.serverName) {
-                        try switchboard.welcomeNewcomer(channel)
+                        try peerConnections.acceptJoinConnection(channel)
                     } else {
-                        try switchboard.welcomePeer(channel)
+                        try peerConnections.acceptPeerConnection(channel)
                     }
                 }
             }
@@ -66,18 +66,18 @@ extension Switchboard {
     /// Stops tracking a connection as unauthenticated and cancels its timeout.
     func isIdentified(_ channel: any Channel) { _ = unidentified.remove(channel) }
 
-    private func welcomePeer(_ channel: any Channel) throws {
+    private func acceptPeerConnection(_ channel: any Channel) throws {
         try channel.pipeline.syncOperations.addHandlers([
             NIOSSLServerHandler.provingKeys(certificates.serving),
             ByteToMessageHandler(FrameDecoder(limit: PeerLimits.frameBytes)),
-            Introduction(metrics: metrics) { peer, use, channel in
+            PeerAuthenticator(metrics: metrics) { peer, use, channel in
                 try self.assumeIsolated { try $0.judge(peer, use, channel) }
             },
         ])
     }
 
     /// Accepts a connection with a member's key, or returns the reason to refuse it.
-    private func judge(_ shown: ShownIdentity, _ use: PeerCertificates.Use?, _ channel: any Channel) throws
+    private func judge(_ shown: PresentedIdentity, _ use: PeerCertificates.Use?, _ channel: any Channel) throws
         -> PeerMetrics.Refusal?
     {
         let peer = shown.peer
@@ -85,7 +85,9 @@ extension Switchboard {
         // A peer with this node's identity means that a data folder was copied.
         guard peer.node != identity.node else { return .node }
         guard events.admits(peer.node, key: shown.key) else {
-            if events.hasRemoved(peer.node) { channel.writeAndFlush(ByteBuffer.frame(Farewell.removed), promise: nil) }
+            if events.hasRemoved(peer.node) {
+                channel.writeAndFlush(ByteBuffer.frame(RemovalNotice.removed), promise: nil)
+            }
             return .member
         }
         switch use {
@@ -97,12 +99,12 @@ extension Switchboard {
         return nil
     }
 
-    private func takeLink(_ shown: ShownIdentity, _ channel: any Channel, _ events: any PeerEvents) throws {
+    private func takeLink(_ shown: PresentedIdentity, _ channel: any Channel, _ events: any PeerEvents) throws {
         let node = shown.peer.node
         let pipeline = channel.pipeline.syncOperations
         let frames = try pipeline.handler(type: ByteToMessageHandler<FrameDecoder>.self)
-        try pipeline.addHandler(Pulse(limits: limits), position: .before(frames))
-        try pipeline.addHandler(IncomingLink(from: node, switchboard: self, events: events, metrics: metrics))
+        try pipeline.addHandler(KeepAliveHandler(limits: limits), position: .before(frames))
+        try pipeline.addHandler(IncomingLink(from: node, peerConnections: self, events: events, metrics: metrics))
         // A peer that dials anew has lost the old connection, even if this side has not noticed yet.
         if let old = incoming[node] { endIncoming(old.channel, of: node) }
         incoming[node] = Incoming(channel: channel, key: shown.key)

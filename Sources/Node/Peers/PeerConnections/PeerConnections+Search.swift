@@ -18,23 +18,23 @@ struct Search {
     }
 }
 
-extension Switchboard {
+extension PeerConnections {
     /// Starts probing these addresses for unreachable peers.
     func look(at addresses: [HostPort]) {
         search.end()
         guard !isStopped, !addresses.isEmpty else { return }
         search.addresses = addresses
-        lookAround()
+        probeAddresses()
     }
 
-    private func lookAround() {
+    private func probeAddresses() {
         guard !isStopped, !search.addresses.isEmpty else { return }
         var reached: Set<HostPort> = []
         for peer in peers.values { if case .up = peer.phase { reached.insert(peer.address) } }
         if reached.count < peers.count {
             for address in search.addresses where !reached.contains(address) { ask(address) }
         }
-        search.next = loop.scheduleTask(in: search.pause) { self.assumeIsolated { $0.lookAround() } }
+        search.next = loop.scheduleTask(in: search.pause) { self.assumeIsolated { $0.probeAddresses() } }
         search.pause = min(search.pause * 2, Search.pauses.longest)
     }
 
@@ -50,7 +50,7 @@ extension Switchboard {
                     let handler = try NIOSSLClientHandler(
                         context: context, serverHostname: nil,
                         customVerificationCallback: { chain, promise in
-                            if let shown = ShownIdentity(chain.first) {
+                            if let shown = PresentedIdentity(chain.first) {
                                 self.assumeIsolated { $0.recognise(shown, at: address) }
                             }
                             promise.succeed(.failed)
@@ -63,7 +63,7 @@ extension Switchboard {
     }
 
     /// Reports the address if the certificate has another member's key.
-    func recognise(_ shown: ShownIdentity, at address: HostPort) {
+    func recognise(_ shown: PresentedIdentity, at address: HostPort) {
         guard let events, shown.peer.cluster == identity.cluster, shown.peer.node != identity.node,
             events.admits(shown.peer.node, key: shown.key)
         else { return }

@@ -26,7 +26,7 @@ struct Peer {
 
 typealias FrameQueue = BoundedQueue<[UInt8]>
 
-extension Switchboard {
+extension PeerConnections {
     /// Sets the peers to dial, with their send queues. Closes links to outdated addresses, and links with nodes that
     /// are no longer admitted.
     func setPeers(_ wanted: [NodeID: (address: HostPort, queue: FrameQueue)]) {
@@ -54,7 +54,7 @@ extension Switchboard {
         try NIOSSLClientHandler(
             context: context, serverHostname: nil,
             customVerificationCallback: { chain, promise in
-                let shown = ShownIdentity(chain.first)
+                let shown = PresentedIdentity(chain.first)
                 let refusal = self.assumeIsolated { $0.refusal(of: shown, dialling: node, at: address) }
                 if let refusal { self.metrics.refused(refusal) }
                 promise.succeed(refusal == nil ? .certificateVerified : .failed)
@@ -62,7 +62,7 @@ extension Switchboard {
     }
 
     private func refusal(
-        of shown: ShownIdentity?, dialling node: NodeID, at address: HostPort
+        of shown: PresentedIdentity?, dialling node: NodeID, at address: HostPort
     ) -> PeerMetrics.Refusal? {
         guard let shown, let events else { return .certificate }
         guard shown.peer.cluster == identity.cluster else { return .cluster }
@@ -106,25 +106,25 @@ extension Switchboard {
                     try channel.pipeline.syncOperations.addHandlers([
                         try self.handshake(certificates.linking, with: node, at: address),
                         // The accepting side sends only empty frames or a removal notice.
-                        ByteToMessageHandler(FrameDecoder(limit: Farewell.removed.count)),
-                        Introduction(metrics: metrics, isDialling: true) { _, use, channel in
+                        ByteToMessageHandler(FrameDecoder(limit: RemovalNotice.removed.count)),
+                        PeerAuthenticator(metrics: metrics, isDialling: true) { _, use, channel in
                             guard use == .link else { return .use }
                             let frames = try channel.pipeline.syncOperations.handler(
                                 type: ByteToMessageHandler<FrameDecoder>.self)
                             try channel.pipeline.syncOperations.addHandler(
-                                Pulse(limits: limits), position: .before(frames))
+                                KeepAliveHandler(limits: limits), position: .before(frames))
                             return nil
                         },
-                        OutgoingLink(to: node, dial: dial, switchboard: self, metrics: metrics),
+                        OutgoingLink(to: node, dial: dial, peerConnections: self, metrics: metrics),
                     ])
                 }
             }
             .connect(host: address.host, port: address.port)
             .whenComplete { result in
-                self.assumeIsolated { switchboard in
+                self.assumeIsolated { peerConnections in
                     switch result {
-                    case .success(let channel): switchboard.connected(node, dial, channel)
-                    case .failure: switchboard.dialFailed(node, dial)
+                    case .success(let channel): peerConnections.connected(node, dial, channel)
+                    case .failure: peerConnections.dialFailed(node, dial)
                     }
                 }
             }
