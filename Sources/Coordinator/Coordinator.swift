@@ -12,13 +12,13 @@ import HashRing
 /// Each request runs as an *operation*, a small state machine that talks to shards. It uses the local Raft group if
 /// this node leads a shard, and a remote call otherwise. Proposals are batched once per call, so a burst of inputs
 /// costs one persist effect per group.
-public struct Coordinator: Sendable {
+package struct Coordinator: Sendable {
     var node: NodeState
     var operations: [OperationID: any Operation] = [:]
 
     /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
     /// Call ``start(now:using:)`` next.
-    public init(_ restored: RestoredNode, now: Moment, using random: inout some RandomNumberGenerator) {
+    package init(_ restored: RestoredNode, now: Moment, using random: inout some RandomNumberGenerator) {
         self.init(restored, faults: [], now: now, using: &random)
     }
 
@@ -42,7 +42,7 @@ public struct Coordinator: Sendable {
 
     /// Starts the node. It campaigns at once in groups where it is the only voter, and waits for a leader in the
     /// others.
-    public mutating func start(now: Moment, using random: inout some RandomNumberGenerator) -> [Effect] {
+    package mutating func start(now: Moment, using random: inout some RandomNumberGenerator) -> [Effect] {
         node.read(now)
         if node.registry.version > 0 {
             node.effects.append(.settingsChanged(node.registry.settings))
@@ -58,14 +58,14 @@ public struct Coordinator: Sendable {
     }
 
     /// Handles one input.
-    public mutating func handle(
+    package mutating func handle(
         _ input: Input, now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
         handle([input], now: now, using: &random)
     }
 
     /// Handles a burst of inputs in order and returns their combined effects.
-    public mutating func handle(
+    package mutating func handle(
         _ inputs: [Input], now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
         node.read(now)
@@ -75,10 +75,10 @@ public struct Coordinator: Sendable {
     }
 
     /// When the next ``Input/tick`` is due; `nil` if time alone changes nothing.
-    public var nextDeadline: Duration? { node.timers.next }
+    package var nextDeadline: Duration? { node.timers.next }
 
     /// The registry as this node has applied it.
-    public var registry: Registry { node.registry }
+    package var registry: Registry { node.registry }
 
     /// The shard's placement on this node's ring.
     package func placement(of shard: ShardID) -> [NodeID] { node.ring.placement(of: shard) }

@@ -4,14 +4,14 @@ import HashRing
 ///
 /// Apply makes all choices and repeats all checks. A command that no longer fits the state is a no-op with a typed
 /// outcome. The shard's time is the maximum of all stamps.
-public struct CommandEnvelope: Hashable, Sendable {
+package struct CommandEnvelope: Hashable, Sendable {
     /// The proposer's clock.
-    public var stamp: Timestamp
+    package var stamp: Timestamp
     /// 128 random bits from which apply derives lease ids and choices.
-    public var seed: RandomSeed
-    public var command: Command
+    package var seed: RandomSeed
+    package var command: Command
 
-    public init(stamp: Timestamp, seed: RandomSeed, command: Command) {
+    package init(stamp: Timestamp, seed: RandomSeed, command: Command) {
         self.stamp = stamp
         self.seed = seed
         self.command = command
@@ -20,7 +20,7 @@ public struct CommandEnvelope: Hashable, Sendable {
 
 /// A change to a shard. Each shard has two parts: ``ClientStore`` for the clients whose *home* it is (registration,
 /// slots, statistics), and ``TaskStore`` for its users (tasks, buckets, leases).
-public enum Command: Hashable, Sendable {
+package enum Command: Hashable, Sendable {
     // The whole shard
     /// Adopts the registry's services and settings. An older version is ignored.
     case configure(DomainConfiguration)
@@ -90,29 +90,29 @@ public enum Command: Hashable, Sendable {
 }
 
 /// A lease and the deadline that the leader saw: a renewal in between makes the command a no-op for it.
-public struct LeaseDeadline: Hashable, Sendable {
-    public var lease: LeaseID
+package struct LeaseDeadline: Hashable, Sendable {
+    package var lease: LeaseID
     /// The deadline that the leader saw.
-    public var deadline: Timestamp
+    package var deadline: Timestamp
 
-    public init(lease: LeaseID, deadline: Timestamp) {
+    package init(lease: LeaseID, deadline: Timestamp) {
         self.lease = lease
         self.deadline = deadline
     }
 }
 
 /// A client's registration data. It is validated before it is proposed.
-public struct Registration: Hashable, Sendable {
+package struct Registration: Hashable, Sendable {
     /// The screen name as it was given.
-    public var screenName: String
+    package var screenName: String
     /// The hash of the client's own secret.
-    public var secret: SecretHash
+    package var secret: SecretHash
     /// `nil`: the defaults of ``Capability``.
-    public var capability: Capability?
+    package var capability: Capability?
     /// The registry has admitted an invite for this client (or enrollment is open).
-    public var invited: Bool
+    package var invited: Bool
 
-    public init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
+    package init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
         self.screenName = screenName
         self.secret = secret
         self.capability = capability
@@ -121,7 +121,7 @@ public struct Registration: Hashable, Sendable {
 }
 
 /// Why and by whom a client's leases are ended.
-public enum EndingCause: Hashable, Sendable {
+package enum EndingCause: Hashable, Sendable {
     /// The client itself; its secret is checked in the apply.
     case client(SecretHash)
     case operatorUnregisters
@@ -131,46 +131,46 @@ public enum EndingCause: Hashable, Sendable {
 
 /// Identifies a slot within its home shard. A slot is a client's right to one bucket. It counts against the client's
 /// cap from the time it is reserved.
-public struct SlotID: Hashable, Comparable, Sendable {
-    public let rawValue: UInt64
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
-    public static func < (lhs: SlotID, rhs: SlotID) -> Bool { lhs.rawValue < rhs.rawValue }
+package struct SlotID: Hashable, Comparable, Sendable {
+    package let rawValue: UInt64
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+    package static func < (lhs: SlotID, rhs: SlotID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
 /// A lease request as its home shard commits it.
-public struct Reservation: Hashable, Sendable {
+package struct Reservation: Hashable, Sendable {
     /// An `Idempotency-Key` with the digest of the body it came with.
-    public struct Key: Hashable, Sendable {
+    package struct Key: Hashable, Sendable {
         /// 1 to 64 visible ASCII characters.
-        public var key: String
+        package var key: String
         /// SHA-256 of the parsed body in canonical form.
-        public var body: [UInt8]
-        public init(key: String, body: [UInt8]) {
+        package var body: [UInt8]
+        package init(key: String, body: [UInt8]) {
             self.key = key
             self.body = body
         }
     }
 
-    public var client: ClientID
-    public var secret: SecretHash
-    public var service: ServiceName
+    package var client: ClientID
+    package var secret: SecretHash
+    package var service: ServiceName
     /// Buckets asked for, 1 or more; clamped by apply.
-    public var count: Int
+    package var count: Int
     /// Identifies a repeated request.
-    public var key: Key?
+    package var key: Key?
     /// Shards whose hints show urgent work, in the proposer's random order; not filtered by anything the client sent.
-    public var urgentShards: [ShardID]
+    package var urgentShards: [ShardID]
     /// The same for normal work.
-    public var normalShards: [ShardID]
+    package var normalShards: [ShardID]
     /// Whether pending events for the home shard were delivered, so its slot count is current. Only then is a refusal
     /// because of the cap final.
-    public var slotsConfirmed: Bool
+    package var slotsConfirmed: Bool
     /// Whether this is a later round of a request that the usage window limited. New slots are added to the same key.
-    public var continues = false
+    package var continues = false
     /// Users that the client's network may still be shown; `nil`: any number.
-    public var room: Int?
+    package var room: Int?
 
-    public init(
+    package init(
         client: ClientID, secret: SecretHash, service: ServiceName, count: Int, key: Key?, urgentShards: [ShardID],
         normalShards: [ShardID], slotsConfirmed: Bool
     ) {
@@ -186,26 +186,26 @@ public struct Reservation: Hashable, Sendable {
 }
 
 /// A request to a user shard to grant a bucket.
-public struct GrantOrder: Hashable, Sendable {
+package struct GrantOrder: Hashable, Sendable {
     /// The id of the new lease. It makes the order idempotent.
-    public var lease: LeaseID
-    public var client: ClientID
+    package var lease: LeaseID
+    package var client: ClientID
     /// The hash that later calls on the lease are checked against.
-    public var secret: SecretHash
-    public var service: ServiceName
-    public var lane: Lane
+    package var secret: SecretHash
+    package var service: ServiceName
+    package var lane: Lane
     /// Users that the client's window still allows, at least 1.
-    public var allowance: Int
+    package var allowance: Int
     /// The shard that receives the lease's events.
-    public var home: ShardID
+    package var home: ShardID
     /// The slot that asked.
-    public var slot: SlotID
+    package var slot: SlotID
     /// The order is void once the shard's time has passed this.
-    public var notAfter: Timestamp
+    package var notAfter: Timestamp
     /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
-    public var isProven: Bool
+    package var isProven: Bool
 
-    public init(
+    package init(
         lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
         home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool
     ) {
@@ -223,20 +223,20 @@ public struct GrantOrder: Hashable, Sendable {
 }
 
 /// Which service and lane users are marked for.
-public struct Marking: Hashable, Sendable {
-    public var service: ServiceName
-    public var lane: Lane
+package struct Marking: Hashable, Sendable {
+    package var service: ServiceName
+    package var lane: Lane
 
-    public init(service: ServiceName, lane: Lane) {
+    package init(service: ServiceName, lane: Lane) {
         self.service = service
         self.lane = lane
     }
 }
 
 /// An event from one shard to another. It takes effect exactly once.
-public enum OutboxEvent: Hashable, Sendable {
+package enum OutboxEvent: Hashable, Sendable {
     /// How a lease ended.
-    public enum Ending: UInt8, Hashable, Sendable { case done = 1, released = 2 }
+    package enum Ending: UInt8, Hashable, Sendable { case done = 1, released = 2 }
 
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)

@@ -1,7 +1,7 @@
 import HashRing
 
 /// The result of applying a command. The proposing operation receives it. Other replicas compute and discard it.
-public enum Outcome: Hashable, Sendable {
+package enum Outcome: Hashable, Sendable {
     /// Done, or a no-op that needs no answer of its own.
     case done
     /// The command did not fit the state. Nothing changed, except possibly a fault counter.
@@ -34,7 +34,7 @@ public enum Outcome: Hashable, Sendable {
 }
 
 /// Why a command or query was refused. Each maps to one problem of the interface.
-public enum CheckRefusal: Error, Hashable, Sendable {
+package enum CheckRefusal: Error, Hashable, Sendable {
     case unauthenticated
     /// The lease belongs to another client. The caller must be authenticated at its home shard before it is told this.
     case notYours
@@ -63,15 +63,15 @@ public enum CheckRefusal: Error, Hashable, Sendable {
 }
 
 /// An *ask*: a slot's current request to one shard for a bucket.
-public struct SlotAsk: Hashable, Sendable {
-    public var slot: SlotID
+package struct SlotAsk: Hashable, Sendable {
+    package var slot: SlotID
     /// The id to grant under. It also names the shard.
-    public var lease: LeaseID
-    public var lane: Lane
+    package var lease: LeaseID
+    package var lane: Lane
     /// The maximum number of users, as limited by the client's usage window.
-    public var allowance: Int
+    package var allowance: Int
 
-    public init(slot: SlotID, lease: LeaseID, lane: Lane, allowance: Int) {
+    package init(slot: SlotID, lease: LeaseID, lane: Lane, allowance: Int) {
         self.slot = slot
         self.lease = lease
         self.lane = lane
@@ -80,26 +80,26 @@ public struct SlotAsk: Hashable, Sendable {
 }
 
 /// The result of a reservation.
-public struct ReserveAnswer: Hashable, Sendable {
+package struct ReserveAnswer: Hashable, Sendable {
     /// min(the service's `maxOutstanding`, the capability's `maxBuckets`).
-    public var cap: Int
+    package var cap: Int
     /// Slots of this service that were open before.
-    public var outstanding: Int
+    package var outstanding: Int
     /// The new slots; fewer than asked for when clamped.
-    public var slots: [SlotAsk]
+    package var slots: [SlotAsk]
     /// Seconds until the usage window has room. Set only if the window, not the cap, prevented all slots.
-    public var retryAfterSeconds: Int?
+    package var retryAfterSeconds: Int?
     /// Whether the usage window limited the number of slots, assuming full buckets. Once the real sizes are committed,
     /// another round may open more.
-    public var more = false
+    package var more = false
     /// The client has finished a bucket before.
-    public var isProven = false
+    package var isProven = false
     /// For ``Query/mayLease(_:)``: the maximum number of users that would be reserved; 0 if no slot would be opened.
-    public var users = 0
+    package var users = 0
     /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
-    public var replay: [ReplayedSlot]?
+    package var replay: [ReplayedSlot]?
 
-    public init(
+    package init(
         cap: Int, outstanding: Int, slots: [SlotAsk], retryAfterSeconds: Int? = nil, replay: [ReplayedSlot]? = nil
     ) {
         self.cap = cap
@@ -111,15 +111,15 @@ public struct ReserveAnswer: Hashable, Sendable {
 }
 
 /// A slot that an earlier request with the same key opened.
-public struct ReplayedSlot: Hashable, Sendable {
+package struct ReplayedSlot: Hashable, Sendable {
     /// The slot's last ask.
-    public var ask: SlotAsk
+    package var ask: SlotAsk
     /// Whether the home shard has committed the grant. The user shard can then return the lease as it was granted.
-    public var granted: Bool
+    package var granted: Bool
     /// Whether the ask has no known outcome. The request then resumes it.
-    public var undecided: Bool
+    package var undecided: Bool
 
-    public init(ask: SlotAsk, granted: Bool, undecided: Bool) {
+    package init(ask: SlotAsk, granted: Bool, undecided: Bool) {
         self.ask = ask
         self.granted = granted
         self.undecided = undecided
@@ -127,44 +127,44 @@ public struct ReplayedSlot: Hashable, Sendable {
 }
 
 /// The result of adding users.
-public struct UserTally: Hashable, Sendable {
+package struct UserTally: Hashable, Sendable {
     /// New users.
-    public var added = 0
+    package var added = 0
     /// Users that were there before.
-    public var existing = 0
+    package var existing = 0
     /// New tasks.
-    public var marked = 0
+    package var marked = 0
     /// Rows that were stored but not marked, because they are of another platform than the service's.
-    public var unsuitable = 0
+    package var unsuitable = 0
     /// Positions (in the command) of rows whose account id differs from the stored one; nothing of them was taken.
-    public var accountMismatches: [Int] = []
-    public init() {}
+    package var accountMismatches: [Int] = []
+    package init() {}
 }
 
 /// The result of marking users.
-public struct MarkTally: Hashable, Sendable {
+package struct MarkTally: Hashable, Sendable {
     /// New tasks.
-    public var marked = 0
+    package var marked = 0
     /// Users that already had a task, including tasks raised to urgent.
-    public var already = 0
+    package var already = 0
     /// Names that no user has.
-    public var unknown: [ScreenName] = []
+    package var unknown: [ScreenName] = []
     /// Users of another platform than the service's.
-    public var unsuitable: [ScreenName] = []
+    package var unsuitable: [ScreenName] = []
     /// Nothing yet.
-    public init() {}
+    package init() {}
 }
 
 /// The result of a recheck.
-public struct RecheckTally: Hashable, Sendable {
+package struct RecheckTally: Hashable, Sendable {
     /// New tasks.
-    public var requeued = 0
+    package var requeued = 0
     /// Users whose task still waits or runs.
-    public var running = 0
+    package var running = 0
     /// Names that no user has.
-    public var unknown: [ScreenName] = []
+    package var unknown: [ScreenName] = []
     /// Users of another platform than the service's.
-    public var unsuitable: [ScreenName] = []
+    package var unsuitable: [ScreenName] = []
     /// Nothing yet.
-    public init() {}
+    package init() {}
 }

@@ -2,7 +2,7 @@
 ///
 /// For a log entry, the replica halts, because skipping the entry would make replicas diverge. For a call from another
 /// node, the call is refused. ``description`` is worded for log entries.
-public enum CommandDecodingError: Error, Hashable, Sendable {
+package enum CommandDecodingError: Error, Hashable, Sendable {
     /// Written by a later version of the program.
     case unknownVersion(UInt32)
     /// A command that this version does not know; between nodes also a query, an answer or an outcome.
@@ -13,7 +13,7 @@ public enum CommandDecodingError: Error, Hashable, Sendable {
 
 extension CommandDecodingError: CustomStringConvertible {
     /// What is wrong, and what to do.
-    public var description: String {
+    package var description: String {
         switch self {
         case .unknownVersion(let version):
             "the log holds a command of version \(version): start the version of the program that wrote it, or a later one"

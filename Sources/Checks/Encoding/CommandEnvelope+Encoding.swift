@@ -3,10 +3,10 @@ import Wire
 
 extension CommandEnvelope {
     /// The version that this program writes and the highest that it applies.
-    public static let version: UInt32 = 1
+    package static let version: UInt32 = 1
 
     /// Encodes the entry for the log.
-    public func encoded() -> [UInt8] {
+    package func encoded() -> [UInt8] {
         var entry = command.entry
         entry.stamp = stamp.milliseconds
         entry.drawHigh = UInt64(truncatingIfNeeded: seed.rawValue >> 64)
@@ -17,7 +17,7 @@ extension CommandEnvelope {
     /// Reads an entry of the log.
     ///
     /// - Throws: ``CommandDecodingError``; the replica must halt, since skipping an entry would let replicas differ.
-    public init(encoded bytes: [UInt8]) throws(CommandDecodingError) {
+    package init(encoded bytes: [UInt8]) throws(CommandDecodingError) {
         let entry = try WireEntry(encodedBytes: bytes)
         self.init(
             stamp: Timestamp(milliseconds: entry.stamp),

@@ -55,7 +55,7 @@ extension ShardMachine {
     }
 
     /// The shard's summary. Called after each batch and after opening.
-    public func summary() throws -> ShardSummary {
+    package func summary() throws -> ShardSummary {
         ShardSummary(
             applied: appliedIndex, time: context.now, ready: users.readiness, outbox: channels.heads,
             jobs: users.jobs.count > 0,

@@ -3,7 +3,7 @@ extension ShardMachine {
     ///
     /// `moment` is the caller's wall time. The shard's own time is that of its last entry, so without `moment` a
     /// client's waiting period would never end on an idle shard.
-    public func query(_ query: Query, at moment: Timestamp? = nil) throws -> QueryResult {
+    package func query(_ query: Query, at moment: Timestamp? = nil) throws -> QueryResult {
         context.asked = moment
         defer { context.asked = nil }
         if let answer = try home.query(query) { return answer }

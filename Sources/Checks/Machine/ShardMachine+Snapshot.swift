@@ -9,21 +9,21 @@ extension ShardMachine {
     ///
     /// - Throws: ``StoreError``, for example if the file is already frozen. The machine stays usable unless the commit
     ///   failed.
-    public func freeze() throws -> FrozenFile {
+    package func freeze() throws -> FrozenFile {
         try commit()
         return try file.freeze()
     }
 
     /// Ends a freeze after the snapshot was copied or abandoned.
-    public func thaw() { file.thaw() }
+    package func thaw() { file.thaw() }
 
     /// Whether the file is frozen. Checkpoints have no effect while it is.
-    public var isFrozen: Bool { file.isFrozen }
+    package var isFrozen: Bool { file.isFrozen }
 
     /// Commits and returns the database image, for nodes without files.
     ///
     /// - Throws: ``StoreError``. If the commit failed, the machine accepts no more entries.
-    public func snapshot() throws -> [UInt8] {
+    package func snapshot() throws -> [UInt8] {
         try commit()
         return try file.connection.image()
     }
@@ -31,7 +31,7 @@ extension ShardMachine {
     /// Opens a snapshot that was taken as bytes, in memory.
     ///
     /// - Throws: ``StoreError`` when the bytes are damaged or of another shard or cluster.
-    public convenience init(
+    package convenience init(
         snapshot: [UInt8], shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil
     ) throws {
         try self.init(snapshot: snapshot, shard: shard, tombstoneKey: tombstoneKey, cluster: cluster, faults: [])

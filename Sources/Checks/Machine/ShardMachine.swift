@@ -5,10 +5,10 @@ import ShardStore
 ///
 /// Deterministic: two machines that applied the same log have the same tables, regardless of restarts (I8). Not
 /// `Sendable`: only the shard's applier uses it, on one thread at a time.
-public final class ShardMachine {
-    public let shard: ShardID
+package final class ShardMachine {
+    package let shard: ShardID
     /// The last entry applied, committed to the file or not.
-    public private(set) var appliedIndex: UInt64
+    package private(set) var appliedIndex: UInt64
 
     let file: ShardFile
     let context: ShardContext
@@ -25,7 +25,7 @@ public final class ShardMachine {
     ///   - cluster: the cluster's id. A file of another cluster is refused. A file without a cluster is adopted.
     ///   - creating: `false` if the file must already exist with contents, as a received snapshot does.
     /// - Throws: ``StoreError`` for the file, ``CommandDecodingError`` for a state of a later version.
-    public convenience init(
+    package convenience init(
         path: String?, shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil, creating: Bool = true
     ) throws {
         try self.init(
@@ -53,17 +53,17 @@ public final class ShardMachine {
     }
 
     /// Statements run on the shard's file since it was opened (N7).
-    public var statements: UInt64 { file.connection.statements }
+    package var statements: UInt64 { file.connection.statements }
 
     /// Rows of the shard's file written, changed and deleted since it was opened (N7).
-    public var rows: UInt64 { file.connection.rows }
+    package var rows: UInt64 { file.connection.rows }
 
     /// Applies entries in order and skips those up to ``appliedIndex``. `command` is `nil` for Raft's empty and
     /// configuration entries, which only advance ``appliedIndex``. Nothing is durable before ``checkpoint()``.
     ///
     /// - Throws: ``StoreError`` or ``CommandDecodingError``. The machine then accepts no more entries. A new machine on
     ///   the same file starts from the last ``commit()``.
-    public func apply(_ entries: [(index: UInt64, term: UInt64, command: [UInt8]?)]) throws -> AppliedBatch {
+    package func apply(_ entries: [(index: UInt64, term: UInt64, command: [UInt8]?)]) throws -> AppliedBatch {
         if let failure { throw failure }
         do {
             try file.openTransaction()
@@ -92,7 +92,7 @@ public final class ShardMachine {
     /// Commits the open transaction. The file then holds everything applied, but is not yet safe from a power loss.
     ///
     /// - Throws: ``StoreError``. The machine then accepts no more entries.
-    public func commit() throws {
+    package func commit() throws {
         if let failure { throw failure }
         do {
             try flush()
@@ -106,7 +106,7 @@ public final class ShardMachine {
     /// Commits and makes everything applied durable in the file.
     ///
     /// - Returns: the index up to which the log is no longer needed for this shard.
-    public func checkpoint() throws -> UInt64 {
+    package func checkpoint() throws -> UInt64 {
         try commit()
         return try file.checkpoint()
     }

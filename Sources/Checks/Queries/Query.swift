@@ -1,7 +1,7 @@
 import HashRing
 
 /// A read-only request to one shard, answered from its applied state.
-public enum Query: Hashable, Sendable {
+package enum Query: Hashable, Sendable {
     // Client store
     /// Whether the secret is that of a client that is registered here (and not unregistering).
     case authenticate(ClientID, SecretHash)
@@ -44,32 +44,32 @@ public enum Query: Hashable, Sendable {
 }
 
 /// A request for one page of a listing. Cursors are opaque outside this module.
-public struct Page: Hashable, Sendable {
+package struct Page: Hashable, Sendable {
     /// The `next` cursor of the previous page; `nil` for the first page.
-    public var after: [UInt8]?
+    package var after: [UInt8]?
     /// The maximum number of items.
-    public var limit: Int
+    package var limit: Int
 
-    public init(after: [UInt8]? = nil, limit: Int) {
+    package init(after: [UInt8]? = nil, limit: Int) {
         self.after = after
         self.limit = limit
     }
 }
 
 /// Which users to list; `nil` means any.
-public struct UserFilter: Hashable, Sendable {
+package struct UserFilter: Hashable, Sendable {
     /// The service whose tasks are shown.
-    public var service: ServiceName
+    package var service: ServiceName
     /// Only those in this state.
-    public var state: TaskState?
+    package var state: TaskState?
     /// Only those whose task is in this lane.
-    public var lane: Lane?
+    package var lane: Lane?
     /// A name prefix in lower case.
-    public var prefix: String?
+    package var prefix: String?
     /// Only users with an account mismatch.
-    public var possiblyRenamed: Bool
+    package var possiblyRenamed: Bool
 
-    public init(
+    package init(
         service: ServiceName, state: TaskState? = nil, lane: Lane? = nil, prefix: String? = nil,
         possiblyRenamed: Bool = false
     ) {
@@ -82,7 +82,7 @@ public struct UserFilter: Hashable, Sendable {
 }
 
 /// The result of a query.
-public enum QueryResult: Hashable, Sendable {
+package enum QueryResult: Hashable, Sendable {
     case refused(CheckRefusal)
     /// The caller is authenticated and the action is allowed.
     case authenticated
@@ -109,57 +109,57 @@ public enum QueryResult: Hashable, Sendable {
 }
 
 /// One page of a listing. `next` is `nil` on the last page. Other pages may also be short, or even empty.
-public struct Listing<Item: Hashable & Sendable>: Hashable, Sendable {
+package struct Listing<Item: Hashable & Sendable>: Hashable, Sendable {
     /// The items, in order.
-    public var items: [Item]
+    package var items: [Item]
     /// The cursor of the next page.
-    public var next: [UInt8]?
+    package var next: [UInt8]?
 
-    public init(items: [Item], next: [UInt8]?) {
+    package init(items: [Item], next: [UInt8]?) {
         self.items = items
         self.next = next
     }
 }
 
 /// The unfinished work that a new leader resumes.
-public struct OpenWork: Hashable, Sendable {
+package struct OpenWork: Hashable, Sendable {
     /// A slot whose last ask has no committed outcome: to be fenced at its shard, then settled.
-    public var undecided: [ClientSlot]
+    package var undecided: [ClientSlot]
     /// Clients in the state *ending*, with the generation and the slots still open.
-    public var ending: [Ending]
+    package var ending: [Ending]
     /// Outbox heads by target.
-    public var outbox: [OutboxHead]
+    package var outbox: [OutboxHead]
     /// Whether a durable job waits.
-    public var jobs: Bool
+    package var jobs: Bool
     /// The stored usage of the networks that belong to this shard.
-    public var sources: [SourceRecord]
+    package var sources: [SourceRecord]
 
     /// A slot with its client.
-    public struct ClientSlot: Hashable, Sendable {
-        public var client: ClientID
+    package struct ClientSlot: Hashable, Sendable {
+        package var client: ClientID
         /// The ask that has no committed outcome.
-        public var ask: SlotAsk
-        public init(client: ClientID, ask: SlotAsk) {
+        package var ask: SlotAsk
+        package init(client: ClientID, ask: SlotAsk) {
             self.client = client
             self.ask = ask
         }
     }
 
     /// A client that is being unregistered.
-    public struct Ending: Hashable, Sendable {
-        public var client: ClientID
+    package struct Ending: Hashable, Sendable {
+        package var client: ClientID
         /// The registration that is being ended.
-        public var generation: UInt64
+        package var generation: UInt64
         /// Slots still to be cancelled.
-        public var open: [SlotAsk]
-        public init(client: ClientID, generation: UInt64, open: [SlotAsk]) {
+        package var open: [SlotAsk]
+        package init(client: ClientID, generation: UInt64, open: [SlotAsk]) {
             self.client = client
             self.generation = generation
             self.open = open
         }
     }
 
-    public init(
+    package init(
         undecided: [ClientSlot], ending: [Ending], outbox: [OutboxHead], jobs: Bool, sources: [SourceRecord] = []
     ) {
         self.sources = sources
@@ -171,14 +171,14 @@ public struct OpenWork: Hashable, Sendable {
 }
 
 /// The undelivered events of an outbox toward one target: numbers `first` to `last`, without gaps.
-public struct OutboxHead: Hashable, Sendable {
-    public var target: ShardID
+package struct OutboxHead: Hashable, Sendable {
+    package var target: ShardID
     /// The first unacknowledged event.
-    public var first: UInt64
+    package var first: UInt64
     /// The last emitted event.
-    public var last: UInt64
+    package var last: UInt64
 
-    public init(target: ShardID, first: UInt64, last: UInt64) {
+    package init(target: ShardID, first: UInt64, last: UInt64) {
         self.target = target
         self.first = first
         self.last = last

@@ -1,15 +1,15 @@
 /// A user in a listing, as one service sees it.
-public struct UserListItem: Hashable, Sendable {
-    public var user: UserReference
-    public var state: TaskState
+package struct UserListItem: Hashable, Sendable {
+    package var user: UserReference
+    package var state: TaskState
     /// In which lane; `nil` when unmarked.
-    public var lane: Lane?
+    package var lane: Lane?
     /// Attempts that were begun.
-    public var attempt: Int
+    package var attempt: Int
     /// Why the task failed, if it did.
-    public var failure: TaskFailure?
+    package var failure: TaskFailure?
 
-    public init(user: UserReference, state: TaskState, lane: Lane?, attempt: Int, failure: TaskFailure? = nil) {
+    package init(user: UserReference, state: TaskState, lane: Lane?, attempt: Int, failure: TaskFailure? = nil) {
         self.failure = failure
         self.user = user
         self.state = state
@@ -19,29 +19,29 @@ public struct UserListItem: Hashable, Sendable {
 }
 
 /// Everything known of a user.
-public struct UserRecord: Hashable, Sendable {
-    public var user: UserReference
+package struct UserRecord: Hashable, Sendable {
+    package var user: UserReference
     /// When the user was added.
-    public var addedAt: Timestamp
+    package var addedAt: Timestamp
     /// The current task of each service that marked the user.
-    public var tasks: [TaskRecord]
+    package var tasks: [TaskRecord]
     /// All verdicts (or those valid at the moment asked for), oldest first.
-    public var verdicts: [VerdictRecord]
+    package var verdicts: [VerdictRecord]
     /// A client found another account under the name: the user was possibly renamed, or the stored id is wrong.
-    public var possiblyRenamed: Bool
+    package var possiblyRenamed: Bool
     /// The mismatches reported since the id was last corrected. Empty unless `possiblyRenamed`.
-    public var accountMismatches: [AccountMismatch]
+    package var accountMismatches: [AccountMismatch]
 
     /// The current task of one service.
-    public struct TaskRecord: Hashable, Sendable {
-        public var service: ServiceName
-        public var state: TaskState
-        public var lane: Lane
+    package struct TaskRecord: Hashable, Sendable {
+        package var service: ServiceName
+        package var state: TaskState
+        package var lane: Lane
         /// Attempts that were begun.
-        public var attempt: Int
+        package var attempt: Int
         /// Why it failed, if it did.
-        public var failure: TaskFailure?
-        public init(
+        package var failure: TaskFailure?
+        package init(
             service: ServiceName, state: TaskState, lane: Lane, attempt: Int, failure: TaskFailure? = nil
         ) {
             self.failure = failure
@@ -52,7 +52,7 @@ public struct UserRecord: Hashable, Sendable {
         }
     }
 
-    public init(
+    package init(
         user: UserReference, addedAt: Timestamp, tasks: [TaskRecord], verdicts: [VerdictRecord], possiblyRenamed: Bool,
         accountMismatches: [AccountMismatch] = []
     ) {
@@ -66,14 +66,14 @@ public struct UserRecord: Hashable, Sendable {
 }
 
 /// An account id that a client reported for a user and that differs from the stored one.
-public struct AccountMismatch: Hashable, Sendable {
-    public var account: AccountID
-    public var client: ClientID
-    public var lease: LeaseID
+package struct AccountMismatch: Hashable, Sendable {
+    package var account: AccountID
+    package var client: ClientID
+    package var lease: LeaseID
     /// When it was reported.
-    public var at: Timestamp
+    package var at: Timestamp
 
-    public init(account: AccountID, client: ClientID, lease: LeaseID, at: Timestamp) {
+    package init(account: AccountID, client: ClientID, lease: LeaseID, at: Timestamp) {
         self.account = account
         self.client = client
         self.lease = lease
@@ -82,21 +82,21 @@ public struct AccountMismatch: Hashable, Sendable {
 }
 
 /// A verdict with its period of validity and its sources.
-public struct VerdictRecord: Hashable, Sendable {
-    public var service: ServiceName
-    public var verdict: Verdict
+package struct VerdictRecord: Hashable, Sendable {
+    package var service: ServiceName
+    package var verdict: Verdict
     /// Whether only clients that the user follows reported it.
-    public var conditional: Bool
+    package var conditional: Bool
     /// When the verdict became valid.
-    public var validFrom: Timestamp
+    package var validFrom: Timestamp
     /// `nil` while the verdict is current.
-    public var validTo: Timestamp?
+    package var validTo: Timestamp?
     /// The clients whose observations made the verdict.
-    public var clients: [ClientID]
+    package var clients: [ClientID]
     /// Their leases, in the order of `clients`.
-    public var leases: [LeaseID]
+    package var leases: [LeaseID]
 
-    public init(
+    package init(
         service: ServiceName, verdict: Verdict, conditional: Bool, validFrom: Timestamp, validTo: Timestamp?,
         clients: [ClientID], leases: [LeaseID]
     ) {
@@ -111,29 +111,29 @@ public struct VerdictRecord: Hashable, Sendable {
 }
 
 /// One event in the trace of a user or the activity of a client. `kind` is camelCase; only what applies is set.
-public struct EventRecord: Hashable, Sendable {
-    public var at: Timestamp
-    public var kind: String
-    public var service: ServiceName?
-    public var client: ClientID?
-    public var lease: LeaseID?
+package struct EventRecord: Hashable, Sendable {
+    package var at: Timestamp
+    package var kind: String
+    package var service: ServiceName?
+    package var client: ClientID?
+    package var lease: LeaseID?
     /// Further facts, as name and text, in a fixed order (`verdict`, `lane`, `attempt`, `reason`, `fault`, `count`,
     /// ...).
-    public var details: [Detail]
+    package var details: [Detail]
 
     /// A named value.
-    public struct Detail: Hashable, Sendable {
-        public var name: String
-        public var value: Value
-        public init(name: String, value: Value) {
+    package struct Detail: Hashable, Sendable {
+        package var name: String
+        package var value: Value
+        package init(name: String, value: Value) {
             self.name = name
             self.value = value
         }
     }
 
-    public enum Value: Hashable, Sendable { case text(String), number(Int), flag(Bool) }
+    package enum Value: Hashable, Sendable { case text(String), number(Int), flag(Bool) }
 
-    public init(
+    package init(
         at: Timestamp, kind: String, service: ServiceName? = nil, client: ClientID? = nil, lease: LeaseID? = nil,
         details: [Detail] = []
     ) {
@@ -147,84 +147,84 @@ public struct EventRecord: Hashable, Sendable {
 }
 
 /// Tasks of one service in one shard.
-public struct ShardCounts: Hashable, Sendable {
+package struct ShardCounts: Hashable, Sendable {
     /// Users that the service never marked.
-    public var unmarked = 0
+    package var unmarked = 0
     /// Tasks that wait for a bucket.
-    public var pending = 0
+    package var pending = 0
     /// Tasks in a bucket that waits for a lease.
-    public var bucketed = 0
+    package var bucketed = 0
     /// Tasks under a live lease.
-    public var leased = 0
+    package var leased = 0
     /// Tasks with a verdict.
-    public var done = 0
+    package var done = 0
     /// Tasks that failed; see ``TaskFailure``.
-    public var failed = 0
+    package var failed = 0
     /// Users that were deleted and not added again.
-    public var deleted = 0
+    package var deleted = 0
     /// Users with an account mismatch, over all services.
-    public var possiblyRenamed = 0
+    package var possiblyRenamed = 0
     /// Users by their current verdict.
-    public var byVerdict: [VerdictCount] = []
+    package var byVerdict: [VerdictCount] = []
     /// When the task that waits longest was marked.
-    public var oldestWaiting: Timestamp?
-    public init() {}
+    package var oldestWaiting: Timestamp?
+    package init() {}
 }
 
 /// Totals of one shard.
-public struct ShardStatistics: Hashable, Sendable {
+package struct ShardStatistics: Hashable, Sendable {
     /// Users that are not deleted.
-    public var users = 0
+    package var users = 0
     /// All services together; users that no service marked are `unmarked`.
-    public var tasks = ShardCounts()
+    package var tasks = ShardCounts()
     /// The counts of each service that has tasks.
-    public var services: [ServiceCounts] = []
+    package var services: [ServiceCounts] = []
     /// Clients whose home this shard is, by state, in the order of ``ClientState``.
-    public var clients: [ClientStateCount] = []
-    public var leasesLive = 0
+    package var clients: [ClientStateCount] = []
+    package var leasesLive = 0
     /// The total since the shard was created.
-    public var leasesGranted: UInt64 = 0
+    package var leasesGranted: UInt64 = 0
     /// The total of accepted report rows.
-    public var resultsAccepted: UInt64 = 0
+    package var resultsAccepted: UInt64 = 0
     /// When those rows were accepted.
     package var history = ResultHistory()
 
     /// The counts of one service.
-    public struct ServiceCounts: Hashable, Sendable {
-        public var service: ServiceName
-        public var counts: ShardCounts
-        public init(service: ServiceName, counts: ShardCounts) {
+    package struct ServiceCounts: Hashable, Sendable {
+        package var service: ServiceName
+        package var counts: ShardCounts
+        package init(service: ServiceName, counts: ShardCounts) {
             self.service = service
             self.counts = counts
         }
     }
 
     /// How many clients are in one state.
-    public struct ClientStateCount: Hashable, Sendable {
-        public var state: ClientState
-        public var count: Int
-        public init(state: ClientState, count: Int) {
+    package struct ClientStateCount: Hashable, Sendable {
+        package var state: ClientState
+        package var count: Int
+        package init(state: ClientState, count: Int) {
             self.state = state
             self.count = count
         }
     }
-    public init() {}
+    package init() {}
 }
 
 /// One user of an export.
-public struct ExportRow: Hashable, Sendable {
-    public var user: UserReference
-    public var state: TaskState
+package struct ExportRow: Hashable, Sendable {
+    package var user: UserReference
+    package var state: TaskState
     /// The current verdict, conditional or not.
-    public var verdict: Verdict?
+    package var verdict: Verdict?
     /// Whether the verdict holds only under a condition.
-    public var conditional: Bool
+    package var conditional: Bool
     /// When the verdict became valid.
-    public var validFrom: Timestamp?
+    package var validFrom: Timestamp?
     /// The clients whose observations made the verdict.
-    public var clients: [ClientID]
+    package var clients: [ClientID]
 
-    public init(
+    package init(
         user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
         clients: [ClientID]
     ) {

@@ -1,16 +1,16 @@
 /// A client's declared capacity. It counts users, not buckets, so a partly filled bucket uses less of it.
-public struct Capability: Hashable, Sendable {
+package struct Capability: Hashable, Sendable {
     /// Users it can check in a window.
-    public var usersPerWindow: Int
+    package var usersPerWindow: Int
     /// The window's length.
-    public var windowSeconds: Int
+    package var windowSeconds: Int
     /// Leases it wants to hold at once; `nil`: the service's `maxOutstanding`.
-    public var maxBuckets: Int?
+    package var maxBuckets: Int?
     /// The services it works for; `nil`: all.
-    public var services: [ServiceName]?
+    package var services: [ServiceName]?
 
     /// The defaults apply to fields that a registration omits.
-    public init(
+    package init(
         usersPerWindow: Int = 180, windowSeconds: Int = 900, maxBuckets: Int? = nil, services: [ServiceName]? = nil
     ) {
         self.usersPerWindow = usersPerWindow
@@ -21,12 +21,12 @@ public struct Capability: Hashable, Sendable {
 }
 
 /// Whether a client may take leases.
-public enum ClientState: String, Hashable, Sendable, CaseIterable {
+package enum ClientState: String, Hashable, Sendable, CaseIterable {
     case active, unregistered, throttled, quarantined
 }
 
 /// A fault that is counted against a client.
-public enum ClientFault: UInt8, Hashable, Sendable, CaseIterable {
+package enum ClientFault: UInt8, Hashable, Sendable, CaseIterable {
     /// A row for a user that is not in the bucket.
     case unassignedUser = 1
     /// Any call on another client's lease.
@@ -38,24 +38,24 @@ public enum ClientFault: UInt8, Hashable, Sendable, CaseIterable {
 }
 
 /// A client as the API shows it.
-public struct ClientRecord: Hashable, Sendable {
-    public var id: ClientID
+package struct ClientRecord: Hashable, Sendable {
+    package var id: ClientID
     /// Its screen name as it was given.
-    public var screenName: String
+    package var screenName: String
     /// Whether it may take leases.
-    public var state: ClientState
+    package var state: ClientState
     /// Why it is throttled or quarantined.
-    public var reason: String?
+    package var reason: String?
     /// Never changes.
-    public var firstRegisteredAt: Timestamp
+    package var firstRegisteredAt: Timestamp
     /// The last registration.
-    public var lastRegisteredAt: Timestamp
+    package var lastRegisteredAt: Timestamp
     /// The time of the last recorded call.
-    public var lastAccessAt: Timestamp
-    public var capability: Capability
-    public var statistics: ClientStatistics
+    package var lastAccessAt: Timestamp
+    package var capability: Capability
+    package var statistics: ClientStatistics
 
-    public init(
+    package init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,
         lastRegisteredAt: Timestamp, lastAccessAt: Timestamp, capability: Capability, statistics: ClientStatistics
     ) {
@@ -72,43 +72,43 @@ public struct ClientRecord: Hashable, Sendable {
 }
 
 /// A client's counters. Always `assigned = done + released + held` (I4).
-public struct ClientStatistics: Hashable, Sendable {
+package struct ClientStatistics: Hashable, Sendable {
     /// Buckets granted to it.
-    public var bucketsAssigned = 0
+    package var bucketsAssigned = 0
     /// Buckets that it finished.
-    public var bucketsDone = 0
+    package var bucketsDone = 0
     /// Buckets that passed their deadline, each counted once. A dead bucket is still held until it is done or released.
-    public var bucketsDead = 0
+    package var bucketsDead = 0
     /// Buckets that ended unfinished.
-    public var bucketsReleased = 0
+    package var bucketsReleased = 0
     /// Buckets with a live lease.
-    public var bucketsHeld = 0
+    package var bucketsHeld = 0
     /// Accepted results by verdict, in raw value order. Zero counts are omitted.
-    public var usersByVerdict: [VerdictCount] = []
+    package var usersByVerdict: [VerdictCount] = []
     /// Rows for users that were not in the bucket.
-    public var unassignedUser = 0
+    package var unassignedUser = 0
     /// Calls on another client's lease.
-    public var notOwnBucket = 0
+    package var notOwnBucket = 0
     /// Calls on a lease that was never its own.
-    public var unknownBucket = 0
+    package var unknownBucket = 0
     /// Reports refused whole.
-    public var malformed = 0
+    package var malformed = 0
     /// Users granted within the last window of the capability.
-    public var usersInWindow = 0
+    package var usersInWindow = 0
     /// The results in `judged` that agreed with the verdict.
-    public var agreeing = 0
+    package var agreeing = 0
     /// The client's results for verdicts that involved several clients.
-    public var judged = 0
+    package var judged = 0
 
-    public init() {}
+    package init() {}
 }
 
 /// The number of results with one verdict.
-public struct VerdictCount: Hashable, Sendable {
-    public var verdict: Verdict
-    public var count: Int
+package struct VerdictCount: Hashable, Sendable {
+    package var verdict: Verdict
+    package var count: Int
 
-    public init(verdict: Verdict, count: Int) {
+    package init(verdict: Verdict, count: Int) {
         self.verdict = verdict
         self.count = count
     }

@@ -68,7 +68,9 @@ public struct ClientID: Hashable, Comparable, Sendable, CustomStringConvertible 
         rawValue = value
     }
 
+    /// Orders ids by their number.
     public static func < (lhs: ClientID, rhs: ClientID) -> Bool { lhs.rawValue < rhs.rawValue }
+    /// The decimal digits.
     public var description: String { String(rawValue) }
 }
 
@@ -96,17 +98,19 @@ public struct Timestamp: Hashable, Comparable, Sendable {
     /// Milliseconds since 1970-01-01 UTC.
     public let milliseconds: Int64
 
+    /// The time `milliseconds` after 1970-01-01 UTC.
     public init(milliseconds: Int64) { self.milliseconds = milliseconds }
 
     /// This moment moved by whole seconds.
     public func adding(seconds: Int) -> Timestamp { Timestamp(milliseconds: milliseconds + Int64(seconds) * 1000) }
 
+    /// The earlier time comes first.
     public static func < (lhs: Timestamp, rhs: Timestamp) -> Bool { lhs.milliseconds < rhs.milliseconds }
 }
 
 /// 128 random bits that the proposer adds to a command. Apply derives all its random choices from them.
-public struct RandomSeed: Hashable, Sendable {
-    public let rawValue: UInt128
+package struct RandomSeed: Hashable, Sendable {
+    package let rawValue: UInt128
 
-    public init(rawValue: UInt128) { self.rawValue = rawValue }
+    package init(rawValue: UInt128) { self.rawValue = rawValue }
 }

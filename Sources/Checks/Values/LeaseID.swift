@@ -10,7 +10,7 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The unguessable part.
     public let secret: UInt128
 
-    public init(shard: ShardID, secret: UInt128) {
+    package init(shard: ShardID, secret: UInt128) {
         self.shard = shard
         self.secret = secret
     }

@@ -1,19 +1,19 @@
 /// A lease as its holder sees it.
-public struct LeaseRecord: Hashable, Sendable {
-    public var id: LeaseID
-    public var service: ServiceName
+package struct LeaseRecord: Hashable, Sendable {
+    package var id: LeaseID
+    package var service: ServiceName
     /// When it was granted.
-    public var grantedAt: Timestamp
+    package var grantedAt: Timestamp
     /// Until when it may be reported or renewed without counting as dead.
-    public var deadline: Timestamp
+    package var deadline: Timestamp
     /// Which attempt at the bucket's users this is, from 1.
-    public var attempt: Int
+    package var attempt: Int
     /// Whether a result was accepted under this lease. A lease is `slow` when half of its time has passed without one.
-    public var reported: Bool
+    package var reported: Bool
     /// The users still to be reported, in the bucket's order.
-    public var users: [UserReference]
+    package var users: [UserReference]
 
-    public init(
+    package init(
         id: LeaseID, service: ServiceName, grantedAt: Timestamp, deadline: Timestamp, attempt: Int, reported: Bool,
         users: [UserReference]
     ) {
@@ -28,33 +28,33 @@ public struct LeaseRecord: Hashable, Sendable {
 }
 
 /// A user's name and optional account id.
-public struct UserReference: Hashable, Sendable {
-    public var screenName: ScreenName
+package struct UserReference: Hashable, Sendable {
+    package var screenName: ScreenName
     /// The account's number, if it is known.
-    public var accountID: AccountID?
+    package var accountID: AccountID?
 
-    public init(screenName: ScreenName, accountID: AccountID? = nil) {
+    package init(screenName: ScreenName, accountID: AccountID? = nil) {
         self.screenName = screenName
         self.accountID = accountID
     }
 }
 
 /// One well-formed row of a report.
-public struct ReportedResult: Hashable, Sendable {
-    public var screenName: ScreenName
+package struct ReportedResult: Hashable, Sendable {
+    package var screenName: ScreenName
     /// The id of the account that was checked, if the client sent it.
-    public var accountID: AccountID?
-    public var verdict: Verdict
+    package var accountID: AccountID?
+    package var verdict: Verdict
     /// The user follows the checker, so that a `dm` says nothing about others (N14).
-    public var followsChecker: Bool
+    package var followsChecker: Bool
     /// The time of the check, by the client's clock.
-    public var checkedAt: Timestamp?
+    package var checkedAt: Timestamp?
     /// At most ``Limits/noteLength`` bytes.
-    public var note: String?
+    package var note: String?
 
     package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
 
-    public init(
+    package init(
         screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
         checkedAt: Timestamp? = nil, note: String? = nil
     ) {
@@ -68,41 +68,41 @@ public struct ReportedResult: Hashable, Sendable {
 }
 
 /// Why a row of a report was rejected.
-public enum RowRejection: String, Hashable, Sendable {
+package enum RowRejection: String, Hashable, Sendable {
     case notInBucket, invalidVerdict, invalidScreenName, accountMismatch, malformedRow, conflictsWithEarlier
 }
 
 /// The result of a report. The four counts are disjoint and add up to the rows passed to apply.
-public struct ReportReceipt: Hashable, Sendable {
+package struct ReportReceipt: Hashable, Sendable {
     /// The state of the lease after the report.
-    public enum State: String, Hashable, Sendable { case open, done, released }
+    package enum State: String, Hashable, Sendable { case open, done, released }
 
     /// A rejected row. `row` is its index among the rows passed to apply.
-    public struct Rejected: Hashable, Sendable {
-        public var row: Int
-        public var reason: RowRejection
+    package struct Rejected: Hashable, Sendable {
+        package var row: Int
+        package var reason: RowRejection
 
-        public init(row: Int, reason: RowRejection) {
+        package init(row: Int, reason: RowRejection) {
             self.row = row
             self.reason = reason
         }
     }
 
-    public var accepted = 0
+    package var accepted = 0
     /// Rows that had already been accepted.
-    public var replayed = 0
+    package var replayed = 0
     /// Rows for users that were deleted meanwhile.
-    public var discarded = 0
-    public var rejected: [Rejected] = []
+    package var discarded = 0
+    package var rejected: [Rejected] = []
     /// Users still to be reported.
-    public var remaining = 0
-    public var state = State.open
+    package var remaining = 0
+    package var state = State.open
 
-    public init() {}
+    package init() {}
 }
 
 /// A dry run of a report. It lets the leader log only the rows that change something.
-public struct ReportPreview: Hashable, Sendable {
+package struct ReportPreview: Hashable, Sendable {
     /// The receipt that the report would get.
     package var receipt: ReportReceipt
     /// The rows that would change anything, by their positions in the report, in order.

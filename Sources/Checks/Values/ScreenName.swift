@@ -91,5 +91,6 @@ public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertibl
 
     /// By folded name.
     public static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.folded < rhs.folded }
+    /// The name in lower case.
     public var description: String { folded }
 }

@@ -1,23 +1,23 @@
 /// A kind of check. Services are data, created and changed at run time.
-public struct Service: Hashable, Sendable {
+package struct Service: Hashable, Sendable {
     /// Whether the service forms and grants buckets.
-    public enum State: String, Hashable, Sendable, CaseIterable { case active, paused, revoked }
+    package enum State: String, Hashable, Sendable, CaseIterable { case active, paused, revoked }
 
     /// The kind of result.
-    public enum Schema: String, Hashable, Sendable { case verdict }
+    package enum Schema: String, Hashable, Sendable { case verdict }
 
     /// `[a-z][a-z0-9-]{0,31}`.
-    public let name: ServiceName
+    package let name: ServiceName
     /// Never changes.
-    public let schema: Schema
+    package let schema: Schema
     /// The platform whose users it checks; never changes.
-    public let platform: Platform
+    package let platform: Platform
     /// Whether it forms and grants buckets.
-    public var state: State
-    public var settings: ServiceSettings
+    package var state: State
+    package var settings: ServiceSettings
 
     /// A service.
-    public init(name: ServiceName, schema: Schema, platform: Platform = .x, state: State, settings: ServiceSettings) {
+    package init(name: ServiceName, schema: Schema, platform: Platform = .x, state: State, settings: ServiceSettings) {
         self.name = name
         self.schema = schema
         self.platform = platform
@@ -27,11 +27,11 @@ public struct Service: Hashable, Sendable {
 }
 
 /// The name of a service: `[a-z][a-z0-9-]{0,31}`.
-public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertible {
-    public let text: String
+package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertible {
+    package let text: String
 
     /// `nil` when the name does not follow the rule.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         let utf8 = Array(text.utf8)
         guard (1...32).contains(utf8.count), (0x61...0x7A).contains(utf8[0]),
             utf8.allSatisfy({ (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D })
@@ -42,93 +42,93 @@ public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertib
     package init(stored: String) { text = stored }
 
     /// The service where none is named: whether a user can be messaged.
-    public static let dmcheck = ServiceName(stored: "dmcheck")
+    package static let dmcheck = ServiceName(stored: "dmcheck")
     /// The same check for users of Bluesky.
     package static let dmcheckBluesky = ServiceName(stored: "dmcheck-bluesky")
 
-    public static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
-    public var description: String { text }
+    package static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
+    package var description: String { text }
 }
 
 /// The settings of a service, with the defaults of the interface. Durations are whole seconds.
-public struct ServiceSettings: Hashable, Sendable {
+package struct ServiceSettings: Hashable, Sendable {
     /// Tasks in a full bucket; the platform allows 180 look-ups in 15 minutes.
-    public var bucketSize = 180
+    package var bucketSize = 180
     /// How long a lease lasts before it must be renewed.
-    public var leaseSeconds = 1200
+    package var leaseSeconds = 1200
     /// How long after its deadline a dead lease still accepts results.
-    public var graceSeconds = 300
+    package var graceSeconds = 300
     /// How long a lease may last in all, however often it is renewed.
-    public var maxLeaseSeconds = 7200
+    package var maxLeaseSeconds = 7200
     /// Leases that a client may hold at once.
-    public var maxOutstanding = 10
+    package var maxOutstanding = 10
     /// Attempts after which a task is failed.
-    public var maxAttempts = 5
+    package var maxAttempts = 5
     /// A task that waits longer raises the alarm of N8.
-    public var maxWaitSeconds = 86400
+    package var maxWaitSeconds = 86400
     /// The length of an epoch. Buckets formed in one epoch are granted in random order.
-    public var epochSeconds = 600
+    package var epochSeconds = 600
     /// How long a client that gave a bucket back is not given its users again.
-    public var coolDownSeconds = 3600
+    package var coolDownSeconds = 3600
     /// Agreeing observations of distinct clients that make a verdict.
-    public var redundancy = 1
+    package var redundancy = 1
     /// How far discovery goes.
-    public var maxDepth = 2
+    package var maxDepth = 2
     /// Users that discovery may add in a day.
-    public var dailyBudget = 100_000
+    package var dailyBudget = 100_000
     /// Accounts with more connections are skipped.
-    public var maxConnections = 1000
+    package var maxConnections = 1000
 
-    public init() {}
+    package init() {}
 }
 
 /// The settings of the whole cluster.
-public struct ClusterSettings: Hashable, Sendable {
+package struct ClusterSettings: Hashable, Sendable {
     /// Who may register.
-    public enum Enrollment: String, Hashable, Sendable { case open, invite }
+    package enum Enrollment: String, Hashable, Sendable { case open, invite }
 
     /// When a client counts as malfunctioning.
-    public struct Malfunction: Hashable, Sendable {
+    package struct Malfunction: Hashable, Sendable {
         /// Whether the rules are applied.
-        public var enabled = true
+        package var enabled = true
         /// The share of ended buckets that may have died, in thousandths (apply has no floating point).
-        public var deadShareThousandths = 500
+        package var deadShareThousandths = 500
         /// The number of ended buckets required before the dead share is evaluated.
-        public var minimumBuckets = 10
+        package var minimumBuckets = 10
         /// The allowed number of refusals for a full usage window, per window, as a multiple of the client's cap.
-        public var windowFactor = 3
+        package var windowFactor = 3
 
-        public init() {}
+        package init() {}
     }
 
     /// Who may register.
-    public var enrollment = Enrollment.open
+    package var enrollment = Enrollment.open
     /// Registrations a minute from one peer address.
-    public var registrationsPerMinutePerSource = 120
+    package var registrationsPerMinutePerSource = 120
     /// Users that one network may be shown within an hour without reporting them, besides twice what it reports.
-    public var unreportedUsersPerSource = 2000
+    package var unreportedUsersPerSource = 2000
     /// Whether the page for volunteers and its figures are open to anyone.
-    public var publicPage = false
+    package var publicPage = false
     /// Requests a second from one client.
-    public var requestsPerSecondPerClient = 100
+    package var requestsPerSecondPerClient = 100
     /// How long a node is dead before its replicas are replaced.
-    public var replaceAfterSeconds = 300
+    package var replaceAfterSeconds = 300
     /// When a client counts as malfunctioning.
-    public var malfunction = Malfunction()
+    package var malfunction = Malfunction()
 
-    public init() {}
+    package init() {}
 }
 
 /// The part of the registry that shards need to apply commands: all services and the settings, at one version.
-public struct DomainConfiguration: Hashable, Sendable {
+package struct DomainConfiguration: Hashable, Sendable {
     /// The registry version. A shard ignores an older configuration.
-    public var version: UInt64
+    package var version: UInt64
     /// All services, by name.
-    public var services: [Service]
+    package var services: [Service]
     /// The cluster's settings.
-    public var settings: ClusterSettings
+    package var settings: ClusterSettings
 
-    public init(version: UInt64, services: [Service], settings: ClusterSettings) {
+    package init(version: UInt64, services: [Service], settings: ClusterSettings) {
         self.version = version
         self.services = services
         self.settings = settings

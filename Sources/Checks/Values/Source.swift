@@ -2,12 +2,12 @@
 /// usually controls a whole /64.
 ///
 /// It has 64 bits, so it can be stored and sent as a number.
-public struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The first half of an IPv6 address. IPv4 addresses lie in `0000::/8`, which is reserved and has no hosts.
     package let rawValue: UInt64
 
     /// This machine itself: `::1`, a socket without an address, or a caller inside the process.
-    public static let local = Source(rawValue: 0)
+    package static let local = Source(rawValue: 0)
     private static let ipv4Prefix: UInt64 = 1 << 32
 
     package init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -23,13 +23,13 @@ public struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     /// `192.0.2.7`, or `2001:db8:0:1::/64`.
-    public var description: String {
+    package var description: String {
         rawValue >> 32 == 1
             ? InternetAddress(ipv4: UInt32(truncatingIfNeeded: rawValue)).description
             : InternetAddress.groups(rawValue) + "::/64"
     }
 
-    public static func < (left: Source, right: Source) -> Bool { left.rawValue < right.rawValue }
+    package static func < (left: Source, right: Source) -> Bool { left.rawValue < right.rawValue }
 }
 
 /// An IPv4 or IPv6 address. IPv4 is kept as IPv6 maps it (`::ffff:192.0.2.7`), so that both spellings are one address.

@@ -2,7 +2,7 @@
 ///
 /// Each bin covers five minutes and counts until its end is an hour old. So there are at most 13 bins, and the count of
 /// shown users is never too low.
-public struct SourceUse: Hashable, Sendable {
+package struct SourceUse: Hashable, Sendable {
     struct Bin: Hashable, Sendable {
         /// The start of the bin, in bin lengths since 1970.
         var number: Int64
@@ -74,7 +74,7 @@ public struct SourceUse: Hashable, Sendable {
 }
 
 /// The stored usage of one network.
-public struct SourceRecord: Hashable, Sendable {
+package struct SourceRecord: Hashable, Sendable {
     package var source: Source
     /// Empty usage deletes the record.
     package var use: SourceUse

@@ -73,6 +73,7 @@ public enum Lane: UInt8, Hashable, Comparable, Sendable, CaseIterable {
         }
     }
 
+    /// `normal` comes before `urgent`.
     public static func < (lhs: Lane, rhs: Lane) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 

@@ -2,52 +2,52 @@ import Checks
 import HashRing
 
 /// The cluster as this node sees it.
-public struct ClusterView: Hashable, Sendable {
-    public var id: String
+package struct ClusterView: Hashable, Sendable {
+    package var id: String
     /// The registry's version.
-    public var registryVersion: UInt64
+    package var registryVersion: UInt64
     /// The version of commands that every member understands.
-    public var stateVersion: Int
+    package var stateVersion: Int
     /// Every member, in order of ids.
-    public var members: [Member]
+    package var members: [Member]
     /// Every shard, in order.
-    public var shards: [Shard]
+    package var shards: [Shard]
     /// The registry version from which the ring was built.
-    public var ringVersion: UInt64
+    package var ringVersion: UInt64
     /// Whether every shard is at its target placement.
-    public var balanced: Bool
+    package var balanced: Bool
     /// Whether every shard has a leader.
-    public var healthy: Bool
+    package var healthy: Bool
     /// The number of shards with a dead or missing voter.
-    public var underReplicated: Int
+    package var underReplicated: Int
 
     /// A member's state in the registry.
-    public enum MemberState: String, Hashable, Sendable { case joining, active, draining, lost }
+    package enum MemberState: String, Hashable, Sendable { case joining, active, draining, lost }
     /// A member's liveness according to gossip.
-    public enum Health: String, Hashable, Sendable { case alive, suspect, dead }
+    package enum Health: String, Hashable, Sendable { case alive, suspect, dead }
     /// Whether a replica votes.
-    public enum ReplicaRole: String, Hashable, Sendable { case voter, learner }
+    package enum ReplicaRole: String, Hashable, Sendable { case voter, learner }
 
-    public struct Member: Hashable, Sendable {
-        public var name: String
-        public var id: NodeID
+    package struct Member: Hashable, Sendable {
+        package var name: String
+        package var id: NodeID
         /// The address for clients.
-        public var http: String
+        package var http: String
         /// The address for peers.
-        public var peer: String
-        public var state: MemberState
-        public var health: Health
+        package var peer: String
+        package var state: MemberState
+        package var health: Health
         /// The failure zone. Replicas are spread over zones.
-        public var zone: String
+        package var zone: String
         /// The node's relative share of the shards.
-        public var weight: Int
+        package var weight: Int
         /// Shards of which it holds a replica.
-        public var shards: Int
+        package var shards: Int
         /// Shards that it leads.
-        public var leaders: Int
+        package var leaders: Int
         /// How far its clock is from its peers' median.
-        public var clockOffsetMilliseconds: Int
-        public init(
+        package var clockOffsetMilliseconds: Int
+        package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int
         ) {
@@ -65,19 +65,19 @@ public struct ClusterView: Hashable, Sendable {
         }
     }
 
-    public struct Shard: Hashable, Sendable {
-        public var id: ShardID
+    package struct Shard: Hashable, Sendable {
+        package var id: ShardID
         /// The leader, if one is known.
-        public var leader: NodeID?
+        package var leader: NodeID?
         /// Its leader's term.
-        public var term: UInt64
+        package var term: UInt64
         /// Its replicas, in order of nodes.
-        public var replicas: [Replica]
+        package var replicas: [Replica]
         /// The target placement, with the preferred leader first.
-        public var target: [NodeID]
+        package var target: [NodeID]
         /// The current change of replicas, if any.
-        public var move: Move?
-        public init(
+        package var move: Move?
+        package init(
             id: ShardID, leader: NodeID?, term: UInt64, replicas: [Replica], target: [NodeID], move: Move? = nil
         ) {
             self.id = id
@@ -90,8 +90,8 @@ public struct ClusterView: Hashable, Sendable {
     }
 
     /// A change of a shard's replicas that is under way, or waits.
-    public struct Move: Hashable, Sendable {
-        public enum Stage: String, Hashable, Sendable {
+    package struct Move: Hashable, Sendable {
+        package enum Stage: String, Hashable, Sendable {
             /// A replica is being made.
             case adding
             /// A learner is catching up.
@@ -106,11 +106,11 @@ public struct ClusterView: Hashable, Sendable {
             case waiting
         }
         /// The destination node.
-        public var to: NodeID?
-        public var stage: Stage
+        package var to: NodeID?
+        package var stage: Stage
         /// 0 to 100 while copying.
-        public var percent: Int?
-        public init(to: NodeID?, stage: Stage, percent: Int? = nil) {
+        package var percent: Int?
+        package init(to: NodeID?, stage: Stage, percent: Int? = nil) {
             self.to = to
             self.stage = stage
             self.percent = percent
@@ -118,14 +118,14 @@ public struct ClusterView: Hashable, Sendable {
     }
 
     /// One replica of a shard.
-    public struct Replica: Hashable, Sendable {
-        public var node: NodeID
-        public var role: ReplicaRole
+    package struct Replica: Hashable, Sendable {
+        package var node: NodeID
+        package var role: ReplicaRole
         /// The last entry it has applied.
-        public var applied: UInt64
+        package var applied: UInt64
         /// Its contents' digest, when asked for.
-        public var digest: [UInt8]?
-        public init(node: NodeID, role: ReplicaRole, applied: UInt64, digest: [UInt8]? = nil) {
+        package var digest: [UInt8]?
+        package init(node: NodeID, role: ReplicaRole, applied: UInt64, digest: [UInt8]? = nil) {
             self.node = node
             self.role = role
             self.applied = applied
@@ -133,7 +133,7 @@ public struct ClusterView: Hashable, Sendable {
         }
     }
 
-    public init(
+    package init(
         id: String, registryVersion: UInt64, stateVersion: Int, members: [Member], shards: [Shard], ringVersion: UInt64,
         balanced: Bool, healthy: Bool, underReplicated: Int
     ) {

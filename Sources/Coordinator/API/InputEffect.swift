@@ -4,7 +4,7 @@ import HashRing
 import Membership
 
 /// An input to the coordinator.
-public enum Input: Sendable {
+package enum Input: Sendable {
     /// Time passed; due by ``Coordinator/nextDeadline`` at the latest.
     case tick
     case request(RequestID, Request)
@@ -48,7 +48,7 @@ public enum Input: Sendable {
 }
 
 /// An action for the runtime. Effects are executed in order, and the coordinator never blocks on one.
-public enum Effect: Sendable {
+package enum Effect: Sendable {
     /// One part of the next `node.db` transaction.
     case persist(PersistTicket, GroupWrite)
     /// Committed entries, to be applied in order. Registry entries never come here: the coordinator applies them
@@ -97,36 +97,36 @@ public enum Effect: Sendable {
 }
 
 /// One atomic write of a group to `node.db`.
-public struct GroupWrite: Sendable {
-    public var group: GroupKey
+package struct GroupWrite: Sendable {
+    package var group: GroupKey
     /// The new term, vote and commit index, if they changed.
-    public var hardState: HardState?
+    package var hardState: HardState?
     /// Entries at and after it are replaced.
-    public var truncateFrom: LogIndex?
+    package var truncateFrom: LogIndex?
     /// Entries to append, without gaps.
-    public var entries: [Entry]
+    package var entries: [Entry]
     /// The registry's state after applying up to an index; only group 0 sets it.
-    public var registry: RegistryImage?
+    package var registry: RegistryImage?
     /// Creates a replica. Any previous replica of the group is deleted with its log.
-    public var create: ReplicaID?
+    package var create: ReplicaID?
     /// The generation of a new replica's file.
-    public var generation: UInt64 = 0
+    package var generation: UInt64 = 0
     /// Deletes the replica and its log.
-    public var remove = false
+    package var remove = false
     /// Replaces the log with a snapshot, before the other parts of this write.
-    public var install: Installation?
+    package var install: Installation?
 
     /// A snapshot that replaces the log and the shard's file.
-    public struct Installation: Sendable {
+    package struct Installation: Sendable {
         /// The snapshot's log position and configuration.
-        public var snapshot: Snapshot
+        package var snapshot: Snapshot
         /// The generation of the shard's file from then on; 0 for the registry, which has none.
-        public var generation: UInt64
+        package var generation: UInt64
         /// The received file, which must be moved into place first; `nil` for the registry.
-        public var path: String?
+        package var path: String?
     }
 
-    public init(
+    package init(
         group: GroupKey, hardState: HardState? = nil, truncateFrom: LogIndex? = nil, entries: [Entry] = [],
         registry: RegistryImage? = nil
     ) {
@@ -139,23 +139,23 @@ public struct GroupWrite: Sendable {
 }
 
 /// The registry's state, encoded, with the index up to which it is applied.
-public struct RegistryImage: Sendable {
+package struct RegistryImage: Sendable {
     /// The last entry that it holds.
-    public var applied: LogIndex
-    public var bytes: [UInt8]
-    public init(applied: LogIndex, bytes: [UInt8]) {
+    package var applied: LogIndex
+    package var bytes: [UInt8]
+    package init(applied: LogIndex, bytes: [UInt8]) {
         self.applied = applied
         self.bytes = bytes
     }
 }
 
 /// A committed entry for the applier. `command` is `nil` for empty and configuration entries.
-public struct CommittedEntry: Sendable {
-    public var index: LogIndex
+package struct CommittedEntry: Sendable {
+    package var index: LogIndex
     /// The term it was proposed in.
-    public var term: Term
-    public var command: [UInt8]?
-    public init(index: LogIndex, term: Term, command: [UInt8]?) {
+    package var term: Term
+    package var command: [UInt8]?
+    package init(index: LogIndex, term: Term, command: [UInt8]?) {
         self.index = index
         self.term = term
         self.command = command
@@ -163,7 +163,7 @@ public struct CommittedEntry: Sendable {
 }
 
 /// Something an operator should see.
-public enum Alarm: Hashable, Sendable {
+package enum Alarm: Hashable, Sendable {
     /// A task has waited longer than its service's `maxWaitSeconds` (N8).
     case waitExceeded(ServiceName, oldest: Timestamp)
     /// A shard refuses proposals because too many are under way.

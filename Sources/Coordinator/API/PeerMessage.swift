@@ -4,7 +4,7 @@ import HashRing
 import Membership
 
 /// A message between nodes. It may be lost when the link breaks, but a link never duplicates or reorders messages.
-public enum PeerMessage: Sendable {
+package enum PeerMessage: Sendable {
     /// All Raft messages of one turn for one peer, from any number of groups.
     case raft([GroupMessage])
     /// The whole registry, for a replica that needs entries which were compacted.
@@ -22,24 +22,24 @@ public enum PeerMessage: Sendable {
 }
 
 /// A message of one group.
-public struct GroupMessage: Sendable {
-    public var group: GroupKey
-    public var message: Consensus.Message
-    public init(group: GroupKey, message: Consensus.Message) {
+package struct GroupMessage: Sendable {
+    package var group: GroupKey
+    package var message: Consensus.Message
+    package init(group: GroupKey, message: Consensus.Message) {
         self.group = group
         self.message = message
     }
 }
 
 /// Identifies a remote call. Assigned by the caller and unique within its process.
-public struct CallID: Hashable, Comparable, Sendable {
-    public let rawValue: UInt64
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
-    public static func < (lhs: CallID, rhs: CallID) -> Bool { lhs.rawValue < rhs.rawValue }
+package struct CallID: Hashable, Comparable, Sendable {
+    package let rawValue: UInt64
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+    package static func < (lhs: CallID, rhs: CallID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
 /// The request of a remote call.
-public enum CallBody: Sendable {
+package enum CallBody: Sendable {
     /// Commit and apply the command. With `admits`, it first passes admission control.
     case command(ShardID, Command, admits: Bool)
     /// Answer the query linearizably.
@@ -55,7 +55,7 @@ public enum CallBody: Sendable {
 }
 
 /// The answer to a remote call.
-public enum CallAnswer: Sendable {
+package enum CallAnswer: Sendable {
     case outcome(Outcome)
     case found(QueryResult)
     /// The outcome and a registry version that includes it. The caller waits until its own copy has that version.
@@ -71,18 +71,18 @@ public enum CallAnswer: Sendable {
 }
 
 /// The groups that a node leads. Sent to all peers about once a second and after changes.
-public struct Announcement: Sendable {
-    public struct Lead: Sendable {
-        public var group: GroupKey
+package struct Announcement: Sendable {
+    package struct Lead: Sendable {
+        package var group: GroupKey
         /// The leader's term.
-        public var term: UInt64
+        package var term: UInt64
         /// The shard's grantable work.
-        public var ready: [ShardSummary.Readiness]
+        package var ready: [ShardSummary.Readiness]
         /// Whether a durable job waits there.
-        public var jobs: Bool
+        package var jobs: Bool
         /// The latest commit index confirmed by a quorum, if any.
-        public var confirmed: Confirmation?
-        public init(
+        package var confirmed: Confirmation?
+        package init(
             group: GroupKey, term: UInt64, ready: [ShardSummary.Readiness], jobs: Bool, confirmed: Confirmation?
         ) {
             self.group = group
@@ -94,39 +94,39 @@ public struct Announcement: Sendable {
     }
 
     /// States that no entry after `index` was committed at the time `at`.
-    public struct Confirmation: Hashable, Sendable {
-        public var index: UInt64
+    package struct Confirmation: Hashable, Sendable {
+        package var index: UInt64
         /// The time, by the leader's clock.
-        public var at: Timestamp
-        public init(index: UInt64, at: Timestamp) {
+        package var at: Timestamp
+        package init(index: UInt64, at: Timestamp) {
             self.index = index
             self.at = at
         }
     }
 
     /// The sender's wall clock.
-    public var wall: Timestamp
+    package var wall: Timestamp
     /// The groups that changed, or all groups that the sender leads.
-    public var leads: [Lead]
-    public init(wall: Timestamp, leads: [Lead]) {
+    package var leads: [Lead]
+    package init(wall: Timestamp, leads: [Lead]) {
         self.wall = wall
         self.leads = leads
     }
 }
 
 /// A node's replicas and leaderships, used to build the cluster view.
-public struct NodeReport: Sendable {
-    public struct Replica: Sendable {
-        public var group: GroupKey
-        public var id: ReplicaID
-        public var term: UInt64
+package struct NodeReport: Sendable {
+    package struct Replica: Sendable {
+        package var group: GroupKey
+        package var id: ReplicaID
+        package var term: UInt64
         /// The last entry it has applied.
-        public var applied: UInt64
+        package var applied: UInt64
         /// The replica's latest digest, if any.
-        public var digest: Digest?
+        package var digest: Digest?
         /// Set only by an established leader.
-        public var leadership: Leadership?
-        public init(
+        package var leadership: Leadership?
+        package init(
             group: GroupKey, id: ReplicaID, term: UInt64, applied: UInt64, digest: Digest?, leadership: Leadership?
         ) {
             self.group = group
@@ -139,25 +139,25 @@ public struct NodeReport: Sendable {
     }
 
     /// A digest of a shard's contents.
-    public struct Digest: Hashable, Sendable {
+    package struct Digest: Hashable, Sendable {
         /// The index of the `digest` command.
-        public var index: UInt64
-        public var bytes: [UInt8]
-        public init(index: UInt64, bytes: [UInt8]) {
+        package var index: UInt64
+        package var bytes: [UInt8]
+        package init(index: UInt64, bytes: [UInt8]) {
             self.index = index
             self.bytes = bytes
         }
     }
 
     /// A leader's view of its group.
-    public struct Leadership: Sendable {
+    package struct Leadership: Sendable {
         /// The current Raft configuration.
-        public var configuration: Configuration
+        package var configuration: Configuration
         /// The learners that have not caught up, with their match indexes.
-        public var catchingUp: [(replica: ReplicaID, match: UInt64)]
+        package var catchingUp: [(replica: ReplicaID, match: UInt64)]
         /// The end of the log.
-        public var lastIndex: UInt64
-        public init(
+        package var lastIndex: UInt64
+        package init(
             configuration: Configuration, catchingUp: [(replica: ReplicaID, match: UInt64)], lastIndex: UInt64
         ) {
             self.configuration = configuration
@@ -167,28 +167,28 @@ public struct NodeReport: Sendable {
     }
 
     /// In order of groups.
-    public var replicas: [Replica]
+    package var replicas: [Replica]
     /// How far its clock is from its peers' median.
-    public var clockOffsetMilliseconds: Int
-    public init(replicas: [Replica], clockOffsetMilliseconds: Int) {
+    package var clockOffsetMilliseconds: Int
+    package init(replicas: [Replica], clockOffsetMilliseconds: Int) {
         self.replicas = replicas
         self.clockOffsetMilliseconds = clockOffsetMilliseconds
     }
 }
 
 /// Identifies a snapshot transfer.
-public struct TransferID: Hashable, Comparable, Sendable {
-    public let rawValue: UInt64
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
-    public static func < (lhs: TransferID, rhs: TransferID) -> Bool { lhs.rawValue < rhs.rawValue }
+package struct TransferID: Hashable, Comparable, Sendable {
+    package let rawValue: UInt64
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+    package static func < (lhs: TransferID, rhs: TransferID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
 /// The metadata sent with a shard's snapshot.
-public struct SnapshotHeader: Sendable {
-    public var shard: ShardID
+package struct SnapshotHeader: Sendable {
+    package var shard: ShardID
     /// The Raft message that installs the snapshot.
-    public var message: Consensus.Message
-    public init(shard: ShardID, message: Consensus.Message) {
+    package var message: Consensus.Message
+    package init(shard: ShardID, message: Consensus.Message) {
         self.shard = shard
         self.message = message
     }

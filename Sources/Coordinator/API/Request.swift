@@ -4,7 +4,7 @@ import HashRing
 /// A request to a node in domain types. The HTTP layer builds it after validating a call.
 ///
 /// Requests carry their caller. The coordinator authorizes them, so the rules are the same for every front end.
-public enum Request: Sendable {
+package enum Request: Sendable {
     /// A read that accepts stale data. This node answers from its own replicas and asks leaders only for the other
     /// shards. Answered with ``Response/stale(_:seconds:)``.
     indirect case stale(Request)
@@ -85,27 +85,27 @@ public enum Request: Sendable {
 }
 
 /// A node that wants to become a member.
-public struct Newcomer: Hashable, Sendable {
+package struct Newcomer: Hashable, Sendable {
     /// The node's id, generated when its data folder was created.
-    public var node: NodeID
+    package var node: NodeID
     /// SHA-256 of the node's public key. The node has proved that it holds the private key.
-    public var key: [UInt8]
+    package var key: [UInt8]
     /// The display name. Unique among members.
-    public var name: String
+    package var name: String
     /// The address for clients.
-    public var http: String
+    package var http: String
     /// The address for peers.
-    public var peer: String
+    package var peer: String
     /// The failure zone. Replicas are spread over zones.
-    public var zone: String
+    package var zone: String
     /// The node's relative share of the shards.
-    public var weight: Int
+    package var weight: Int
     /// SHA-256 of its token's secret.
-    public var tokenDigest: [UInt8]
+    package var tokenDigest: [UInt8]
     /// The newest version of commands that its program applies.
-    public var stateVersion: UInt32
+    package var stateVersion: UInt32
 
-    public init(
+    package init(
         node: NodeID, key: [UInt8], name: String, http: String, peer: String, zone: String, weight: Int,
         tokenDigest: [UInt8], stateVersion: UInt32 = StateVersion.newest
     ) {
@@ -122,7 +122,7 @@ public struct Newcomer: Hashable, Sendable {
 }
 
 /// The identity that a bearer token claims, not yet verified.
-public enum Caller: Hashable, Sendable {
+package enum Caller: Hashable, Sendable {
     /// A missing or malformed token.
     case nobody
     case client(ClientID, SecretHash)
@@ -135,7 +135,7 @@ public enum Caller: Hashable, Sendable {
 
 extension Caller: CustomStringConvertible {
     /// A description for logs, without the secret.
-    public var description: String {
+    package var description: String {
         switch self {
         case .nobody: "nobody"
         case .client(let client, _): "\(client)"
@@ -146,21 +146,21 @@ extension Caller: CustomStringConvertible {
 }
 
 /// The kind of caller that a call requires.
-public enum Role: Hashable, Sendable { case client, `operator`, either }
+package enum Role: Hashable, Sendable { case client, `operator`, either }
 
 /// A lease request.
-public struct LeaseOrder: Hashable, Sendable {
-    public var service: ServiceName
+package struct LeaseOrder: Hashable, Sendable {
+    package var service: ServiceName
     /// 1 or more; clamped to the cap.
-    public var count: Int
+    package var count: Int
     /// 0 to 30.
-    public var waitSeconds: Int
+    package var waitSeconds: Int
     /// The `Idempotency-Key`, if one came.
-    public var key: Reservation.Key?
+    package var key: Reservation.Key?
     /// The network that the client asks from.
-    public var source: Source
+    package var source: Source
 
-    public init(
+    package init(
         service: ServiceName, count: Int, waitSeconds: Int, key: Reservation.Key?, source: Source = .local
     ) {
         self.source = source
@@ -172,38 +172,38 @@ public struct LeaseOrder: Hashable, Sendable {
 }
 
 /// A request for one page of a listing over all shards. `cursor` comes from the previous page and is opaque.
-public struct PageRequest: Hashable, Sendable {
+package struct PageRequest: Hashable, Sendable {
     /// `nil`: from the beginning.
-    public var cursor: [UInt8]?
+    package var cursor: [UInt8]?
     /// 1 to 1000.
-    public var limit: Int
+    package var limit: Int
 
-    public init(cursor: [UInt8]? = nil, limit: Int = 100) {
+    package init(cursor: [UInt8]? = nil, limit: Int = 100) {
         self.cursor = cursor
         self.limit = limit
     }
 }
 
 /// A partial update of a service. Omitted settings keep their values, or get the defaults in a new service.
-public struct ServiceChange: Hashable, Sendable {
+package struct ServiceChange: Hashable, Sendable {
     /// Set when the service is created. It cannot be changed later.
-    public var schema: Service.Schema?
+    package var schema: Service.Schema?
     /// Counts when the service is created; must not differ later.
-    public var platform: Platform?
+    package var platform: Platform?
     /// Applied in order.
-    public var settings: [Setting]
+    package var settings: [Setting]
 
-    public struct Setting: Hashable, Sendable {
-        public var name: ServiceSettingName
-        public var value: Int
-        public init(name: ServiceSettingName, value: Int) {
+    package struct Setting: Hashable, Sendable {
+        package var name: ServiceSettingName
+        package var value: Int
+        package init(name: ServiceSettingName, value: Int) {
             self.name = name
             self.value = value
         }
     }
 
     /// Puts one together.
-    public init(schema: Service.Schema?, platform: Platform? = nil, settings: [Setting]) {
+    package init(schema: Service.Schema?, platform: Platform? = nil, settings: [Setting]) {
         self.schema = schema
         self.platform = platform
         self.settings = settings
@@ -211,13 +211,13 @@ public struct ServiceChange: Hashable, Sendable {
 }
 
 /// The settings of a service by their names in the interface.
-public enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
+package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
     case bucketSize, leaseSeconds, graceSeconds, maxLeaseSeconds, maxOutstanding, maxAttempts, maxWaitSeconds,
         epochSeconds
     case coolDownSeconds, redundancy, maxDepth, dailyBudget, maxConnections
 
     /// The smallest value allowed.
-    public var minimum: Int {
+    package var minimum: Int {
         switch self {
         case .graceSeconds, .coolDownSeconds, .maxDepth: 0
         default: 1
@@ -225,7 +225,7 @@ public enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
     }
 
     /// The setting's property in ``ServiceSettings``.
-    public var keyPath: any WritableKeyPath<ServiceSettings, Int> & Sendable {
+    package var keyPath: any WritableKeyPath<ServiceSettings, Int> & Sendable {
         switch self {
         case .bucketSize: \.bucketSize
         case .leaseSeconds: \.leaseSeconds

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 /// The result of a successful request.
-public enum Response: Sendable {
+package enum Response: Sendable {
     /// The result of ``Request/stale(_:)``. It includes every write acknowledged at least `seconds` before the request.
     /// `seconds` is 0 if all parts were read linearizably.
     indirect case stale(Response, seconds: Int)
@@ -40,16 +40,16 @@ public enum Response: Sendable {
 }
 
 /// An operator as the API shows it.
-public struct OperatorRecord: Hashable, Sendable {
+package struct OperatorRecord: Hashable, Sendable {
     /// Without `op-`.
-    public var name: String
-    public var createdAt: Timestamp
+    package var name: String
+    package var createdAt: Timestamp
     /// May be up to an hour out of date. `nil` if the token was never used.
-    public var lastUsedAt: Timestamp?
+    package var lastUsedAt: Timestamp?
     /// The founding node, for the operator that is revoked together with it.
-    public var node: String?
+    package var node: String?
 
-    public init(name: String, createdAt: Timestamp, lastUsedAt: Timestamp?, node: String?) {
+    package init(name: String, createdAt: Timestamp, lastUsedAt: Timestamp?, node: String?) {
         self.name = name
         self.createdAt = createdAt
         self.lastUsedAt = lastUsedAt
@@ -58,19 +58,19 @@ public struct OperatorRecord: Hashable, Sendable {
 }
 
 /// The answer to a lease request.
-public struct LeaseAnswer: Hashable, Sendable {
+package struct LeaseAnswer: Hashable, Sendable {
     /// Buckets that were asked for.
-    public var requested: Int
+    package var requested: Int
     /// Leases of this service that the client may hold: the lesser of the service's and its own limit.
-    public var cap: Int
+    package var cap: Int
     /// Leases of this service that it held before.
-    public var outstanding: Int
+    package var outstanding: Int
     /// The granted leases, or those of an earlier call with the same key.
-    public var leases: [LeaseRecord]
+    package var leases: [LeaseRecord]
     /// When to ask again, if nothing was granted.
-    public var retryAfterSeconds: Int?
+    package var retryAfterSeconds: Int?
 
-    public init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
+    package init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
         self.requested = requested
         self.cap = cap
         self.outstanding = outstanding
@@ -80,7 +80,7 @@ public struct LeaseAnswer: Hashable, Sendable {
 }
 
 /// Why a request was refused; each maps to one problem of the interface.
-public enum Refusal: Error, Hashable, Sendable {
+package enum Refusal: Error, Hashable, Sendable {
     case invalidRequest(field: String, detail: String)
     case invalidFields(field: String, detail: String)
     case unauthenticated
@@ -103,15 +103,15 @@ public enum Refusal: Error, Hashable, Sendable {
 }
 
 /// Whether a failed mutation may have been applied.
-public enum DeliveryOutcome: String, Hashable, Sendable { case notApplied, unknown }
+package enum DeliveryOutcome: String, Hashable, Sendable { case notApplied, unknown }
 
 /// Totals over all shards. The node computes rates from two samples.
-public struct ClusterStatistics: Hashable, Sendable {
+package struct ClusterStatistics: Hashable, Sendable {
     /// The sum over all shards.
-    public var totals: ShardStatistics
+    package var totals: ShardStatistics
     /// The time of the sample.
-    public var at: Timestamp
-    public init(totals: ShardStatistics, at: Timestamp) {
+    package var at: Timestamp
+    package init(totals: ShardStatistics, at: Timestamp) {
         self.totals = totals
         self.at = at
     }

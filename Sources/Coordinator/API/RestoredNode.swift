@@ -3,16 +3,16 @@ import Consensus
 import HashRing
 
 /// The state that a node loads from disk at startup.
-public struct RestoredNode: Sendable {
+package struct RestoredNode: Sendable {
     /// One group's log and the index up to which its state is applied.
-    public struct Group: Sendable {
-        public var key: GroupKey
+    package struct Group: Sendable {
+        package var key: GroupKey
         /// This node's replica of it.
-        public var replica: ReplicaID
-        public var restored: Restored
+        package var replica: ReplicaID
+        package var restored: Restored
         /// The generation of the shard's file; 0 for the registry.
-        public var generation: UInt64
-        public init(key: GroupKey, replica: ReplicaID, restored: Restored, generation: UInt64 = 1) {
+        package var generation: UInt64
+        package init(key: GroupKey, replica: ReplicaID, restored: Restored, generation: UInt64 = 1) {
             self.key = key
             self.replica = replica
             self.restored = restored
@@ -20,16 +20,16 @@ public struct RestoredNode: Sendable {
         }
     }
 
-    public var identity: NodeIdentity
+    package var identity: NodeIdentity
     /// Group 0 and those of the shards that this node holds, sorted.
-    public var groups: [Group]
+    package var groups: [Group]
     /// `nil` for a newly founded cluster, whose first registry the coordinator proposes. A newly joined node has the
     /// image that it received, with applied index 0.
-    public var registry: RegistryImage?
+    package var registry: RegistryImage?
     /// Each shard's summary as its file was opened.
-    public var summaries: [ShardID: ShardSummary]
+    package var summaries: [ShardID: ShardSummary]
 
-    public init(
+    package init(
         identity: NodeIdentity, groups: [Group], registry: RegistryImage?, summaries: [ShardID: ShardSummary]
     ) {
         self.identity = identity
@@ -40,47 +40,47 @@ public struct RestoredNode: Sendable {
 }
 
 /// The node's identity and the cluster's constants.
-public struct NodeIdentity: Sendable {
+package struct NodeIdentity: Sendable {
     /// The node's id, generated when its data folder was created.
-    public var node: NodeID
+    package var node: NodeID
     /// SHA-256 of the node's public key, by which peers authenticate it.
-    public var key: [UInt8] = []
+    package var key: [UInt8] = []
     /// The cluster's id.
-    public var cluster: String
-    public var name: String
+    package var cluster: String
+    package var name: String
     /// The address for clients.
-    public var http: String
+    package var http: String
     /// The address for peers.
-    public var peer: String
+    package var peer: String
     /// The failure zone. Replicas are spread over zones.
-    public var zone: String
+    package var zone: String
     /// The node's relative share of the shards.
-    public var weight: Int
+    package var weight: Int
     /// Shards of the cluster, chosen at founding.
-    public var shardCount: Int
+    package var shardCount: Int
     /// The target number of replicas per shard.
-    public var replicationFactor: Int
+    package var replicationFactor: Int
     /// Maps keys to shards with HMAC-SHA-256. Injected, like the functions below, because this layer does no
     /// cryptography.
-    public var placement: @Sendable (PlacementKey) -> ShardID
+    package var placement: @Sendable (PlacementKey) -> ShardID
     /// SHA-256 of an invite's text.
-    public var inviteDigest: @Sendable (String) -> [UInt8]
+    package var inviteDigest: @Sendable (String) -> [UInt8]
     /// SHA-256 of bytes.
-    public var digest: @Sendable ([UInt8]) -> [UInt8]
+    package var digest: @Sendable ([UInt8]) -> [UInt8]
     /// The operators of the first registry.
-    public var foundingOperators: [Registry.Operator]
+    package var foundingOperators: [Registry.Operator]
     /// The secrets of the first registry.
-    public var secrets = ClusterSecrets()
+    package var secrets = ClusterSecrets()
     /// Creates the successor of the current authority, or returns `nil` if that fails. With `isCompromised` there is no
     /// cross-certificate from the old authority.
-    public var nextAuthority:
+    package var nextAuthority:
         @Sendable (ClusterSecrets, _ isCompromised: Bool, Timestamp) -> ClusterSecrets.Authority? = { _, _, _ in nil }
     /// The newest version of commands that its program applies.
-    public var stateVersion = StateVersion.newest
+    package var stateVersion = StateVersion.newest
     /// How often the node has started. Gossip from a later start overrides gossip from earlier ones.
-    public var starts: UInt64 = 0
+    package var starts: UInt64 = 0
 
-    public init(
+    package init(
         node: NodeID, cluster: String, name: String, http: String, peer: String, zone: String, weight: Int,
         shardCount: Int,
         replicationFactor: Int, placement: @escaping @Sendable (PlacementKey) -> ShardID,
@@ -103,7 +103,7 @@ public struct NodeIdentity: Sendable {
 }
 
 /// A key that is mapped to a shard.
-public enum PlacementKey: Hashable, Sendable {
+package enum PlacementKey: Hashable, Sendable {
     case user(ScreenName)
     /// Hashed as `c:` and the id.
     case client(ClientID)

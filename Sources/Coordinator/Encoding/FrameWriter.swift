@@ -24,9 +24,9 @@ struct FrameWriter {
 }
 
 /// A peer message that is unknown, truncated or corrupt.
-public struct FrameError: Error, Hashable, Sendable {
+package struct FrameError: Error, Hashable, Sendable {
     /// The part that could not be decoded.
-    public let what: String
+    package let what: String
 }
 
 /// Decodes a peer message. Any input gives a value or an error.

@@ -1,13 +1,13 @@
 import Checks
 
 /// The failure of a command or query: it was not executed, or its outcome is unknown.
-public struct Loss: Error, Hashable, Sendable {
-    public enum Reason: String, Hashable, Sendable { case noLeader, overloaded, tooLarge, fault }
-    public let reason: Reason
+package struct Loss: Error, Hashable, Sendable {
+    package enum Reason: String, Hashable, Sendable { case noLeader, overloaded, tooLarge, fault }
+    package let reason: Reason
     /// Whether it may have been executed anyway.
-    public let outcome: DeliveryOutcome
+    package let outcome: DeliveryOutcome
 
-    public init(reason: Reason, outcome: DeliveryOutcome) {
+    package init(reason: Reason, outcome: DeliveryOutcome) {
         self.reason = reason
         self.outcome = outcome
     }

@@ -3,12 +3,12 @@ import HashRing
 import Membership
 
 /// A peer's address and the key that it must present.
-public struct KnownPeer: Hashable, Sendable {
-    public var address: PeerAddress
+package struct KnownPeer: Hashable, Sendable {
+    package var address: PeerAddress
     /// SHA-256 of its public key.
-    public var key: [UInt8]
+    package var key: [UInt8]
 
-    public init(address: PeerAddress, key: [UInt8]) {
+    package init(address: PeerAddress, key: [UInt8]) {
         self.address = address
         self.key = key
     }
@@ -18,17 +18,17 @@ public struct KnownPeer: Hashable, Sendable {
 ///
 /// It is only a hint and contains no secrets. The receiver accepts links from these nodes, but only to replicate the
 /// registry. Members, keys, operators and settings come only from its own replica of the registry.
-public struct Contacts: Hashable, Sendable {
-    public struct Contact: Hashable, Sendable {
-        public var node: NodeID
-        public var peer: KnownPeer
+package struct Contacts: Hashable, Sendable {
+    package struct Contact: Hashable, Sendable {
+        package var node: NodeID
+        package var peer: KnownPeer
         /// The member's replica of the registry, for addressing Raft replies.
-        public var replica: ReplicaID?
+        package var replica: ReplicaID?
     }
 
     /// The registry's version.
-    public var version: UInt64
-    public var members: [Contact]
+    package var version: UInt64
+    package var members: [Contact]
 }
 
 extension Registry {

@@ -4,17 +4,17 @@ import HashRing
 /// The secrets shared by members. They are stored in the registry and sent only over authenticated links.
 ///
 /// The placement and tombstone keys are created at founding and never change. The gossip key and the authority rotate.
-public struct ClusterSecrets: Hashable, Sendable {
+package struct ClusterSecrets: Hashable, Sendable {
     /// An encryption key for gossip.
-    public struct GossipKey: Hashable, Sendable {
+    package struct GossipKey: Hashable, Sendable {
         /// Rises with every rotation.
-        public var number: UInt32
+        package var number: UInt32
         /// 32 bytes.
-        public var bytes: [UInt8]
+        package var bytes: [UInt8]
         /// The registry version that added the key.
-        public var since: UInt64
+        package var since: UInt64
 
-        public init(number: UInt32, bytes: [UInt8], since: UInt64 = 0) {
+        package init(number: UInt32, bytes: [UInt8], since: UInt64 = 0) {
             self.number = number
             self.bytes = bytes
             self.since = since
@@ -22,16 +22,16 @@ public struct ClusterSecrets: Hashable, Sendable {
     }
 
     /// A new certificate authority. All fields are DER.
-    public struct Authority: Hashable, Sendable {
+    package struct Authority: Hashable, Sendable {
         /// Its self-signed certificate.
-        public var certificate: [UInt8]
+        package var certificate: [UInt8]
         /// Its private key.
-        public var key: [UInt8]
+        package var key: [UInt8]
         /// Its certificate signed by the current authority, for clients that trust only that one. Empty if the current
         /// authority is compromised.
-        public var crossCertificate: [UInt8]
+        package var crossCertificate: [UInt8]
 
-        public init(certificate: [UInt8], key: [UInt8], crossCertificate: [UInt8]) {
+        package init(certificate: [UInt8], key: [UInt8], crossCertificate: [UInt8]) {
             self.certificate = certificate
             self.key = key
             self.crossCertificate = crossCertificate
@@ -39,27 +39,27 @@ public struct ClusterSecrets: Hashable, Sendable {
     }
 
     /// The authority's certificate, DER.
-    public var authorityCertificate: [UInt8] = []
+    package var authorityCertificate: [UInt8] = []
     /// Its private key, DER.
-    public var authorityKey: [UInt8] = []
+    package var authorityKey: [UInt8] = []
     /// Certificates that lead from the present authority back to earlier ones, newest first, DER. Each is valid for a
     /// day.
-    public var crossCertificates: [[UInt8]] = []
+    package var crossCertificates: [[UInt8]] = []
     /// The key that maps users, clients and networks to shards.
-    public var placement: [UInt8] = []
+    package var placement: [UInt8] = []
     /// The key for hashing the names of deleted users.
-    public var tombstone: [UInt8] = []
+    package var tombstone: [UInt8] = []
     /// The keys accepted for decryption, sorted by number.
-    public var gossip: [GossipKey] = []
+    package var gossip: [GossipKey] = []
     /// The number of the key used for encryption; 0 means the last key.
     var sealing: UInt32 = 0
     /// The registry version that set `sealing`. A member with that version no longer encrypts with an older key.
     var sealingSince: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
     /// The key used to encrypt gossip.
-    public var sealingKey: GossipKey? { gossip.first { $0.number == sealing } ?? gossip.last }
+    package var sealingKey: GossipKey? { gossip.first { $0.number == sealing } ?? gossip.last }
 
     /// A new key that is accepted for decryption but not yet used for encryption.
     var pendingKey: GossipKey? {
@@ -110,15 +110,15 @@ public struct ClusterSecrets: Hashable, Sendable {
 }
 
 /// The initial layout of a cluster: the shards, the founding node that holds them, and the secrets.
-public struct Layout: Hashable, Sendable {
+package struct Layout: Hashable, Sendable {
     /// The only replica of every group at the founding.
-    public static let firstReplica = ReplicaID(1)
+    package static let firstReplica = ReplicaID(1)
 
     /// Shards of the cluster.
-    public var shardCount: Int
+    package var shardCount: Int
     /// The target number of replicas per shard.
-    public var replicationFactor: Int
+    package var replicationFactor: Int
     /// The founding node.
-    public var node: NodeID
-    public var secrets: ClusterSecrets
+    package var node: NodeID
+    package var secrets: ClusterSecrets
 }

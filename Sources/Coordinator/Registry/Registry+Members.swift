@@ -3,14 +3,14 @@ import HashRing
 
 extension Registry {
     /// A token that lets nodes join. Only the digest of its secret is stored.
-    public struct JoinToken: Hashable, Sendable {
+    package struct JoinToken: Hashable, Sendable {
         /// SHA-256 of the secret.
-        public var digest: [UInt8]
+        package var digest: [UInt8]
         /// The number of nodes that may use it.
-        public var uses: Int
-        public var expiresAt: Timestamp
+        package var uses: Int
+        package var expiresAt: Timestamp
         /// Nodes that have used it, in order: a use that is repeated counts once.
-        public var nodes: [NodeID]
+        package var nodes: [NodeID]
     }
 
     /// Adds a node that presents a valid token. For an existing member with a valid token and its original key, updates

@@ -3,14 +3,14 @@ import HashRing
 import Wire
 
 /// A change to the set of operators. It contains only a hash of the secret, so it can be stored until it is committed.
-public enum OperatorChange: Hashable, Sendable {
+package enum OperatorChange: Hashable, Sendable {
     case create(name: String, SecretHash)
     /// Revokes the named operator. With a hash, only if it has that secret.
     case revoke(name: String, SecretHash?)
 }
 
 extension OperatorChange: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         switch self {
         case .create(let name, _): "operator \(name) is made"
         case .revoke(let name, _): "operator \(name) is revoked"
@@ -21,19 +21,19 @@ extension OperatorChange: CustomStringConvertible {
 /// Operators are stored only in the registry. Each node authenticates them against its own replica.
 extension Registry {
     /// Someone who runs the cluster, or a program that does.
-    public struct Operator: Hashable, Sendable {
+    package struct Operator: Hashable, Sendable {
         /// Without `op-`.
-        public var name: String
+        package var name: String
         /// SHA-256 of the secret.
-        public var secret: SecretHash
-        public var createdAt: Timestamp
+        package var secret: SecretHash
+        package var createdAt: Timestamp
         /// May be up to an hour out of date. `nil` if the token was never used.
-        public var lastUsedAt: Timestamp?
+        package var lastUsedAt: Timestamp?
         /// The founding node, if its data folder holds this operator's token. Removing that node revokes the operator.
-        public var node: NodeID?
+        package var node: NodeID?
 
         /// An operator that has not called yet.
-        public init(
+        package init(
             name: String, secret: SecretHash, createdAt: Timestamp = Timestamp(milliseconds: 0), node: NodeID? = nil
         ) {
             self.name = name
@@ -43,7 +43,7 @@ extension Registry {
         }
 
         /// Whether `text` is a valid operator name. Names appear unescaped in tokens and paths.
-        public static func isName(_ text: some StringProtocol) -> Bool {
+        package static func isName(_ text: some StringProtocol) -> Bool {
             let isWord = { (byte: UInt8) in byte &- UInt8(ascii: "0") < 10 || byte &- UInt8(ascii: "a") < 26 }
             guard let first = text.utf8.first, isWord(first), text.utf8.count <= 32 else { return false }
             return text.utf8.allSatisfy { isWord($0) || $0 == UInt8(ascii: "-") }

@@ -5,12 +5,12 @@ import HashRing
 extension Registry {
     /// A replica of a group and its node. Ids are never reused, so a node that lost its disk cannot vote under its old
     /// id.
-    public struct Replica: Hashable, Sendable {
-        public var group: GroupKey
-        public var id: ReplicaID
-        public var node: NodeID
+    package struct Replica: Hashable, Sendable {
+        package var group: GroupKey
+        package var id: ReplicaID
+        package var node: NodeID
 
-        public init(group: GroupKey, id: ReplicaID, node: NodeID) {
+        package init(group: GroupKey, id: ReplicaID, node: NodeID) {
             self.group = group
             self.id = id
             self.node = node
@@ -18,16 +18,16 @@ extension Registry {
     }
 
     /// An operator's choice of a shard's leader.
-    public struct Pin: Hashable, Sendable {
-        public var shard: ShardID
-        public var node: NodeID
+    package struct Pin: Hashable, Sendable {
+        package var shard: ShardID
+        package var node: NodeID
     }
 
     /// The member of that id.
-    public func member(_ node: NodeID) -> Member? { members.first { $0.node == node } }
+    package func member(_ node: NodeID) -> Member? { members.first { $0.node == node } }
 
     /// The member of that name.
-    public func member(named name: String) -> Member? { members.first { $0.name == name } }
+    package func member(named name: String) -> Member? { members.first { $0.name == name } }
 
     /// The replicas of one group, in order of ids.
     func replicas(of group: GroupKey) -> ArraySlice<Replica> {

@@ -58,7 +58,7 @@ extension RegistryCommand {
 }
 
 /// The result of a registry command.
-public enum RegistryOutcome: Hashable, Sendable {
+package enum RegistryOutcome: Hashable, Sendable {
     /// Done, or a no-op that needs no answer of its own.
     case done
     case service(Service, created: Bool)
@@ -68,7 +68,7 @@ public enum RegistryOutcome: Hashable, Sendable {
 }
 
 /// Why a registry command was refused.
-public enum RegistryRefusal: String, Error, Hashable, Sendable {
+package enum RegistryRefusal: String, Error, Hashable, Sendable {
     case unknownService
     case otherSchema
     case otherPlatform

@@ -2,29 +2,29 @@ import Checks
 import Wire
 
 /// A partial update of the cluster's settings. `nil` leaves a setting unchanged.
-public struct SettingsChange: Hashable, Sendable {
+package struct SettingsChange: Hashable, Sendable {
     /// Who may register.
-    public var enrollment: ClusterSettings.Enrollment?
+    package var enrollment: ClusterSettings.Enrollment?
     /// Registrations a minute from one peer address.
-    public var registrationsPerMinutePerSource: Int?
+    package var registrationsPerMinutePerSource: Int?
     /// Users that one network may be shown within an hour without reporting them.
-    public var unreportedUsersPerSource: Int?
+    package var unreportedUsersPerSource: Int?
     /// Whether the page for volunteers is open to anyone.
-    public var publicPage: Bool?
+    package var publicPage: Bool?
     /// Requests a second from one client.
-    public var requestsPerSecondPerClient: Int?
+    package var requestsPerSecondPerClient: Int?
     /// How long a node is dead before its replicas are replaced.
-    public var replaceAfterSeconds: Int?
+    package var replaceAfterSeconds: Int?
     /// Whether the malfunction rules are applied.
-    public var malfunctionEnabled: Bool?
+    package var malfunctionEnabled: Bool?
     /// The share of ended buckets that may have died, in thousandths.
-    public var deadShareThousandths: Int?
+    package var deadShareThousandths: Int?
     /// The number of ended buckets required before the dead share is evaluated.
-    public var minimumBuckets: Int?
+    package var minimumBuckets: Int?
     /// The allowed number of refusals for a full usage window, per window, as a multiple of the client's cap.
-    public var windowFactor: Int?
+    package var windowFactor: Int?
 
-    public init() {}
+    package init() {}
 }
 
 extension ClusterSettings {

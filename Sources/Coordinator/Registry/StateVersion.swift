@@ -5,10 +5,10 @@ import Checks
 /// The registry stores the version in force. A program applies all versions up to its newest, but proposes nothing
 /// above the one in force. That version rises once all members support the next. So nodes can be upgraded one at a
 /// time, and no replica receives a command that it cannot apply.
-public enum StateVersion {
+package enum StateVersion {
     /// The newest that this program applies. Whoever adds a command, or changes what one does, adds one, and proposes it only
     /// where ``Registry/stateVersion`` says that it may be.
-    public static let newest: UInt32 = 2
+    package static let newest: UInt32 = 2
 
     /// Brought handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     static let bluesky: UInt32 = 2

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 /// An update of a network's usage, sent to the leader that counts it.
-public struct SourceTally: Hashable, Sendable {
+package struct SourceTally: Hashable, Sendable {
     package var source: Source
     /// Users about to be shown. They are counted as far as the budget allows.
     package var wanted = 0

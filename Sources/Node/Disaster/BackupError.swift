@@ -1,5 +1,5 @@
 /// Why a backup cannot be written, read or restored. The description says what to do about it.
-public enum BackupError: Error, Hashable, Sendable {
+package enum BackupError: Error, Hashable, Sendable {
     /// A file with that name already exists.
     case exists(file: String)
     /// A system call failed.
@@ -18,7 +18,7 @@ public enum BackupError: Error, Hashable, Sendable {
 
 extension BackupError: CustomStringConvertible {
     /// What is wrong, and what to do.
-    public var description: String {
+    package var description: String {
         switch self {
         case .exists(let file): "\(file) exists: choose another name, or move it away"
         case .system(let file, let detail): "\(file): \(detail): check the disk, the path and its permissions"

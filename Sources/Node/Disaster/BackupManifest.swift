@@ -8,24 +8,24 @@ import Coordinator
 #endif
 
 /// The first part of a backup, which describes the rest.
-public struct BackupManifest: Codable, Hashable, Sendable {
+package struct BackupManifest: Codable, Hashable, Sendable {
     /// The format version that this program writes. Increase it when older programs cannot read the format.
-    public static let currentFormat = 1
+    package static let currentFormat = 1
 
     /// The format version.
-    public var format = BackupManifest.currentFormat
+    package var format = BackupManifest.currentFormat
     /// The cluster that it was taken from.
-    public var cluster: String
+    package var cluster: String
     /// The time of the backup, in RFC 3339 format.
-    public var takenAt: String
+    package var takenAt: String
     /// Shards of the cluster; each has a part.
-    public var shards: Int
+    package var shards: Int
     /// The registry's image, base64url: services, settings, invitations, and the two keys that the shards' contents
     /// depend on. The authority's key and the gossip keys are not in it.
-    public var registry: String
+    package var registry: String
 
     /// Creates a manifest in the current format.
-    public init(cluster: String, takenAt: String, shards: Int, registry: String) {
+    package init(cluster: String, takenAt: String, shards: Int, registry: String) {
         self.cluster = cluster
         self.takenAt = takenAt
         self.shards = shards

@@ -10,7 +10,7 @@ import Cryptography
 /// `0600` because it contains all users and verdicts, the placement key and the tombstone key.
 ///
 /// The format is a magic line followed by parts. A part is a four-byte header length, a JSON header and the data.
-public final class BackupWriter {
+package final class BackupWriter {
     /// The first bytes of every backup.
     static let magic = Array("dmcheck-backup\n".utf8)
 
@@ -27,7 +27,7 @@ public final class BackupWriter {
     /// Begins a backup.
     ///
     /// - Throws: ``BackupError/exists(file:)`` if the file exists, or an I/O error.
-    public init(path: String, manifest: BackupManifest) throws(BackupError) {
+    package init(path: String, manifest: BackupManifest) throws(BackupError) {
         guard !BackupStream.exists(path) else { throw .exists(file: path) }
         self.path = path
         stream = try BackupStream.creating(path + ".part")
@@ -41,16 +41,16 @@ public final class BackupWriter {
     deinit { if !isKept { PrivateFile.remove(temporary) } }
 
     /// Begins a shard's part with the size and digest that its node reported. Add the data with ``append(_:)``.
-    public func begin(shard: Int, bytes: Int, sha256: String) throws(BackupError) {
+    package func begin(shard: Int, bytes: Int, sha256: String) throws(BackupError) {
         mark = (hash, self.bytes)
         try put(BackupPart(name: BackupPart.shard(shard), bytes: bytes, sha256: sha256))
     }
 
     /// Appends data to the current part.
-    public func append(_ bytes: [UInt8]) throws(BackupError) { try put(bytes) }
+    package func append(_ bytes: [UInt8]) throws(BackupError) { try put(bytes) }
 
     /// Discards the current part, after a failed download.
-    public func rewind() throws(BackupError) {
+    package func rewind() throws(BackupError) {
         try stream.truncate(to: mark.bytes)
         (hash, bytes) = mark
     }
@@ -59,7 +59,7 @@ public final class BackupWriter {
     ///
     /// - Returns: its size in bytes.
     /// - Throws: ``BackupError``; then there is no file.
-    public func finish() throws(BackupError) -> Int {
+    package func finish() throws(BackupError) -> Int {
         let end = BackupPart(name: BackupPart.end, bytes: 0, sha256: hash.finalize().hex)
         try put(end)
         try stream.sync()

@@ -15,7 +15,7 @@ import ShardStore
 /// Every entry in a replica's log is treated as committed, because no majority is left to decide. Index and term then
 /// jump by ``step``. So the replica rejects all former leaders, and an old replica that returns cannot mistake its log
 /// for a prefix of the new one: it receives a snapshot.
-public enum Recovery {
+package enum Recovery {
     /// Number of indexes and terms to skip. No replica can be that far ahead, and it is small compared with the range
     /// of 2^47.
     static let step: UInt64 = 1 << 20
@@ -24,7 +24,7 @@ public enum Recovery {
     ///
     /// - Parameter gone: names of the members that are lost for good; `nil` means all other members.
     /// - Throws: an error whose `description` is the line to print.
-    public static func run(_ path: String, gone: [String]?, at moment: String) throws -> RecoveryReport {
+    package static func run(_ path: String, gone: [String]?, at moment: String) throws -> RecoveryReport {
         PrivateFile.makePrivateByDefault()
         let folder = DataFolder(path: path)
         try folder.becomeUser()

@@ -1,5 +1,5 @@
 /// Why a folder's shards are not recovered. Nothing was changed. The description says what to do about it.
-public enum RecoveryError: Error, Hashable, Sendable {
+package enum RecoveryError: Error, Hashable, Sendable {
     /// There is no node in that folder.
     case noNode(folder: String)
     /// The node has no copy of the registry yet.
@@ -16,7 +16,7 @@ public enum RecoveryError: Error, Hashable, Sendable {
 
 extension RecoveryError: CustomStringConvertible {
     /// What is wrong, and what to do.
-    public var description: String {
+    package var description: String {
         switch self {
         case .noNode(let folder): "\(folder) is no node's data folder: name one with --data"
         case .noRegistry(let folder):

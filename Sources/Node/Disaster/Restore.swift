@@ -12,15 +12,15 @@ import ShardStore
 #endif
 
 /// The result of a restore.
-public struct RestoreReport: Codable, Hashable, Sendable {
+package struct RestoreReport: Codable, Hashable, Sendable {
     /// The new cluster's id.
-    public var cluster: String
+    package var cluster: String
     /// The cluster that the backup was taken from.
-    public var from: String
+    package var from: String
     /// When it was taken, RFC 3339.
-    public var takenAt: String
+    package var takenAt: String
     /// Shards restored.
-    public var shards: Int
+    package var shards: Int
 }
 
 /// `dmcheck restore`: turns a backup into the data folder of a *new* single-node cluster.
@@ -28,14 +28,14 @@ public struct RestoreReport: Codable, Hashable, Sendable {
 /// The cluster id, node, authority, certificates, gossip key and operator token are new. The shard count, placement key
 /// and tombstone key are kept, because the shards' contents depend on them. Services, settings, invites, users, tasks,
 /// verdicts and clients are kept too. Live leases continue until they end or expire.
-public enum Restore {
+package enum Restore {
     /// Restores into a folder that is empty or does not exist. O(size of the backup).
     ///
     /// The whole backup is verified before anything is written. `node.db` is created last and atomically, so `dmcheck
     /// start` refuses the folder of an interrupted restore.
     ///
     /// - Throws: an error whose `description` is the line to print. The folder is then unchanged.
-    public static func run(_ file: String, into path: String) throws -> RestoreReport {
+    package static func run(_ file: String, into path: String) throws -> RestoreReport {
         PrivateFile.makePrivateByDefault()
         let manifest = try BackupReader.check(file).manifest
         guard let image = Base64URL.decode(manifest.registry), let registry = try? Registry(image: image),

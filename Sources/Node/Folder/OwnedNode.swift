@@ -18,7 +18,7 @@ import ShardStore
 
 /// A member on this machine, as accessed by the user that runs it. That user manages operators without a token, because
 /// they can read the node's keys anyway.
-public enum OwnedNode {
+package enum OwnedNode {
     /// The node is running and serves the operator endpoints on this socket.
     case running(OwnerSocket)
     case stopped(StoppedNode)
@@ -26,7 +26,7 @@ public enum OwnedNode {
     /// Finds the node of a data folder. Root acts as the user that runs it from then on.
     ///
     /// - Throws: an error whose `description` is the one line to print.
-    public static func find(_ path: String) throws -> OwnedNode {
+    package static func find(_ path: String) throws -> OwnedNode {
         let folder = DataFolder(path: path)
         try folder.becomeUser()
         guard access(folder.log, R_OK) == 0 else {
@@ -44,12 +44,12 @@ public enum OwnedNode {
 
 /// A usable path to the Unix socket in a data folder. Socket addresses are limited to about 100 bytes, so a longer path
 /// goes through `/proc/self/fd`.
-public final class OwnerSocket: Sendable {
+package final class OwnerSocket: Sendable {
     /// The longest socket path that NIO accepts on every platform.
     private static let longestPath = 103
 
     /// The socket's path, valid for the lifetime of this object.
-    public let path: String
+    package let path: String
     private let descriptor: Int32?
 
     init(_ folder: DataFolder) throws(StartError) {
@@ -69,7 +69,7 @@ public final class OwnerSocket: Sendable {
 
 /// The folder of a stopped node. Operator changes are validated against its copy of the registry and queued. They are
 /// committed after the node's next start.
-public final class StoppedNode {
+package final class StoppedNode {
     /// Prevents the node from starting meanwhile.
     private let lock: FolderLock
     private let kept: QueuedOperatorChanges
@@ -87,14 +87,14 @@ public final class StoppedNode {
     }
 
     /// The operators in this node's registry, as the body of `GET /v1/operators`.
-    public func operators() throws -> [UInt8] {
+    package func operators() throws -> [UInt8] {
         Answer.listing(registry.operatorRecords, next: nil) { $1.write($0) }.bytes
     }
 
     /// Queues the creation of an operator.
     ///
     /// - Returns: the response body of `POST /v1/operators`. The token works once the change is committed.
-    public func create(_ name: String) throws -> [UInt8] {
+    package func create(_ name: String) throws -> [UInt8] {
         guard Registry.Operator.isName(name) else {
             throw RefusedChange(.conflict("an operator's name is \(JSONStringRule.operatorName.meaning)"))
         }
@@ -104,7 +104,7 @@ public final class StoppedNode {
     }
 
     /// Queues the revocation of an operator. A later operator with the same name is not affected.
-    public func revoke(_ name: String) throws {
+    package func revoke(_ name: String) throws {
         try keep(.revoke(name: name, registry.operators.first { $0.name == name }?.secret))
     }
 

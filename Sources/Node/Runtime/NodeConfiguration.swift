@@ -2,45 +2,45 @@ import Checks
 import Coordinator
 
 /// The settings of a node. The defaults give a single-node cluster on this machine.
-public struct NodeConfiguration: Sendable {
+package struct NodeConfiguration: Sendable {
     /// The path of the data folder.
-    public var dataFolder: String
+    package var dataFolder: String
     /// The node's display name.
-    public var name: String
+    package var name: String
     /// The listen address for clients.
-    public var http: HostPort
+    package var http: HostPort
     /// The listen address for peers: TCP for links and UDP for gossip, on the same port number.
-    public var peer: HostPort
+    package var peer: HostPort
     /// The host name or address advertised to clients and peers.
-    public var advertise: String
+    package var advertise: String
     /// Replicas of a shard go to different zones where there are enough.
-    public var zone: String
+    package var zone: String
     /// The node's share of the shards, relative to other nodes.
-    public var weight: Int
+    package var weight: Int
     /// The number of shards, 1 to 1024. Used only when founding a cluster.
-    public var shards: Int
+    package var shards: Int
     /// Replicas of a shard.
-    public var replicas: Int
+    package var replicas: Int
     /// Whether to serve plain HTTP. Allowed only on loopback.
-    public var insecureHTTP: Bool
+    package var insecureHTTP: Bool
     /// Peer addresses of members. A new node joins through them, and an existing node probes them for unreachable
     /// members. If there are none, an empty folder founds a new cluster.
-    public var join: [HostPort]
+    package var join: [HostPort]
     /// The join token. Needed to join, and to reconnect a member that knows none of the current members.
-    public var joinToken: String?
+    package var joinToken: String?
     /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
     package var publicCertificate: PublicCertificate.Files?
     /// Whose word counts when they say for whom they ask (`--trusted-proxy`).
     package var trustedProxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.
-    public var protectPages = false
+    package var protectPages = false
     /// Deliberate faults; empty except in tests.
     package var plantedFaults: PlantedFaults = []
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = PlatformAddress.bluesky
 
     /// Creates a configuration.
-    public init(
+    package init(
         dataFolder: String = "./dmcheck-data", name: String, http: HostPort = HostPort(host: "127.0.0.1", port: 7480),
         peer: HostPort = HostPort(host: "127.0.0.1", port: 7481), advertise: String = "127.0.0.1", zone: String = "",
         weight: Int = 1, shards: Int = 16, replicas: Int = 3, insecureHTTP: Bool = false, join: [HostPort] = [],
@@ -63,14 +63,14 @@ public struct NodeConfiguration: Sendable {
 
 extension NodeConfiguration {
     /// Whether `text` is a valid node name.
-    public static func isName(_ text: String) -> Bool { Registry.Member.isName(text) }
+    package static func isName(_ text: String) -> Bool { Registry.Member.isName(text) }
 
     /// The rule for node names, for error messages.
-    public static let nameRule =
+    package static let nameRule =
         "1 to \(Registry.Member.longestName) letters, digits and . - _, a letter or digit first"
 
     /// The default node name: the host name without invalid characters.
-    public static func name(ofHost host: String) -> String {
+    package static func name(ofHost host: String) -> String {
         let allowed = host.unicodeScalars.filter { isName("a\($0)") }.drop { !isName("\($0)") }
         let name = String(String.UnicodeScalarView(allowed.prefix(Registry.Member.longestName)))
         return name.isEmpty ? "node" : name
@@ -83,14 +83,14 @@ extension NodeConfiguration {
 }
 
 /// A host and a port, written `HOST:PORT` (`[HOST]:PORT` for IPv6).
-public struct HostPort: Hashable, Sendable, CustomStringConvertible {
+package struct HostPort: Hashable, Sendable, CustomStringConvertible {
     /// A name or an address, without brackets.
-    public var host: String
+    package var host: String
     /// 0 lets the system choose.
-    public var port: Int
+    package var port: Int
 
     /// Creates an address.
-    public init(host: String, port: Int) {
+    package init(host: String, port: Int) {
         self.host = host
         self.port = port
     }
@@ -99,7 +99,7 @@ public struct HostPort: Hashable, Sendable, CustomStringConvertible {
     private static let longestText = 253 + 2 + 6
 
     /// `nil` when it is not `HOST:PORT` with a port of 0 to 65535.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         guard text.utf8.count <= Self.longestText, let colon = text.lastIndex(of: ":"),
             let port = Int(text[text.index(after: colon)...]),
             (0...65535).contains(port)
@@ -115,5 +115,5 @@ public struct HostPort: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The `HOST:PORT` form.
-    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+    package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

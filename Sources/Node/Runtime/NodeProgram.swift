@@ -7,11 +7,11 @@ import Logging
 #endif
 
 /// The program `dmcheck start`.
-public enum NodeProgram {
+package enum NodeProgram {
     /// Runs a node until a ``StopSignal`` arrives. It then rejects new requests, finishes pending ones and returns.
     ///
     /// - Throws: an error whose `description` is the line to print.
-    public static func run(_ configuration: NodeConfiguration, logger: Logger) async throws {
+    package static func run(_ configuration: NodeConfiguration, logger: Logger) async throws {
         PrivateFile.makePrivateByDefault()
         if configuration.insecureHTTP, !configuration.http.isLoopback {
             throw StartError(
