@@ -8,9 +8,9 @@ struct RegistryCallTests {
     @Test("a steady stream of them through a follower is never refused")
     func throughFollower() throws {
         let three = try ThreeNodes(seed: 1)
+        three.cluster.latencies.write = 1...100
         for name in ["n2", "n3"] {
             let node = try three.node(name)
-            node.slowness = 10
             let end = three.cluster.time + .seconds(12)
             while three.cluster.time < end {
                 let request = Request.createInvite(ThreeNodes.caller, uses: 1, expiresInSeconds: 1)
@@ -19,7 +19,6 @@ struct RegistryCallTests {
                     return
                 }
             }
-            node.slowness = 1
         }
     }
 }
