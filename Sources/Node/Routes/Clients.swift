@@ -24,6 +24,11 @@ extension Endpoints {
                 return .json { $0.members(of: record) }
             },
             Route(
+                .get, "/v1/clients/{id}/services", "The services that a client may take leases of",
+                access: .token(.either), query: [.limit, .cursor],
+                replies: [.json(200, "A page of services", .page(of: .offeredService))],
+                problems: [.forbidden, .notFound], perform: offeredServices),
+            Route(
                 .delete, "/v1/clients/{id}", "Unregister; leases go back", access: .token(.either),
                 replies: [.empty("Unregistered")], problems: [.forbidden, .notFound]
             ) { call in
@@ -70,6 +75,24 @@ extension Endpoints {
             throw UnexpectedResponse(response: response)
         }
         return .json(created ? 201 : 200) { $0.members(of: record) }
+    }
+
+    /// Reads this node's copy of the registry, which may be a moment behind. Settings are for operators and left out.
+    @Sendable
+    private func offeredServices(_ call: Call) async throws -> Answer {
+        guard case .client(let client) = try await perform(.client(call.caller, call.client())) else {
+            throw Problem.notFound("No such client.")
+        }
+        let offered = (environment.registry()?.services ?? []).filter {
+            $0.state != .revoked && client.capability.services?.contains($0.name) != false
+        }
+        return try .listing(all: offered, call.page) { service, writer in
+            writer.object {
+                $0.field("name", service.name.text)
+                $0.field("schema", service.schema.rawValue)
+                $0.field("platform", service.platform.rawValue)
+            }
+        }
     }
 
     private static func capability(_ fields: JSONFields) throws(JSONFieldError) -> Capability {

@@ -22,6 +22,19 @@ struct RegistrationTests {
         }
     }
 
+    @Test("a client can list the services that are offered to it, and nobody else's")
+    func offeredServices() async throws {
+        try await TestNode.run { node in
+            let (volunteer, other) = (try await node.registered(1), try await node.registered(2))
+            let path = "/v1/clients/\(volunteer.id)/services"
+            let items = try await volunteer.call(.GET, path).json["items"].array
+            #expect(items.map { $0["name"].string } == ["dmcheck", "dmcheck-bluesky"])
+            #expect(items.map { $0["platform"].string } == ["x", "bluesky"])
+            #expect(try await other.call(.GET, path).status == 403)
+            #expect(try await node.api.call(.GET, path).status == 401)
+        }
+    }
+
     @Test("registering again after unregistering keeps the first moment")
     func T_7_1_2_againAfterUnregistering() async throws {
         try await TestNode.run { node in

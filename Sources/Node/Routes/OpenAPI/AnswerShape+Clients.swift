@@ -10,6 +10,13 @@ extension AnswerShape {
             .always("capability", .shape(capability)), .always("statistics", .shape(clientStatistics)),
         ])
 
+    static let offeredService = AnswerShape(
+        "OfferedService",
+        [
+            .always("name", .text), .always("schema", .words([Service.Schema.verdict.rawValue])),
+            .always("platform", .words(Platform.allCases.map(\.rawValue))),
+        ])
+
     private static let capability = AnswerShape(
         "Capability", note: "maxBuckets: left out where the service's maxOutstanding holds; services: left out for all",
         [
