@@ -89,8 +89,7 @@ for (const path of ["/volunteer", "/thanks", "/volunteer/figures"]) await assert
 await call("PATCH", "/v1/settings", { publicPage: true, enrollment: "invite" });
 await until("the page is served", () => call("GET", "/volunteer"));
 await call("PUT", `/v1/services/${service}`, { bucketSize: 60 });
-const { invite } = await call("POST", "/v1/invites", { uses: 4, expiresInSeconds: 3600 });
-const link = `${base}/volunteer#invite=${encodeURIComponent(invite)}&ca=00&nodes=${http}`;
+const { invite, link } = await call("POST", "/v1/invites", { uses: 4, expiresInSeconds: 3600 });
 await addUsers(120, 19);
 
 step("without an invite the page asks for one");

@@ -86,11 +86,11 @@ extension RealNodes {
 
                 let files = try ["n1", "n2"].map { try cluster.process($0).data + "/certs/ca.pem" }
                 let old = FileManager.default.contents(atPath: files[0])
+                try await cluster.process("n3").kill()
                 try await shell.operate("node remove n3 --compromised")
                 try await eventually(within: .seconds(120), "the authority is replaced") {
                     files.allSatisfy { FileManager.default.contents(atPath: $0) != old }
                 }
-                try await cluster.process("n3").kill()
                 try await shell.work(link, checking: "second")
                 let late = try await shell.start(["work", link], home: "eve").ended()
                 #expect(late.status == 1 && late.complaint.contains("fingerprint"), "\(late.complaint)")

@@ -83,7 +83,7 @@ function stop() {
 
 /** The fragment is never sent to a server. Its other fields are for the command line. */
 function readInvite() {
-  update({ invite: new URLSearchParams(location.hash.slice(1)).get("invite") || tab.invite });
+  update({ invite: /[#,&]invite=([\w-]+)/.exec(location.hash)?.[1] || tab.invite });
 }
 
 async function restore() {
