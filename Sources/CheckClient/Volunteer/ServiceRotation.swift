@@ -44,7 +44,7 @@ struct ServiceRotation: Sendable {
 
     /// Drops a service that refuses leases, unless it is the only one. Returns whether another is left to ask.
     mutating func drop(_ name: String?) -> Bool {
-        guard names.contains(where: { $0 != name }) else { return false }
+        guard let name, names.contains(where: { $0 != name }) else { return false }
         names.removeAll { $0 == name }
         return true
     }
