@@ -23,7 +23,8 @@ extension Call where Answer == Page<OfferedService> {
 struct ServiceRotation: Sendable {
     /// The first is asked next. Empty until the cluster has listed its services.
     private(set) var names: [String]
-    private var emptyAnswers = 0
+    /// The pauses that the latest empty answers in a row asked for.
+    private var pauses: [Double] = []
 
     init(names: [String]) { self.names = names }
 
@@ -33,13 +34,13 @@ struct ServiceRotation: Sendable {
         names = names.filter(new.contains) + current.filter { !old.contains($0) }
     }
 
-    /// Turns to the next service. Returns whether all have now been asked in vain, so that it is time to pause.
-    mutating func advance(wasGranted: Bool) -> Bool {
+    /// Turns to the next service. If all have now been asked in vain, returns the longest pause that one asked for.
+    mutating func advance(wasGranted: Bool, pause: Double) -> Double? {
         if !names.isEmpty { names.append(names.removeFirst()) }
-        emptyAnswers = wasGranted ? 0 : emptyAnswers + 1
-        guard emptyAnswers >= names.count else { return false }
-        emptyAnswers = 0
-        return true
+        pauses = wasGranted ? [] : pauses + [pause]
+        guard pauses.count >= names.count else { return nil }
+        defer { pauses = [] }
+        return pauses.max()
     }
 
     /// Drops a service that refuses leases, unless it is the only one. Returns whether another is left to ask.

@@ -36,12 +36,11 @@ extension Volunteer {
         let heldIDs = Set(leases.map(\.id))
         let new = grant.leases.filter { !heldIDs.contains($0.id) }
         for lease in new { hold(lease, now: now) }
-        let isIdle = services.advance(wasGranted: !new.isEmpty)
+        let pause = services.advance(wasGranted: !new.isEmpty, pause: grant.retryAfterSeconds ?? 1)
         if !new.isEmpty {
             announcedWaits = []
             say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
-        } else if isIdle {
-            let pause = grant.retryAfterSeconds ?? 1
+        } else if let pause {
             leasing.pause(pause, now: now)
             if leases.isEmpty { announceNoGrant(grant, pause) }
         }

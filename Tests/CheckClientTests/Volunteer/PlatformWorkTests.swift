@@ -166,10 +166,11 @@ struct PlatformWorkTests {
         var world = VolunteerWorld.on(.bluesky)
         for service in ["sky", "press"] {
             #expect(world.askedServices == [service])
-            world.answer(world.grant(retryAfter: 5))
+            world.answer(world.grant(retryAfter: service == "sky" ? 5 : 1))
         }
+        world.pass(4)
         #expect(world.askedServices.isEmpty)
-        world.pass(5)
+        world.pass(1)
         world.answer(VolunteerWorld.refusal("conflict", 409), to: .lease)
         #expect(world.askedServices == ["press"] && world.outcome == nil)
     }
