@@ -53,8 +53,8 @@ package enum CheckRefusal: Error, Hashable, Sendable {
     case unknownClient
     case renewalTooEarly
     case idempotencyMismatch
-    /// The cap is reached, but the slot count may be outdated. Drain the outboxes toward this shard, then repeat with
-    /// `slotsConfirmed`.
+    /// The cap or the usage window is reached, but the slots may be outdated. Drain the outboxes toward this shard,
+    /// then repeat with `slotsConfirmed`.
     case confirmSlots
     /// Slots are still open.
     case notFinished

@@ -65,6 +65,8 @@ extension ClientStore {
         let used = client.window.users(within: client.capability.windowSeconds, at: context.now)
         let room = client.capability.usersPerWindow - used - pending
         guard room > 0 else {
+            // An unsettled slot counts as a full bucket. Its real size may leave room.
+            if used < client.capability.usersPerWindow, !reservation.slotsConfirmed { return .refused(.confirmSlots) }
             answer.retryAfterSeconds = client.window.secondsUntilRoom(
                 for: client.capability,
                 pending: open.filter { $0.state == .asking }.map {
