@@ -10,6 +10,8 @@ package enum Limits {
     package static let connectSeconds = 5.0
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     package static let authorityCheckSeconds = 3600.0
+    /// How soon it checks after a refused certificate. The removal of a compromised node leaves no day of grace.
+    package static let authorityRetrySeconds = 5.0
     /// The first retry delay after all nodes have failed.
     package static let firstPauseSeconds = 0.25
     /// The longest retry delay without a `Retry-After`.

@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import NIOCore
 import NIOSSL
+import Synchronization
 
 /// Keeps a client's authority file up to date. The cluster replaces its authority whenever a node is removed, and the
 /// old one stops verifying the nodes a day later.
@@ -87,12 +88,19 @@ package struct AuthorityUpdate: Sendable {
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 
-    /// Calls ``check(_:)`` every hour until the task is cancelled.
+    /// Calls ``check(_:)`` every hour, and soon after a certificate was refused, until the task is cancelled.
     ///
     /// - Returns: the error that ended the checks, if any.
     package func follow(_ client: ClusterClient) async -> ClientError? {
-        while (try? await Task.sleep(for: .seconds(Limits.authorityCheckSeconds))) != nil {
-            do throws(ClientError) { _ = try await check(client) } catch { return error }
+        var checked = ContinuousClock.now
+        while (try? await Task.sleep(for: .seconds(Limits.authorityRetrySeconds))) != nil {
+            if checked.duration(to: .now) >= .seconds(Limits.authorityCheckSeconds) {
+                checked = .now
+                do throws(ClientError) { _ = try await check(client) } catch { return error }
+            } else if client.sawUntrustedNode.exchange(false, ordering: .relaxed) {
+                // The members may not agree yet. Only the hourly check gives up.
+                _ = try? await check(client)
+            }
         }
         return nil
     }

@@ -38,7 +38,9 @@ extension ClusterClient {
                     return (response, Array(buffer: try await response.body.collect(upTo: Limits.answerBytes)))
                 }
             } catch {
-                throw AttemptError(error, at: node, by: route.proxy)
+                let attempt = AttemptError(error, at: node, by: route.proxy)
+                if case .untrusted = attempt.error { self.sawUntrustedNode.store(true, ordering: .relaxed) }
+                throw attempt
             }
             return try Self.read(Answer.self, answer.response, answer.bytes)
         }

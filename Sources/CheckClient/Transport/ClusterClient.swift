@@ -29,6 +29,8 @@ public final class ClusterClient: Sendable {
     package let patience: Double
     /// The index of the node that answered last. Races between calls are harmless, because any value is valid.
     package let preferred = Atomic<Int>(0)
+    /// Set when a node's certificate was refused: the cluster may have a new authority.
+    let sawUntrustedNode = Atomic<Bool>(false)
     /// The TLS configuration, if it was replaced after initialization.
     private let changedTrust = Mutex<TLSConfiguration?>(nil)
 
