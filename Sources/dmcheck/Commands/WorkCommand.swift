@@ -41,7 +41,8 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Who checks: x, bluesky, exec:COMMAND, http:URL or builtin:demo (builtin:demo).", valueName: "checker"),
+            "Who checks: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky with a link to another machine, else builtin:demo).",
+            valueName: "checker"),
         completion: .list(["x", "bluesky", "builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
 
@@ -83,20 +84,25 @@ struct WorkCommand: AsyncParsableCommand {
     func run() async throws {
         let environment = ProcessInfo.processInfo.environment
         let access = try await volunteer.open(node)
-        if checker == nil {
+        // A link is all that a volunteer types, and must not send made-up verdicts to somebody else's cluster.
+        let isInvited = volunteer.link != nil && !access.nodes.allSatisfy(\.isLoopback)
+        let choice = checker ?? (isInvited ? .bluesky : .demo)
+        if checker == nil, !isInvited {
             Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
-        let checker = try (checker ?? .demo).checker(environment: environment, tokenFile: checkerTokenFile)
+        let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)
         do {
-            try await work(access, with: checker)
+            try await work(access, with: checker, choice)
         } catch {
             await checker.close()
             throw error
         }
     }
 
-    private func work(_ access: VolunteerOptions.Access, with checker: any Checker) async throws {
-        let platform = self.checker?.platform
+    private func work(_ access: VolunteerOptions.Access, with checker: any Checker, _ choice: CheckerChoice)
+        async throws
+    {
+        let platform = choice.platform
         let saved = try savedWork(beside: access.profilePath)
         let client = try access.client(connections: 2 * processes + 2)
         let signals = StopSignals()
