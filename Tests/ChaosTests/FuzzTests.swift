@@ -61,13 +61,14 @@ struct FuzzTests {
         #expect(try await volunteer.report(lease.id, of: Array(lease.names.prefix(3))).status == 200)
     }
 
-    /// Waits until what shards still had to tell each other has arrived: many readings in a row are the same.
+    /// Waits until the node has made its delayed writes. The latest is a client's last access, after two seconds.
     private static func settle(_ api: API) async throws {
         var last: [JSON] = []
         var same = 0
+        let delayed = ContinuousClock.now + .seconds(3)
         while same < 200 {
             let applied = try await applied(api)
-            same = applied == last ? same + 1 : 0
+            same = applied == last && ContinuousClock.now > delayed ? same + 1 : 0
             last = applied
         }
     }
