@@ -46,8 +46,8 @@ package struct AuthorityUpdate: Sendable {
     /// The addresses of the remembered members.
     package var knownNodes: [NodeAddress] { remembered().compactMap { try? NodeAddress("https://\($0.http)") } }
 
-    /// Asks the cluster who certifies its nodes now, and has the client believe what the file says then: also when an operator
-    /// has put another one there.
+    /// Asks the cluster for its current authority and updates the file. The client then trusts the file's contents,
+    /// also when an operator has replaced it.
     ///
     /// - Returns: whether a new authority was written.
     /// - Throws: ``ClientError/badInput(_:)`` if the nodes are no longer trusted and too few pinned members confirm a
@@ -65,7 +65,8 @@ package struct AuthorityUpdate: Sendable {
             // Nothing usable was answered there. The next call to the cluster reports the reason.
         }
         let isPresent = believed.map { Self.certificate($0.certificate) == present } ?? false
-        if let believed, isPresent, known.isEmpty || known == believed.members {
+        // One node's word counts only at first contact: a removed node would go on naming the old authority.
+        if let believed, isPresent, known.isEmpty {
             remember(believed.members)
             return false
         }
@@ -110,13 +111,16 @@ package struct AuthorityUpdate: Sendable {
     /// The answer on which more than half of `members` agree.
     private func confirmed(by members: [Member], proxies: ProxySettings) async -> Answer? {
         guard !members.isEmpty else { return nil }
-        let answers = await withTaskGroup(of: Answer?.self) { group in
+        return await withTaskGroup(of: Answer?.self) { group in
             for member in members { group.addTask { await ask(member, proxies: proxies) } }
-            return await group.reduce(into: [Answer?]()) { answers, answer in answers.append(answer) }
+            defer { group.cancelAll() }
+            var votes: [Answer: Int] = [:]
+            for await case let answer? in group {
+                votes[answer, default: 0] += 1
+                if votes[answer, default: 0] * 2 > members.count { return answer }
+            }
+            return nil
         }
-        var votes: [Answer: Int] = [:]
-        for answer in answers.compactMap(\.self) { votes[answer, default: 0] += 1 }
-        return votes.first { $0.value * 2 > members.count }?.key
     }
 
     /// The member's answer; `nil` if the call fails or the server's key does not match.

@@ -59,6 +59,19 @@ struct AuthorityUpdateTests {
         }
     }
 
+    @Test("a removed node that still names the old authority is outvoted")
+    func removedNode() async throws {
+        let (old, new) = (Certificates.authority, Certificates.otherAuthority)
+        try await withMembers(saying: [new, new, old]) { file, nodes in
+            try old.write(toFile: file, atomically: true, encoding: .utf8)
+            let unchanged = [try Self.answer(old, nodes.map(Self.member))]
+            try await StubNode.with(unchanged, certificate: Certificates.node) { removed in
+                let isNew = try await Self.check(file, [removed])
+                #expect(isNew)
+            }
+        }
+    }
+
     @Test("it does not for the word of one, and says who can help")
     func minority() async throws {
         let (new, old) = (Certificates.authority, Certificates.otherAuthority)
