@@ -163,6 +163,22 @@ struct ClientsTests {
         #expect((outcome == .refused(.quarantined(reason: "lies"))) == !isReset)
     }
 
+    @Test("a client that has unregistered can be quarantined")
+    func quarantineWhileAway() throws {
+        let shards = try Shards()
+        try shards.register(one)
+        _ = try shards.beginUnregister(one.id, by: .client(one.secret))
+        try shards.apply(.finishUnregister(one.id, generation: 1))
+        try shards.apply(.quarantine(one.id, reason: "lies"))
+        guard case .client(let record) = try shards.query(.client(one.id)) else {
+            Issue.record("the client is unknown")
+            return
+        }
+        #expect(record.state == .unregistered && record.reason == "lies")
+        try shards.register(one)
+        #expect(try shards.apply(.reserve(shards.reservation(one))) == .refused(.quarantined(reason: "lies")))
+    }
+
     @Test("a client that asks faster than it can check is throttled, then quarantined, and can be reinstated")
     func malfunction_asksTooFast() throws {
         let shards = try Shards()

@@ -64,9 +64,9 @@ extension ClientStore {
     // MARK: Operators
 
     func quarantine(_ id: ClientID, reason: String) throws -> Outcome {
-        guard let client = try clients.find(id), client.isRegistered else { return .refused(.unknownClient) }
+        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
         try update(id) { client in
-            client.status = .quarantined
+            if client.isRegistered { client.status = .quarantined }
             client.reason = reason
             client.throttledUntil = nil
         }
@@ -76,9 +76,9 @@ extension ClientStore {
     }
 
     func reinstate(_ id: ClientID) throws -> Outcome {
-        guard let client = try clients.find(id), client.isRegistered else { return .refused(.unknownClient) }
+        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
         try update(id) { client in
-            client.status = .active
+            if client.isRegistered { client.status = .active }
             client.reason = nil
             client.throttledUntil = nil
             client.conduct = HomeClient.Conduct()

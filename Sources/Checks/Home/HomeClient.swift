@@ -121,7 +121,8 @@ struct HomeClient: Hashable {
         statistics.usersInWindow = window.users(within: capability.windowSeconds, at: now)
         statistics.agreeing = counters.agreeing
         statistics.judged = counters.judged
-        let isSanctioned = state == .throttled || state == .quarantined
+        // An unregistered client shows the reason of a quarantine that waits for its return.
+        let isSanctioned = state == .unregistered ? throttledUntil == nil : state != .active
         return ClientRecord(
             id: id, screenName: screenName, state: state, reason: isSanctioned ? reason : nil,
             firstRegisteredAt: firstRegisteredAt, lastRegisteredAt: lastRegisteredAt, lastAccessAt: lastAccessAt,

@@ -57,7 +57,10 @@ extension Endpoints {
             .get, path, "\(summary); only while publicPage is on", access: .anyone, replies: replies,
             problems: [.notFound] + problems
         ) { call in
-            guard environment.settings().publicPage else { throw Problem.notFound() }
+            guard environment.settings().publicPage else {
+                throw Problem.notFound(
+                    "The public pages are off. An operator turns them on with the setting publicPage.")
+            }
             return try await answer(call)
                 .with("Content-Security-Policy", policy)
                 .with("X-Content-Type-Options", "nosniff")
