@@ -17,7 +17,7 @@ struct PlantedFaultTests {
     private static let elusive: Set<PlantedFault> = [.forgetCancel, .endLaterRegistrations, .readWithoutAsking]
 
     /// The seed to try first, for faults that few seeds show. An outdated entry only makes the search slower.
-    private static let hints: [PlantedFault: UInt64] = [:]
+    private static let hints: [PlantedFault: UInt64] = [.answerBeforeCancels: 11, .forgetTombstone: 11]
 
     static let wanted = PlantedFault.allCases.filter { fault in
         ProcessInfo.processInfo.environment["DMCHECK_PLANTED_FAULT"].map { $0 == "\(fault)" }
