@@ -58,7 +58,8 @@ extension Volunteer {
                 "this client holds all \(grant.cap) leases that it may; waiting for the other processes with its profile"
             )
         } else {
-            say(waitingFor: .work, "nothing to do: no users wait to be checked; going on when there are some")
+            let checker = configuration.platform.map { " by --checker \($0.name)" } ?? ""
+            say(waitingFor: .work, "nothing to do: no users wait to be checked\(checker); going on when there are some")
         }
     }
 

@@ -41,7 +41,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Who checks: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky with a link to another machine, else builtin:demo).",
+            "Who checks: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo for nodes on loopback).",
             valueName: "checker"),
         completion: .list(["x", "bluesky", "builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
@@ -84,10 +84,10 @@ struct WorkCommand: AsyncParsableCommand {
     func run() async throws {
         let environment = ProcessInfo.processInfo.environment
         let access = try await volunteer.open(node)
-        // A link is all that a volunteer types, and must not send made-up verdicts to somebody else's cluster.
-        let isInvited = volunteer.link != nil && !access.nodes.allSatisfy(\.isLoopback)
-        let choice = checker ?? (isInvited ? .bluesky : .demo)
-        if checker == nil, !isInvited {
+        // Made-up verdicts go to another machine only on request.
+        let isLocal = access.nodes.allSatisfy(\.isLoopback)
+        let choice = checker ?? (isLocal ? .demo : .bluesky)
+        if checker == nil, isLocal {
             Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)

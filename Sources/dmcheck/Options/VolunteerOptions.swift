@@ -88,7 +88,10 @@ struct VolunteerOptions: ParsableArguments {
             throw CommandFailure(
                 "the profile \(path) has the name \(opened.screenName); leave --name out, or give another --profile")
         }
-        if isNew, profile == nil { Terminal.printError("dmcheck: your new profile is \(path)") }
+        if isNew, profile == nil {
+            Terminal.printError(
+                "dmcheck: your new profile is \(path); to keep an earlier name and daily limit, give --profile")
+        }
         return opened
     }
 
