@@ -52,7 +52,7 @@ private func digest(_ bytes: [UInt8]) -> [UInt8] {
 }
 
 /// FNV-1a with a final mixing step, which improves the low bits.
-private func fnv(_ bytes: [UInt8]) -> UInt64 {
+func fnv(_ bytes: [UInt8]) -> UInt64 {
     let hash = bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
     return (hash ^ (hash >> 32)) &* 0xD6E8_FEB8_6659_FD93 >> 16
 }

@@ -30,7 +30,7 @@ extension ShardMachine: SimulatedShard {
 
 /// Opens the real state machines in memory. The simulated disk stores their contents.
 package final class MachineShards: SimulatedShardStore {
-    private static let tombstoneKey = [UInt8](repeating: 7, count: 32)
+    private static let keys = ShardKeys(tombstone: [UInt8](repeating: 7, count: 32)) { fnv(Array($0.folded.utf8)) }
 
     private let faults: PlantedFaults
 
@@ -38,8 +38,8 @@ package final class MachineShards: SimulatedShardStore {
 
     package func open(_ shard: ShardID, on node: NodeID, contents: [UInt8]?) throws -> any SimulatedShard {
         try contents.map {
-            try ShardMachine(snapshot: $0, shard: shard, tombstoneKey: Self.tombstoneKey, faults: faults)
+            try ShardMachine(snapshot: $0, shard: shard, keys: Self.keys, faults: faults)
         }
-            ?? ShardMachine(path: nil, shard: shard, tombstoneKey: Self.tombstoneKey, faults: faults)
+            ?? ShardMachine(path: nil, shard: shard, keys: Self.keys, faults: faults)
     }
 }

@@ -147,7 +147,8 @@ final class Volunteer: SimulatedActor {
     /// The verdict depends only on the name, so all volunteers agree about a user.
     private func result(for name: ScreenName) -> ReportedResult {
         let sum = name.folded.utf8.reduce(0) { $0 &+ Int($1) }
-        return ReportedResult(screenName: name, verdict: Verdict.allCases[sum % Verdict.allCases.count])
+        let verdicts = Service.Schema.verdict.verdicts
+        return ReportedResult(screenName: name, verdict: verdicts[sum % verdicts.count])
     }
 
     // MARK: Sending

@@ -167,7 +167,7 @@ struct DeterminismTests {
             let log = shards.logs[id] ?? []
             let path = "\(folder)/\(id).db"
             var random = SplitMix64(seed: seed)
-            var replica = try ShardMachine(path: path, shard: id, tombstoneKey: Shards.tombstoneKey)
+            var replica = try ShardMachine(path: path, shard: id, keys: Shards.keys)
             var applied = 0
             while applied < log.count {
                 let end = min(log.count, applied + Int.random(in: 1...40, using: &random))
@@ -183,16 +183,16 @@ struct DeterminismTests {
                 case 1: _ = try replica.checkpoint()
                 case 2:
                     // As after a kill: what was not committed is applied again.
-                    replica = try ShardMachine(path: nil, shard: id, tombstoneKey: Shards.tombstoneKey)
-                    replica = try ShardMachine(path: path, shard: id, tombstoneKey: Shards.tombstoneKey)
+                    replica = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
+                    replica = try ShardMachine(path: path, shard: id, keys: Shards.keys)
                     applied = Int(replica.appliedIndex)
                 default: break
                 }
             }
             #expect(try replica.query(.digest) == shards.query(.digest, of: id), "seed \(seed), shard \(id)")
             try replica.commit()
-            replica = try ShardMachine(path: nil, shard: id, tombstoneKey: Shards.tombstoneKey)
-            replica = try ShardMachine(path: path, shard: id, tombstoneKey: Shards.tombstoneKey)
+            replica = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
+            replica = try ShardMachine(path: path, shard: id, keys: Shards.keys)
             #expect(try replica.query(.digest) == shards.query(.digest, of: id), "after a restart, seed \(seed)")
         }
     }

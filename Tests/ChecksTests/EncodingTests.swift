@@ -123,7 +123,7 @@ struct EncodingTests {
 
     @Test("a machine that meets an entry it does not know halts, and goes on from its last commit")
     func halts() throws {
-        let machine = try ShardMachine(path: nil, shard: shard, tombstoneKey: Shards.tombstoneKey)
+        let machine = try ShardMachine(path: nil, shard: shard, keys: Shards.keys)
         #expect(throws: CommandDecodingError.self) { try machine.apply([(1, 1, [8, 1])]) }
         #expect(throws: CommandDecodingError.self) { try machine.apply([(2, 1, nil)]) }
         #expect(machine.appliedIndex == 0)

@@ -37,7 +37,7 @@ struct SnapshotTests {
 
     private func open(_ path: String) throws -> ShardMachine {
         try ShardMachine(
-            path: path, shard: ShardID.first, tombstoneKey: Shards.tombstoneKey, creating: false)
+            path: path, shard: ShardID.first, keys: Shards.keys, creating: false)
     }
 
     /// The rest of the log, as a replica gets it that started from the snapshot.
@@ -62,7 +62,7 @@ struct SnapshotTests {
         let bytes = try machine.snapshot()
         let original = try digest(machine)
         let file = try open(folder + "/copy.db")
-        let memory = try ShardMachine(snapshot: bytes, shard: .first, tombstoneKey: Shards.tombstoneKey)
+        let memory = try ShardMachine(snapshot: bytes, shard: .first, keys: Shards.keys)
         for copy in [file, memory] {
             #expect(copy.appliedIndex == index)
             #expect(try digest(copy) == original)
@@ -87,7 +87,7 @@ struct SnapshotTests {
         for snapshot in taken {
             let replicas = [
                 try open(snapshot.path),
-                try ShardMachine(snapshot: snapshot.bytes, shard: .first, tombstoneKey: Shards.tombstoneKey),
+                try ShardMachine(snapshot: snapshot.bytes, shard: .first, keys: Shards.keys),
             ]
             for replica in replicas {
                 #expect(replica.appliedIndex == snapshot.index)
@@ -103,12 +103,12 @@ struct SnapshotTests {
         let shards = try shards(nil)
         try work(shards, round: 0)
         let copy = try ShardMachine(
-            snapshot: shards[1].snapshot(), shard: .first, tombstoneKey: Shards.tombstoneKey)
+            snapshot: shards[1].snapshot(), shard: .first, keys: Shards.keys)
         #expect(try digest(copy) == digest(shards[1]))
         try work(shards, round: 1)
         try follow(copy, shards)
         #expect(try digest(copy) == digest(shards[1]))
-        let again = try ShardMachine(snapshot: copy.snapshot(), shard: .first, tombstoneKey: Shards.tombstoneKey)
+        let again = try ShardMachine(snapshot: copy.snapshot(), shard: .first, keys: Shards.keys)
         #expect(try digest(again) == digest(copy))
     }
 
@@ -171,7 +171,7 @@ struct SnapshotTests {
         try Data(cut).write(to: URL(fileURLWithPath: folder + "/cut.db"))
         for open in [
             { _ = try self.open(folder + "/cut.db") },
-            { _ = try ShardMachine(snapshot: cut, shard: .first, tombstoneKey: Shards.tombstoneKey) },
+            { _ = try ShardMachine(snapshot: cut, shard: .first, keys: Shards.keys) },
         ] {
             guard case .corrupt? = #expect(throws: StoreError.self, performing: open) else {
                 Issue.record("half a file is damaged")
@@ -180,13 +180,13 @@ struct SnapshotTests {
         }
         let second = try #require(ShardID(rawValue: 2))
         #expect(throws: StoreError.self) {
-            try ShardMachine(snapshot: bytes, shard: second, tombstoneKey: Shards.tombstoneKey)
+            try ShardMachine(snapshot: bytes, shard: second, keys: Shards.keys)
         }
-        let mine = try ShardMachine(snapshot: bytes, shard: .first, tombstoneKey: Shards.tombstoneKey, cluster: "c1")
+        let mine = try ShardMachine(snapshot: bytes, shard: .first, keys: Shards.keys, cluster: "c1")
         #expect(try digest(mine) == digest(shards[1]), "whose it is is not part of the contents")
         let theirs = try mine.snapshot()
         #expect(throws: StoreError.self) {
-            try ShardMachine(snapshot: theirs, shard: .first, tombstoneKey: Shards.tombstoneKey, cluster: "c2")
+            try ShardMachine(snapshot: theirs, shard: .first, keys: Shards.keys, cluster: "c2")
         }
     }
 }

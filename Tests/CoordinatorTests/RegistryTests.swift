@@ -13,7 +13,8 @@ struct RegistryTests {
             Issue.record("no services")
             return
         }
-        #expect(services.map(\.name.text) == ["dmcheck", "dmcheck-bluesky", "profile-sample"])
+        #expect(
+            services.map(\.name.text) == ["dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample"])
         #expect(services.map(\.state) == [.active, .active, .paused])
         #expect(services.map(\.platform) == [.x, .bluesky, .x])
         guard case .success(.settings(let settings)) = try test.answer(to: .settings(test.operatorCaller)) else {

@@ -1,17 +1,20 @@
+import HashRing
 import SwiftProtobuf
 import Wire
 
 /// The order of the settings in the encoded lists. Only append.
-private let serviceSettings: [any WritableKeyPath<ServiceSettings, Int> & Sendable] = [
-    \.bucketSize, \.leaseSeconds, \.graceSeconds, \.maxLeaseSeconds, \.maxOutstanding, \.maxAttempts, \.maxWaitSeconds,
-    \.epochSeconds, \.coolDownSeconds, \.redundancy, \.maxDepth, \.dailyBudget, \.maxConnections,
-]
-
 private let clusterSettings: [any WritableKeyPath<ClusterSettings, Int> & Sendable] = [
     \.registrationsPerMinutePerSource, \.requestsPerSecondPerClient, \.replaceAfterSeconds,
     \.malfunction.deadShareThousandths, \.malfunction.minimumBuckets, \.malfunction.windowFactor,
     \.unreportedUsersPerSource,
 ]
+
+extension [ServiceName] {
+    /// The names, separated by spaces.
+    package var wire: String { map(\.text).joined(separator: " ") }
+
+    package init(wire: String) { self = wire.split(separator: " ").compactMap { ServiceName(String($0)) } }
+}
 
 extension Platform {
     /// Empty for X, so that a service of X has the same bytes in every state version.
@@ -24,13 +27,15 @@ extension DomainConfiguration {
     var wire: WireConfiguration {
         .with {
             $0.version = version
+            $0.shardCount = UInt32(clamping: shardCount)
             $0.services = services.map { service in
                 .with {
                     $0.name = service.name.text
                     $0.schema = service.schema.rawValue
                     $0.platform = service.platform.wire
                     $0.state = service.state.rawValue
-                    $0.settings = serviceSettings.map { UInt32(clamping: service.settings[keyPath: $0]) }
+                    $0.settings = service.settings.storedNames.map { UInt32(clamping: service.settings[$0]) }
+                    if let names = service.settings.discoverFor { $0.discoverFor = names.wire }
                 }
             }
             $0.enrollment = settings.enrollment.rawValue
@@ -48,7 +53,8 @@ extension DomainConfiguration {
                 let state = Service.State(rawValue: message.state)
             else { throw .malformed("service \(message.name)") }
             var settings = ServiceSettings()
-            for (path, value) in zip(serviceSettings, message.settings) { settings[keyPath: path] = Int(value) }
+            for (name, value) in zip(ServiceSettingName.allCases, message.settings) { settings[name] = Int(value) }
+            if message.hasDiscoverFor { settings.discoverFor = [ServiceName](wire: message.discoverFor) }
             services.append(
                 Service(
                     name: try WireField.service(message.name), schema: schema, platform: platform, state: state,
@@ -64,7 +70,8 @@ extension DomainConfiguration {
         if wire.settings.count > clusterSettings.count {
             settings.malfunction.enabled = wire.settings[clusterSettings.count] != 0
         }
-        self.init(version: wire.version, services: services, settings: settings)
+        guard wire.shardCount <= ShardID.valid.upperBound else { throw .malformed("shard count") }
+        self.init(version: wire.version, services: services, settings: settings, shardCount: Int(wire.shardCount))
     }
 }
 

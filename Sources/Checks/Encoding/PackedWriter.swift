@@ -48,3 +48,11 @@ package struct PackedWriter {
 
     package mutating func lease(_ value: LeaseID) { raw(value.bytes) }
 }
+
+extension [Int] {
+    /// Drops the counters after the first `known` if they are all zero. A record then has the bytes that an older program
+    /// writes, so replicas stay equal during an upgrade.
+    func withoutZeros(after known: Int) -> [Int] {
+        dropFirst(known).allSatisfy { $0 == 0 } ? Array(prefix(known)) : self
+    }
+}

@@ -18,7 +18,7 @@ extension HomeClient {
         writer.count(capability.services?.count ?? 0)
         for service in capability.services ?? [] { writer.text(service.text) }
         for value in [counters.assigned, counters.done, counters.dead, counters.released] { writer.count(value) }
-        for list in [counters.verdicts, counters.faults] {
+        for list in [counters.verdicts.withoutZeros(after: 6), counters.faults] {
             writer.count(list.count)
             for value in list { writer.count(value) }
         }

@@ -1,12 +1,26 @@
 import HashRing
 import ShardStore
 
+/// The cluster's secrets that a shard needs.
+package struct ShardKeys: Sendable {
+    /// Hashes the names of deleted users.
+    let tombstone: [UInt8]
+    /// The keyed hash of a name. Modulo the number of shards, it is the index of the user's shard.
+    let placement: @Sendable (ScreenName) -> UInt64
+
+    package init(tombstone: [UInt8], placement: @escaping @Sendable (ScreenName) -> UInt64) {
+        self.tombstone = tombstone
+        self.placement = placement
+    }
+}
+
 /// State shared by both stores while an entry is applied: time, random seed and the registry's configuration.
 ///
 /// Nothing in apply reads a clock.
 final class ShardContext {
     let shard: ShardID
     let connection: Connection
+    let keys: ShardKeys
     /// Empty except in tests.
     let faults: PlantedFaults
     /// The shard's time: the maximum of all stamps. It advances only with new entries.
@@ -24,7 +38,8 @@ final class ShardContext {
 
     private let save: Statement
 
-    init(shard: ShardID, connection: Connection, faults: PlantedFaults) throws {
+    init(shard: ShardID, connection: Connection, keys: ShardKeys, faults: PlantedFaults) throws {
+        self.keys = keys
         self.shard = shard
         self.connection = connection
         self.faults = faults
@@ -91,6 +106,17 @@ final class ShardContext {
     /// Programs of state version 1 keep no history. A service for Bluesky arrives with version 2, at the same log entry on
     /// every replica, so the replicas stay equal during an upgrade.
     var keepsResultHistory: Bool { configuration.services.contains { $0.platform == .bluesky } }
+
+    /// Whether state version 3 is in force. It arrives at the same log entry on every replica.
+    var hasVersion3: Bool { configuration.shardCount > 0 }
+
+    /// All shards of the cluster; none before state version 3.
+    var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }
+
+    /// The shard that keeps a user. Needs state version 3.
+    func shard(of name: ScreenName) -> ShardID {
+        ShardID(index: Int(keys.placement(name) % UInt64(max(1, configuration.shardCount))))
+    }
 
     /// Writes one named row of the shard's small state.
     func store(_ key: String, _ value: [UInt8]) throws {

@@ -13,6 +13,11 @@ extension ShardMachine {
         var tables: [String] = []
         while try names.next() { tables.append(names.text(0)) }
         for table in tables where table != "position" {
+            // An empty new table is left out, so that an older program computes the same digest.
+            guard
+                try ShardSchema.isInEveryVersion(table)
+                    || file.connection.number("SELECT EXISTS(SELECT 1 FROM \(table))") == 1
+            else { continue }
             hash.update(Array(table.utf8))
             // Every table is walked along its primary key: that is the order in which SQLite stores it.
             let keys = try file.connection.prepare(

@@ -32,17 +32,17 @@ extension ShardMachine {
     ///
     /// - Throws: ``StoreError`` when the bytes are damaged or of another shard or cluster.
     package convenience init(
-        snapshot: [UInt8], shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil
+        snapshot: [UInt8], shard: ShardID, keys: ShardKeys, cluster: String? = nil
     ) throws {
-        try self.init(snapshot: snapshot, shard: shard, tombstoneKey: tombstoneKey, cluster: cluster, faults: [])
+        try self.init(snapshot: snapshot, shard: shard, keys: keys, cluster: cluster, faults: [])
     }
 
     /// The same with deliberate faults.
     package convenience init(
-        snapshot: [UInt8], shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil, faults: PlantedFaults
+        snapshot: [UInt8], shard: ShardID, keys: ShardKeys, cluster: String? = nil, faults: PlantedFaults
     ) throws {
         let file = try ShardFile(
             image: snapshot, shard: shard.rawValue, cluster: cluster, migrations: ShardSchema.migrations)
-        try self.init(file, shard: shard, tombstoneKey: tombstoneKey, faults: faults)
+        try self.init(file, shard: shard, keys: keys, faults: faults)
     }
 }

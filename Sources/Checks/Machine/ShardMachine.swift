@@ -26,29 +26,29 @@ package final class ShardMachine {
     ///   - creating: `false` if the file must already exist with contents, as a received snapshot does.
     /// - Throws: ``StoreError`` for the file, ``CommandDecodingError`` for a state of a later version.
     package convenience init(
-        path: String?, shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil, creating: Bool = true
+        path: String?, shard: ShardID, keys: ShardKeys, cluster: String? = nil, creating: Bool = true
     ) throws {
         try self.init(
-            path: path, shard: shard, tombstoneKey: tombstoneKey, cluster: cluster, creating: creating, faults: [])
+            path: path, shard: shard, keys: keys, cluster: cluster, creating: creating, faults: [])
     }
 
     /// The same with deliberate faults.
     package convenience init(
-        path: String?, shard: ShardID, tombstoneKey: [UInt8], cluster: String? = nil, creating: Bool = true,
+        path: String?, shard: ShardID, keys: ShardKeys, cluster: String? = nil, creating: Bool = true,
         faults: PlantedFaults
     ) throws {
         let file = try ShardFile(
             path: path, shard: shard.rawValue, cluster: cluster, creating: creating, migrations: ShardSchema.migrations)
-        try self.init(file, shard: shard, tombstoneKey: tombstoneKey, faults: faults)
+        try self.init(file, shard: shard, keys: keys, faults: faults)
     }
 
-    init(_ file: ShardFile, shard: ShardID, tombstoneKey: [UInt8], faults: PlantedFaults) throws {
+    init(_ file: ShardFile, shard: ShardID, keys: ShardKeys, faults: PlantedFaults) throws {
         self.shard = shard
         self.file = file
         appliedIndex = file.committedIndex
-        context = try ShardContext(shard: shard, connection: file.connection, faults: faults)
+        context = try ShardContext(shard: shard, connection: file.connection, keys: keys, faults: faults)
         channels = try Channels(file.connection)
-        users = try TaskStore(context, channels: channels, tombstoneKey: tombstoneKey)
+        users = try TaskStore(context, channels: channels)
         home = try ClientStore(context)
     }
 

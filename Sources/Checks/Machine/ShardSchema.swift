@@ -2,14 +2,27 @@ import ShardStore
 
 /// The tables of a shard's file, in numbered steps that are only ever appended to.
 ///
-/// A *task key* is `queue << 40
-/// n`: a queue is one service and lane, `n` counts its tasks in order of arrival. A bucket is the range of task keys
+/// A *task key* is `queue << 40 | n`.
+/// Here a queue is one service and lane, `n` counts its tasks in order of arrival. A bucket is the range of task keys
 /// that starts at its own key, so that no table repeats which task is in which bucket.
 enum ShardSchema {
     /// `dmcS`: marks a file as a shard's.
     static let migrations = Migrations(
         applicationID: 0x646D_6353,
-        steps: [ShardFile.positionTable + users + work + channels + ClientStore.tables, ShardFile.clusterColumn])
+        steps: [firstTables, ShardFile.clusterColumn, version3.joined()])
+
+    /// Whether the programs of all state versions have this table.
+    static func isInEveryVersion(_ table: String) -> Bool { firstTables.contains("CREATE TABLE \(table)(") }
+
+    private static let firstTables = ShardFile.positionTable + users + work + channels + ClientStore.tables
+
+    private static let version3: [String] = [
+        // Relations
+
+        // Trust
+
+        // Reverts
+    ]
 
     private static let users = """
         CREATE TABLE state(key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;

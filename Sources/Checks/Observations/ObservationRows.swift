@@ -2,7 +2,8 @@
 ///
 /// For each position:
 /// - A varint: the distance from the previous position, minus one.
-/// - A byte: the verdict in the low three bits, 0x08 for `followsChecker`, 0x10 for `checkedAt`, 0x20 for a note.
+/// - A byte: the verdict in the low three bits, 0x08 for `followsChecker`, 0x10 for `checkedAt`, 0x20 for a note,
+///   0x40 for the fourth bit of the verdict.
 /// - If present, `checkedAt` as an offset from the report's time, then the note.
 struct ObservationRows {
     struct Row: Equatable {
@@ -14,6 +15,9 @@ struct ObservationRows {
 
         var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
         var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
+
+        /// Whether two clients found the same.
+        func agrees(with other: Row) -> Bool { verdict == other.verdict }
 
         /// Whether `result` has the same verdict and `followsChecker`.
         func agrees(with result: ReportedResult) -> Bool {
@@ -27,7 +31,7 @@ struct ObservationRows {
         for row in rows {
             writer.count(row.position - next)
             next = row.position + 1
-            var byte = row.verdict.rawValue
+            var byte = row.verdict.rawValue & 0x07 | (row.verdict.rawValue & 0x08) << 3
             if row.followsChecker { byte |= 0x08 }
             if row.checkedAt != nil { byte |= 0x10 }
             if row.note != nil { byte |= 0x20 }
@@ -49,7 +53,7 @@ struct ObservationRows {
             let byte = reader.byte()
             let moment = byte & 0x10 == 0 ? nil : Timestamp(milliseconds: at.milliseconds &- reader.signed())
             let note = byte & 0x20 == 0 ? nil : reader.text()
-            guard let verdict = Verdict(rawValue: byte & 0x07), !reader.failed else { break }
+            guard let verdict = Verdict(rawValue: byte & 0x07 | (byte & 0x40) >> 3), !reader.failed else { break }
             rows.append(
                 Row(
                     position: position, verdict: verdict, followsChecker: byte & 0x08 != 0, checkedAt: moment,

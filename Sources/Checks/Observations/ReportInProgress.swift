@@ -29,9 +29,9 @@ struct ReportInProgress {
     /// Tasks that fail because enough clients reported the same differing account id.
     var failed = 0
     /// Counts of accepted rows, new verdicts and replaced verdicts, indexed by the verdict's raw value.
-    var accepted = [Int](repeating: 0, count: 8)
-    var verdicts = [Int](repeating: 0, count: 8)
-    var replaced = [Int](repeating: 0, count: 8)
+    var accepted = Verdict.zeroCounts
+    var verdicts = Verdict.zeroCounts
+    var replaced = Verdict.zeroCounts
     var judged: [ClientID: Judged] = [:]
     /// The home shards of the other clients in `judged`.
     var homes: [ClientID: ShardID] = [:]

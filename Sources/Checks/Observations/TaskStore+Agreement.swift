@@ -53,22 +53,15 @@ extension TaskStore {
         if report.said == nil { report.said = try loadObservations(of: report.bucket.first) }
         let earlier =
             report.bucket.hasEarlier ? try loadObservations(of: key) : report.said?[row.position] ?? []
-        guard !row.isConditional else { return false }
-        // Only each client's latest observation counts.
-        var others: [ClientID: Observation] = [:]
-        for observation in earlier where observation.client != report.lease.client {
-            others[observation.client] = observation
-        }
-        let agreeing = others.values.count { $0.row.verdict == row.verdict && !$0.row.isConditional }
-        guard agreeing + 1 >= report.bucket.redundancy else { return false }
-        if !others.isEmpty {
-            report.judged[report.lease.client, default: Judged()].judged += 1
-            report.judged[report.lease.client, default: Judged()].agreeing += 1
-            for (client, observation) in others {
-                report.judged[client, default: Judged()].judged += 1
-                if observation.row.verdict == row.verdict { report.judged[client, default: Judged()].agreeing += 1 }
-                report.homes[client] = observation.home
-            }
+        var quorum = Quorum()
+        for observation in earlier { _ = quorum.add(observation, redundancy: report.bucket.redundancy) }
+        let lease = report.lease
+        let own = Observation(client: lease.client, lease: lease.id, home: lease.home, at: now, row: row)
+        guard quorum.add(own, redundancy: report.bucket.redundancy) != nil else { return false }
+        for vote in quorum.votes where quorum.votes.count > 1 {
+            report.judged[vote.client, default: Judged()].judged += 1
+            if vote.row.agrees(with: row) { report.judged[vote.client, default: Judged()].agreeing += 1 }
+            report.homes[vote.client] = vote.home
         }
         return true
     }

@@ -28,7 +28,7 @@ extension TaskStore {
         statistics.resultsAccepted = UInt64(totals.resultsAccepted)
         statistics.history = totals.history
         var tasks = ShardCounts()
-        var byVerdict = [Int](repeating: 0, count: 8)
+        var byVerdict = Verdict.zeroCounts
         for service in queues.counts.keys.sorted() {
             let counts = try counts(service)
             statistics.services.append(ShardStatistics.ServiceCounts(service: service, counts: counts))

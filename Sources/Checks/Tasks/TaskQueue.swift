@@ -23,7 +23,7 @@ struct ServiceCounts: Equatable {
     var done = 0
     var failed = 0
     /// Users by their current verdict, at the verdict's raw value.
-    var byVerdict = [Int](repeating: 0, count: 8)
+    var byVerdict = Verdict.zeroCounts
 
     subscript(state: TaskState) -> Int {
         get {
@@ -50,7 +50,9 @@ struct ServiceCounts: Equatable {
 
     func packed() -> [UInt8] {
         var writer = PackedWriter()
-        for value in [marked, pending, bucketed, leased, done, failed] + byVerdict { writer.count(value) }
+        for value in [marked, pending, bucketed, leased, done, failed] + byVerdict.withoutZeros(after: 8) {
+            writer.count(value)
+        }
         return writer.bytes
     }
 
@@ -64,6 +66,6 @@ struct ServiceCounts: Equatable {
         leased = reader.count()
         done = reader.count()
         failed = reader.count()
-        for verdict in byVerdict.indices { byVerdict[verdict] = reader.count() }
+        for verdict in byVerdict.indices where !reader.atEnd { byVerdict[verdict] = reader.count() }
     }
 }

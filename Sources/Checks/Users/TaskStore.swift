@@ -26,12 +26,12 @@ final class TaskStore {
     var totals: UserTotals
     private var savedTotals: UserTotals
 
-    init(_ context: ShardContext, channels: Channels, tombstoneKey: [UInt8]) throws {
+    init(_ context: ShardContext, channels: Channels) throws {
         let connection = context.connection
         self.context = context
         self.channels = channels
         users = try UsersTable(connection)
-        tombstones = try Tombstones(connection, key: tombstoneKey)
+        tombstones = try Tombstones(connection, key: context.keys.tombstone)
         mismatches = try AccountMismatches(connection)
         queues = try TaskQueues(context)
         tasks = try TasksTable(connection)

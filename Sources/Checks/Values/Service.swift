@@ -4,7 +4,20 @@ package struct Service: Hashable, Sendable {
     package enum State: String, Hashable, Sendable, CaseIterable { case active, paused, revoked }
 
     /// The kind of result.
-    package enum Schema: String, Hashable, Sendable { case verdict }
+    package enum Schema: String, Hashable, Sendable, CaseIterable {
+        /// One verdict for each user.
+        case verdict
+        /// A list of other users for each user.
+        case users
+
+        /// The verdicts that a result of this kind may have.
+        package var verdicts: [Verdict] {
+            switch self {
+            case .verdict: [.dm, .nonDM, .unknown, .nonexistent, .protected, .suspended]
+            case .users: [.listed, .skipped, .unknown, .nonexistent, .protected, .suspended]
+            }
+        }
+    }
 
     /// `[a-z][a-z0-9-]{0,31}`.
     package let name: ServiceName
@@ -16,7 +29,9 @@ package struct Service: Hashable, Sendable {
     package var state: State
     package var settings: ServiceSettings
 
-    /// A service.
+    /// The services that discovered users are marked for.
+    package var discoversFor: [ServiceName] { settings.discoverFor ?? [name] }
+
     package init(name: ServiceName, schema: Schema, platform: Platform = .x, state: State, settings: ServiceSettings) {
         self.name = name
         self.schema = schema
@@ -45,41 +60,13 @@ package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConverti
     package static let dmcheck = ServiceName(stored: "dmcheck")
     /// The same check for users of Bluesky.
     package static let dmcheckBluesky = ServiceName(stored: "dmcheck-bluesky")
+    /// Who follows a user of X.
+    package static let followers = ServiceName(stored: "followers")
+    /// Whom a user of X follows.
+    package static let followings = ServiceName(stored: "followings")
 
     package static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
     package var description: String { text }
-}
-
-/// The settings of a service, with the defaults of the interface. Durations are whole seconds.
-package struct ServiceSettings: Hashable, Sendable {
-    /// Tasks in a full bucket; the platform allows 180 look-ups in 15 minutes.
-    package var bucketSize = 180
-    /// How long a lease lasts before it must be renewed.
-    package var leaseSeconds = 1200
-    /// How long after its deadline a dead lease still accepts results.
-    package var graceSeconds = 300
-    /// How long a lease may last in all, however often it is renewed.
-    package var maxLeaseSeconds = 7200
-    /// Leases that a client may hold at once.
-    package var maxOutstanding = 10
-    /// Attempts after which a task is failed.
-    package var maxAttempts = 5
-    /// A task that waits longer raises the alarm of N8.
-    package var maxWaitSeconds = 86400
-    /// The length of an epoch. Buckets formed in one epoch are granted in random order.
-    package var epochSeconds = 600
-    /// How long a client that gave a bucket back is not given its users again.
-    package var coolDownSeconds = 3600
-    /// Agreeing observations of distinct clients that make a verdict.
-    package var redundancy = 1
-    /// How far discovery goes.
-    package var maxDepth = 2
-    /// Users that discovery may add in a day.
-    package var dailyBudget = 100_000
-    /// Accounts with more connections are skipped.
-    package var maxConnections = 1000
-
-    package init() {}
 }
 
 /// The settings of the whole cluster.
@@ -127,8 +114,11 @@ package struct DomainConfiguration: Hashable, Sendable {
     package var services: [Service]
     /// The cluster's settings.
     package var settings: ClusterSettings
+    /// The number of shards in the cluster; 0 before state version 3.
+    package var shardCount: Int
 
-    package init(version: UInt64, services: [Service], settings: ClusterSettings) {
+    package init(version: UInt64, services: [Service], settings: ClusterSettings, shardCount: Int = 0) {
+        self.shardCount = shardCount
         self.version = version
         self.services = services
         self.settings = settings

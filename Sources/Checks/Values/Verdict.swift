@@ -12,6 +12,13 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     case protected = 5
     /// The account is suspended.
     case suspended = 6
+    /// The account's list of users was reported whole.
+    case listed = 7
+    /// The account's list is longer than the service allows.
+    case skipped = 8
+
+    /// Zero counters, indexed by raw value.
+    static let zeroCounts = [Int](repeating: 0, count: allCases.count + 1)
 
     /// The name in the interface.
     public var name: String {
@@ -22,6 +29,8 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
         case .nonexistent: "nonexistent"
         case .protected: "protected"
         case .suspended: "suspended"
+        case .listed: "listed"
+        case .skipped: "skipped"
         }
     }
 
@@ -40,6 +49,8 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
         case "nonexistent": self = .nonexistent
         case "protected": self = .protected
         case "suspended": self = .suspended
+        case "listed": self = .listed
+        case "skipped": self = .skipped
         default: return nil
         }
     }

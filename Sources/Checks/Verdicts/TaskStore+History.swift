@@ -29,8 +29,8 @@ struct VerdictHistory {
     let service: ServiceName
     let faults: PlantedFaults
     private(set) var records: [VerdictRecord] = []
-    /// Each client's latest observation in the current task.
-    private var said: [Observation] = []
+    /// The observations of the current task.
+    private var quorum = Quorum()
     private var decided = false
 
     init(service: ServiceName, faults: PlantedFaults) {
@@ -41,11 +41,8 @@ struct VerdictHistory {
     /// Adds the next observation of the current task.
     mutating func take(_ observation: Observation, redundancy: Int) {
         guard !decided else { return }
-        said.removeAll { $0.client == observation.client }
-        said.append(observation)
-        guard !observation.row.isConditional else { return addConditional(observation) }
-        let agreeing = said.filter { $0.row.verdict == observation.row.verdict && !$0.row.isConditional }
-        guard agreeing.count >= max(1, redundancy) else { return }
+        if observation.row.isConditional { addConditional(observation) }
+        guard let agreeing = quorum.add(observation, redundancy: redundancy) else { return }
         decided = true
         // A verdict closes all earlier ones, including conditional ones.
         let ending = faults.contains(.keepVerdicts) ? [] : records.indices.filter { records[$0].validTo == nil }
@@ -72,7 +69,7 @@ struct VerdictHistory {
 
     /// Ends the current task. Later observations belong to a recheck.
     mutating func endTask() {
-        said = []
+        quorum = Quorum()
         decided = false
     }
 }

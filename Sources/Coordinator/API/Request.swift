@@ -192,6 +192,7 @@ package struct ServiceChange: Hashable, Sendable {
     package var platform: Platform?
     /// Applied in order.
     package var settings: [Setting]
+    package var discoverFor: [ServiceName]?
 
     package struct Setting: Hashable, Sendable {
         package var name: ServiceSettingName
@@ -202,44 +203,12 @@ package struct ServiceChange: Hashable, Sendable {
         }
     }
 
-    /// Puts one together.
-    package init(schema: Service.Schema?, platform: Platform? = nil, settings: [Setting]) {
+    package init(
+        schema: Service.Schema?, platform: Platform? = nil, settings: [Setting], discoverFor: [ServiceName]? = nil
+    ) {
+        self.discoverFor = discoverFor
         self.schema = schema
         self.platform = platform
         self.settings = settings
-    }
-}
-
-/// The settings of a service by their names in the interface.
-package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
-    case bucketSize, leaseSeconds, graceSeconds, maxLeaseSeconds, maxOutstanding, maxAttempts, maxWaitSeconds,
-        epochSeconds
-    case coolDownSeconds, redundancy, maxDepth, dailyBudget, maxConnections
-
-    /// The smallest value allowed.
-    package var minimum: Int {
-        switch self {
-        case .graceSeconds, .coolDownSeconds, .maxDepth: 0
-        default: 1
-        }
-    }
-
-    /// The setting's property in ``ServiceSettings``.
-    package var keyPath: any WritableKeyPath<ServiceSettings, Int> & Sendable {
-        switch self {
-        case .bucketSize: \.bucketSize
-        case .leaseSeconds: \.leaseSeconds
-        case .graceSeconds: \.graceSeconds
-        case .maxLeaseSeconds: \.maxLeaseSeconds
-        case .maxOutstanding: \.maxOutstanding
-        case .maxAttempts: \.maxAttempts
-        case .maxWaitSeconds: \.maxWaitSeconds
-        case .epochSeconds: \.epochSeconds
-        case .coolDownSeconds: \.coolDownSeconds
-        case .redundancy: \.redundancy
-        case .maxDepth: \.maxDepth
-        case .dailyBudget: \.dailyBudget
-        case .maxConnections: \.maxConnections
-        }
     }
 }

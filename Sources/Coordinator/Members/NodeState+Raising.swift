@@ -32,8 +32,7 @@ extension Registry {
     /// The version never decreases, because logged commands must stay readable.
     mutating func raiseStateVersion(to wanted: UInt32) -> RegistryOutcome {
         if wanted > stateVersion, wanted <= commonStateVersion {
-            if stateVersion < StateVersion.bluesky { addBlueskyService() }
-            stateVersion = wanted
+            adopt(stateVersion: wanted)
             changed(configuration: false)
         }
         return .done

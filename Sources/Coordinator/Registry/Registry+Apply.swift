@@ -46,9 +46,19 @@ extension Registry {
         if configuration { configurationVersion = version }
     }
 
-    /// Adds the built-in service for Bluesky. An operator's own service of that name stays as it is.
-    mutating func addBlueskyService() {
-        _ = put(.dmcheckBluesky, ServiceChange(schema: .verdict, platform: .bluesky, settings: []))
+    /// Puts a state version in force and adds its built-in services. An operator's own service of such a name stays as it is.
+    mutating func adopt(stateVersion newer: UInt32) {
+        func brings(_ version: UInt32) -> Bool { stateVersion < version && version <= newer }
+        if brings(StateVersion.bluesky) {
+            _ = put(.dmcheckBluesky, ServiceChange(schema: .verdict, platform: .bluesky, settings: []))
+        }
+        if brings(StateVersion.relationsAndTrust) {
+            let lists = ServiceChange(schema: .users, settings: [.init(name: .bucketSize, value: 4)])
+            for name in [ServiceName.followers, .followings] { _ = put(name, lists) }
+            // The shards learn of this version from their configuration.
+            changed(configuration: true)
+        }
+        stateVersion = newer
     }
 
     private mutating func put(_ name: ServiceName, _ change: ServiceChange) -> RegistryOutcome {
@@ -62,7 +72,8 @@ extension Registry {
             ?? Service(
                 name: name, schema: change.schema ?? .verdict, platform: change.platform ?? .x, state: .active,
                 settings: ServiceSettings())
-        for setting in change.settings { service.settings[keyPath: setting.name.keyPath] = setting.value }
+        for setting in change.settings { service.settings[setting.name] = setting.value }
+        if let names = change.discoverFor { service.settings.discoverFor = names }
         if service == old { return .service(service, created: false) }
         if let position {
             services[position] = service

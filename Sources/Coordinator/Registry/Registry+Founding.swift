@@ -16,8 +16,7 @@ extension Registry {
             registry.services.append(
                 Service(name: sample, schema: .verdict, state: .paused, settings: ServiceSettings()))
         }
-        registry.stateVersion = identity.stateVersion
-        if identity.stateVersion >= StateVersion.bluesky { registry.addBlueskyService() }
+        registry.adopt(stateVersion: identity.stateVersion)
         registry.operators = identity.foundingOperators
             .map { Operator(name: $0.name, secret: $0.secret, createdAt: moment, node: $0.node) }
             .sorted { $0.name < $1.name }

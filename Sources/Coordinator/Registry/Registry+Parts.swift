@@ -56,8 +56,9 @@ extension Service {
         else { throw WireError("a service") }
         var settings = ServiceSettings()
         for setting in try mapAll(wire.settings, { wire throws(WireError) in try ServiceChange.Setting(wire) }) {
-            settings[keyPath: setting.name.keyPath] = setting.value
+            settings[setting.name] = setting.value
         }
+        if wire.hasDiscoverFor { settings.discoverFor = [ServiceName](wire: wire.discoverFor) }
         self.init(name: name, schema: schema, platform: platform, state: state, settings: settings)
     }
 
@@ -67,8 +68,9 @@ extension Service {
         wire.schema = schema.rawValue
         wire.platform = platform.wire
         wire.state = state.rawValue
-        wire.settings = ServiceSettingName.allCases.map {
-            ServiceChange.Setting(name: $0, value: settings[keyPath: $0.keyPath]).wire
+        if let names = settings.discoverFor { wire.discoverFor = names.wire }
+        wire.settings = settings.storedNames.map {
+            ServiceChange.Setting(name: $0, value: settings[$0]).wire
         }
         return wire
     }

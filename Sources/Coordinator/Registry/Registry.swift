@@ -92,6 +92,8 @@ package struct Registry: Hashable, Sendable {
 
     /// The configuration that shards need.
     package var domain: DomainConfiguration {
-        DomainConfiguration(version: configurationVersion, services: services, settings: settings)
+        DomainConfiguration(
+            version: configurationVersion, services: services, settings: settings,
+            shardCount: stateVersion >= StateVersion.relationsAndTrust ? shardCount : 0)
     }
 }

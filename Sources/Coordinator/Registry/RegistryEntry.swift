@@ -44,7 +44,9 @@ extension RegistryCommand {
             guard schema != nil || change.schema.isEmpty else { throw WireError("a schema") }
             let platform = Platform(rawValue: change.platform)
             guard platform != nil || change.platform.isEmpty else { throw WireError("a platform") }
-            self = .putService(name, ServiceChange(schema: schema, platform: platform, settings: settings))
+            let discoverFor = change.hasDiscoverFor ? [ServiceName](wire: change.discoverFor) : nil
+            self = .putService(
+                name, ServiceChange(schema: schema, platform: platform, settings: settings, discoverFor: discoverFor))
         case .serviceState(let change):
             guard let name = ServiceName(change.name), let state = Service.State(rawValue: change.state) else {
                 throw WireError("a service's state")
@@ -70,6 +72,7 @@ extension RegistryCommand {
             wire.schema = change.schema?.rawValue ?? ""
             wire.platform = change.platform?.rawValue ?? ""
             wire.settings = change.settings.map(\.wire)
+            if let names = change.discoverFor { wire.discoverFor = names.wire }
             return .service(wire)
         case .setServiceState(let name, let state):
             var wire = WireRegistryServiceState()

@@ -8,22 +8,39 @@ import Checks
 package enum StateVersion {
     /// The newest that this program applies. Whoever adds a command, or changes what one does, adds one, and proposes it only
     /// where ``Registry/stateVersion`` says that it may be.
-    package static let newest: UInt32 = 2
+    package static let newest: UInt32 = 3
 
     /// Brought handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     static let bluesky: UInt32 = 2
+    /// Brought the schema `users`, relations, discovery, sampled trust, known answers and reverts.
+    static let relationsAndTrust: UInt32 = 3
+}
+
+extension ServiceChange {
+    fileprivate var stateVersion: UInt32 {
+        let ofSettings = settings.map(\.name.stateVersion).max() ?? 1
+        if schema == .users || discoverFor != nil { return max(ofSettings, StateVersion.relationsAndTrust) }
+        return max(ofSettings, platform == .bluesky ? StateVersion.bluesky : 1)
+    }
 }
 
 extension Request {
+    /// The oldest state version whose programs can apply the request.
+    var stateVersion: UInt32 {
+        switch self {
+        case .putService(_, _, let change): change.stateVersion
+        default: needsBlueskyVersion ? StateVersion.bluesky : 1
+        }
+    }
+
     /// Whether the request holds something that a program of state version 1 cannot apply.
-    var needsBlueskyVersion: Bool {
+    private var needsBlueskyVersion: Bool {
         switch self {
         case .addUsers(_, let users, _, _): users.contains { $0.screenName.platform == .bluesky }
         case .mark(_, let names, _), .recheck(_, let names, _): names.contains { $0.platform == .bluesky }
         case .user(_, let name, _), .userEvents(_, let name, _), .deleteUser(_, let name): name.platform == .bluesky
         case .report(_, _, let rows, _, _): rows.contains { $0.screenName.platform == .bluesky }
         case .register(_, let registration, _): ScreenName(registration.screenName)?.platform == .bluesky
-        case .putService(_, _, let change): change.platform == .bluesky
         case .putSettings(_, let settings): settings.publicPage
         case .patchSettings(_, let change): change.publicPage == true
         default: false

@@ -53,8 +53,23 @@ extension Coordinator {
                 .invalidFields(
                     field: setting.name.rawValue, detail: "\(range.lowerBound) to \(range.upperBound)"))
         }
+        if let refusal = discoveryRefusal(for: change, of: name) { return refuseAtOnce(id, refusal) }
         if let contradiction = contradiction(in: change, of: name) { return refuseAtOnce(id, contradiction) }
         start(id, RegistryCall(request: id, command: .putService(name, change), answer: .done))
+    }
+
+    /// Refuses a `discoverFor` that could never mark a user. It may name a service that does not exist yet, so that two
+    /// services can name each other.
+    private func discoveryRefusal(for change: ServiceChange, of name: ServiceName) -> Refusal? {
+        guard let targets = change.discoverFor else { return nil }
+        let existing = node.registry.service(name)
+        guard (change.schema ?? existing?.schema) == .users else {
+            return .invalidFields(field: "discoverFor", detail: "Only a service of schema users discovers users.")
+        }
+        let platform = change.platform ?? existing?.platform ?? .x
+        return targets.compactMap(node.registry.service).first { $0.platform != platform }.map {
+            .invalidFields(field: "discoverFor", detail: "The service \($0.name) is for another platform.")
+        }
     }
 
     /// Refuses `leaseSeconds` above `maxLeaseSeconds`, because such a lease could never be renewed. The check uses the
@@ -63,7 +78,7 @@ extension Coordinator {
         let named = Set(change.settings.map(\.name))
         guard named.contains(.leaseSeconds) || named.contains(.maxLeaseSeconds) else { return nil }
         var settings = node.registry.service(name)?.settings ?? ServiceSettings()
-        for setting in change.settings { settings[keyPath: setting.name.keyPath] = setting.value }
+        for setting in change.settings { settings[setting.name] = setting.value }
         guard settings.leaseSeconds > settings.maxLeaseSeconds else { return nil }
         return named.contains(.leaseSeconds)
             ? .invalidFields(
@@ -82,20 +97,5 @@ extension Coordinator {
             return refuseAtOnce(id, .invalidFields(field: "expiresInSeconds", detail: "1 to \(Limits.inviteSeconds)"))
         }
         start(id, InviteCreation(request: id, uses: uses, expiresAt: node.now.wall.adding(seconds: seconds)))
-    }
-}
-
-extension ServiceSettingName {
-    /// The valid range of a setting. Durations are at most a year, and a bucket must fit in one command.
-    package var allowed: ClosedRange<Int> {
-        switch self {
-        case .bucketSize: minimum...Limits.rowsPerCommand
-        case .redundancy: minimum...16
-        case .maxAttempts, .maxDepth: minimum...100
-        case .maxOutstanding: minimum...Limits.leasesPerRequest
-        case .leaseSeconds, .graceSeconds, .maxLeaseSeconds, .maxWaitSeconds, .epochSeconds, .coolDownSeconds:
-            minimum...Limits.inviteSeconds
-        case .dailyBudget, .maxConnections: minimum...1_000_000_000
-        }
     }
 }

@@ -54,9 +54,11 @@ extension Coordinator {
     }
 
     private mutating func beginHere(_ id: RequestID, _ request: Request, isStale: Bool) {
-        if node.registry.stateVersion < StateVersion.bluesky, node.registry.version > 0, request.needsBlueskyVersion {
+        if node.registry.stateVersion < StateVersion.newest, node.registry.version > 0,
+            node.registry.stateVersion < request.stateVersion
+        {
             return refuseAtOnce(
-                id, .conflict("Bluesky and the public page need the new program on every node; finish the upgrade"))
+                id, .conflict("this request needs the new program on every node; finish the upgrade"))
         }
         switch request {
         case .register(let client, let registration, let invite):

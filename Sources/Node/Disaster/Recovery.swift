@@ -33,8 +33,7 @@ package enum Recovery {
         defer { withExtendedLifetime(lock) {} }
         let log = try NodeLog(path: folder.log)
         guard let node = try log.value(for: Fact.node.rawValue).flatMap(NodeID.init),
-            let cluster = try log.value(for: Fact.cluster.rawValue),
-            let key = try log.value(for: Fact.tombstoneKey.rawValue).flatMap(Base64URL.decode)
+            let cluster = try log.value(for: Fact.cluster.rawValue)
         else { throw RecoveryError.noNode(folder: path) }
         let replicas = try log.groups().map { try SurvivingReplica($0, Founding.records(of: $0, in: log)) }
         let registry = try registry(of: replicas, in: log, folder)
@@ -44,7 +43,7 @@ package enum Recovery {
         try refuseIfNothingIsLeft(replicas, registry, lost)
 
         var writes: [LogWrite] = []
-        for replica in chosen { writes.append(try write(for: replica, registry, folder, key, cluster)) }
+        for replica in chosen { writes.append(try write(for: replica, registry, folder, cluster)) }
         try log.write(writes)
         try log.checkpoint()
         let report = RecoveryReport(
@@ -123,7 +122,7 @@ package enum Recovery {
     /// Applies the whole log and the index jump to the shard's file, durably, and returns the matching log write. If
     /// the process stops before that write, the node refuses to start until the recovery is run again.
     private static func write(
-        for replica: SurvivingReplica, _ registry: Registry, _ folder: DataFolder, _ tombstoneKey: [UInt8],
+        for replica: SurvivingReplica, _ registry: Registry, _ folder: DataFolder,
         _ cluster: String
     ) throws -> LogWrite {
         let term = replica.lastTerm + step
@@ -134,7 +133,7 @@ package enum Recovery {
         case .shard(let shard):
             let machine = try ShardMachine(
                 path: folder.shard(shard, generation: replica.stored.generation), shard: shard,
-                tombstoneKey: tombstoneKey, cluster: cluster, creating: false)
+                keys: ClusterKeys(registry.secrets).forShards, cluster: cluster, creating: false)
             try machine.checkFile()
             next = max(next, machine.appliedIndex + 1)
             _ = try machine.apply(replica.commands(after: machine.appliedIndex) + [(next, term, nil)])

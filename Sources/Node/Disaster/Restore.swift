@@ -68,7 +68,7 @@ package enum Restore {
         let node = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
         let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random)).description
         try extract(backup, into: folder)
-        let applied = try adopt(folder, manifest, old.secrets.tombstone, by: cluster)
+        let applied = try adopt(folder, manifest, ClusterKeys(old.secrets).forShards, by: cluster)
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: cluster, node: node.description, hosts: [], mayFound: true, now: Date())
         let token = OperatorToken(for: Founding.operatorName)
@@ -112,12 +112,12 @@ package enum Restore {
     ///
     /// - Returns: the applied index of each shard.
     private static func adopt(
-        _ folder: DataFolder, _ manifest: BackupManifest, _ tombstoneKey: [UInt8], by cluster: String
+        _ folder: DataFolder, _ manifest: BackupManifest, _ keys: ShardKeys, by cluster: String
     ) throws -> [UInt64] {
         var machines: [ShardID: ShardMachine] = [:]
         for shard in ShardID.all(count: manifest.shards) {
             let machine = try ShardMachine(
-                path: folder.shard(shard, generation: 1), shard: shard, tombstoneKey: tombstoneKey,
+                path: folder.shard(shard, generation: 1), shard: shard, keys: keys,
                 cluster: manifest.cluster, creating: false)
             try machine.checkFile()
             try machine.adopt(by: cluster)

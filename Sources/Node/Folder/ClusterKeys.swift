@@ -30,20 +30,25 @@ struct ClusterKeys: Sendable {
     /// The shard of a key: HMAC-SHA-256 under the placement key, its first 64 bits modulo the number of shards.
     func placement(shards: Int) -> @Sendable (PlacementKey) -> ShardID {
         let key = AuthenticationKey(placement)
-        let count = UInt64(shards)
-        return { placed in
-            let code =
-                switch placed {
-                case .user(let name): key.code(for: Array(name.folded.utf8))
-                case .client(let client): key.code(for: Array("c:\(client)".utf8))
-                case .source(let source): key.code(for: Array("s:\(source)".utf8))
-                }
-            let head = code.withUnsafeBytes { UInt64(bigEndian: $0.loadUnaligned(as: UInt64.self)) }
-            // Every number in 1...1024 is a valid ShardID.
-            guard let shard = ShardID(rawValue: UInt16(head % count + 1)) else {
-                preconditionFailure("a cluster has 1 to 1024 shards")
-            }
-            return shard
-        }
+        return { ShardID(index: Int(Self.hash($0, under: key) % UInt64(shards))) }
     }
+
+    var forShards: ShardKeys {
+        let key = AuthenticationKey(placement)
+        return ShardKeys(tombstone: tombstone) { Self.hash(.user($0), under: key) }
+    }
+
+    private static func hash(_ placed: PlacementKey, under key: AuthenticationKey) -> UInt64 {
+        let text =
+            switch placed {
+            case .user(let name): name.folded
+            case .client(let client): "c:\(client)"
+            case .source(let source): "s:\(source)"
+            }
+        return key.code(for: Array(text.utf8)).withUnsafeBytes { UInt64(bigEndian: $0.loadUnaligned(as: UInt64.self)) }
+    }
+}
+
+extension ClusterKeys {
+    init(_ secrets: ClusterSecrets) { self.init(placement: secrets.placement, tombstone: secrets.tombstone) }
 }

@@ -35,7 +35,9 @@ struct ReportRows {
         }
         wellFormed += 1
         guard let name else { return reject(row.screenName, .invalidScreenName) }
-        guard let verdict = Verdict(name: row.verdict) else { return reject(row.screenName, .invalidVerdict) }
+        guard let verdict = Verdict(name: row.verdict), verdict != .listed, verdict != .skipped else {
+            return reject(row.screenName, .invalidVerdict)
+        }
         rows.append(
             ReportedResult(
                 screenName: name, accountID: row.accountID, verdict: verdict, followsChecker: row.followsChecker,
@@ -76,7 +78,7 @@ struct ReportRow {
 
     static let schema = JSONSchema.object([
         .required("screenName", .string(.screenName)),
-        .required("verdict", .string(.oneOf(Verdict.allCases.map(\.name)))),
+        .required("verdict", .string(.oneOf(Service.Schema.verdict.verdicts.map(\.name)))),
         .optional("accountID", .string(.accountID)),
         .optional("followsChecker", .boolean),
         .optional("checkedAt", .string(.length(1...64)), "RFC 3339"),

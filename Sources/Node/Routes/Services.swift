@@ -36,12 +36,12 @@ extension Endpoints {
 
     private static let change = JSONSchema.object(
         [
-            .optional("schema", .string(.oneOf([Service.Schema.verdict.rawValue])), "never changes"),
+            .optional("schema", .string(.oneOf(Service.Schema.allCases.map(\.rawValue))), "never changes"),
             .optional("platform", .string(.oneOf(Platform.allCases.map(\.rawValue))), "x if not given; never changes"),
-        ]
-            + ServiceSettingName.allCases.map {
-                JSONProperty(name: $0.fieldName, schema: .integer($0.allowed), isRequired: false, note: "")
-            })
+            .optional(
+                "discoverFor", .array(of: .string(.serviceName), count: 0...16),
+                "the services that found users are marked for"),
+        ] + ServiceSettingName.allCases.map { .optional($0.field, $0.requestSchema) })
 
     @Sendable
     private func put(_ call: Call) async throws -> Answer {
@@ -50,8 +50,10 @@ extension Endpoints {
         var change = ServiceChange(
             schema: try fields.optionalString("schema").flatMap { Service.Schema(rawValue: $0) },
             platform: try fields.optionalString("platform").flatMap { Platform(rawValue: $0) }, settings: [])
+        change.discoverFor = try fields.optionalStrings("discoverFor")?.compactMap { ServiceName($0) }
+            .reduce(into: [ServiceName]()) { if !$0.contains($1) { $0.append($1) } }
         for setting in ServiceSettingName.allCases {
-            guard let value = try fields.optionalInteger(setting.fieldName) else { continue }
+            guard let value = try setting.read(from: fields) else { continue }
             change.settings.append(ServiceChange.Setting(name: setting, value: value))
         }
         let response = try await perform(.putService(call.caller, name, change))
@@ -71,23 +73,41 @@ extension Endpoints {
     }
 }
 
+/// A setting in JSON.
 extension ServiceSettingName {
-    /// The setting as a field of a body.
-    var fieldName: StaticString {
-        switch self {
-        case .bucketSize: "bucketSize"
-        case .leaseSeconds: "leaseSeconds"
-        case .graceSeconds: "graceSeconds"
-        case .maxLeaseSeconds: "maxLeaseSeconds"
-        case .maxOutstanding: "maxOutstanding"
-        case .maxAttempts: "maxAttempts"
-        case .maxWaitSeconds: "maxWaitSeconds"
-        case .epochSeconds: "epochSeconds"
-        case .coolDownSeconds: "coolDownSeconds"
-        case .redundancy: "redundancy"
-        case .maxDepth: "maxDepth"
-        case .dailyBudget: "dailyBudget"
-        case .maxConnections: "maxConnections"
+    fileprivate var requestSchema: JSONSchema {
+        switch form {
+        case .integer(let range): .integer(range)
+        case .share: .number(0...1)
+        case .flag: .boolean
+        case .word(let words): .string(.oneOf(words))
+        }
+    }
+
+    var answerSchema: AnswerSchema {
+        switch form {
+        case .integer: .count
+        case .share: .number
+        case .flag: .flag
+        case .word(let words): .words(words)
+        }
+    }
+
+    fileprivate func read(from fields: JSONFields) throws -> Int? {
+        switch form {
+        case .integer: try fields.optionalInteger(field)
+        case .share: try fields.optionalDouble(field).map { Int(($0 * Double(ServiceSettings.wholeShare)).rounded()) }
+        case .flag: try fields.optionalBoolean(field).map { $0 ? 1 : 0 }
+        case .word(let words): try fields.optionalString(field).flatMap(words.firstIndex(of:))
+        }
+    }
+
+    func write(_ stored: Int, to writer: inout JSONWriter) {
+        switch form {
+        case .integer: writer.field(field, stored)
+        case .share: writer.field(field, Double(stored) / Double(ServiceSettings.wholeShare))
+        case .flag: writer.field(field, stored == 1)
+        case .word(let words): writer.field(field, words[stored])
         }
     }
 }

@@ -46,7 +46,7 @@ struct NodeServices: ServiceLifecycle.Service {
         for number in 1...found.identity.shards {
             guard let shard = UInt16(exactly: number).flatMap(ShardID.init(rawValue:)) else { continue }
             let applier = ShardApplier(
-                shard: shard, folder: folder, tombstoneKey: found.keys.tombstone, cluster: found.identity.cluster,
+                shard: shard, folder: folder, keys: found.keys.forShards, cluster: found.identity.cluster,
                 on: applyLoops[number % applyLoops.count], observer: observer, crashPoints: crashPoints,
                 faults: configuration.plantedFaults)
             appliers[shard] = applier

@@ -28,7 +28,7 @@ actor ShardApplier {
 
     nonisolated let shard: ShardID
     private let folder: DataFolder
-    private let tombstoneKey: [UInt8]
+    private let keys: ShardKeys
     private let cluster: String
     private var generation: UInt64 = 0
     private nonisolated let mailbox = Mailbox<Job>()
@@ -50,12 +50,12 @@ actor ShardApplier {
 
     /// An applier without a file.
     init(
-        shard: ShardID, folder: DataFolder, tombstoneKey: [UInt8], cluster: String, on loop: any EventLoop,
+        shard: ShardID, folder: DataFolder, keys: ShardKeys, cluster: String, on loop: any EventLoop,
         observer: RuntimeObserver, crashPoints: CrashPoints, faults: PlantedFaults
     ) {
         self.shard = shard
         self.folder = folder
-        self.tombstoneKey = tombstoneKey
+        self.keys = keys
         self.cluster = cluster
         executor = loop.executor
         self.observer = observer
@@ -70,7 +70,7 @@ actor ShardApplier {
         uncommitted = 0
         sinceCheckpoint = 0
         let opened = try ShardMachine(
-            path: folder.shard(shard, generation: generation), shard: shard, tombstoneKey: tombstoneKey,
+            path: folder.shard(shard, generation: generation), shard: shard, keys: keys,
             cluster: cluster, faults: faults)
         machine = opened
         self.generation = generation

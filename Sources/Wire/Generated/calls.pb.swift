@@ -175,6 +175,7 @@ package nonisolated struct WireQuery: Sendable {
     }
     set {query = .export(newValue)}
   }
+
   package var mayRenew: WireLeaseHolder {
     get {
       if case .mayRenew(let v)? = query {return v}
@@ -182,6 +183,7 @@ package nonisolated struct WireQuery: Sendable {
     }
     set {query = .mayRenew(newValue)}
   }
+
   package var mayReport: WireReport {
     get {
       if case .mayReport(let v)? = query {return v}
@@ -189,8 +191,6 @@ package nonisolated struct WireQuery: Sendable {
     }
     set {query = .mayReport(newValue)}
   }
-
-
 
   package var outbox: WireOutboxQuery {
     get {
@@ -556,6 +556,7 @@ package nonisolated struct WireQueryResult: Sendable {
     }
     set {result = .openWork(newValue)}
   }
+
   /// Its generation.
   package var registration: UInt64 {
     get {
@@ -564,7 +565,6 @@ package nonisolated struct WireQueryResult: Sendable {
     }
     set {result = .registration(newValue)}
   }
-
 
   package var lease: Data {
     get {
@@ -621,6 +621,7 @@ package nonisolated struct WireQueryResult: Sendable {
     }
     set {result = .export(newValue)}
   }
+
   package var mayReport: Data {
     get {
       if case .mayReport(let v)? = result {return v}
@@ -628,7 +629,6 @@ package nonisolated struct WireQueryResult: Sendable {
     }
     set {result = .mayReport(newValue)}
   }
-
 
   package var outbox: WireOutboxPart {
     get {

@@ -381,9 +381,21 @@ package nonisolated struct WireService: Sendable {
   /// Empty: X.
   package var platform: String = String()
 
+  /// Names, separated by spaces. Absent: the service itself.
+  package var discoverFor: String {
+    get {_discoverFor ?? String()}
+    set {_discoverFor = newValue}
+  }
+  /// Returns true if `discoverFor` has been explicitly set.
+  package var hasDiscoverFor: Bool {self._discoverFor != nil}
+  /// Clears the value of `discoverFor`. Subsequent reads from it will return its default value.
+  package mutating func clearDiscoverFor() {self._discoverFor = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _discoverFor: String? = nil
 }
 
 package nonisolated struct WireConfiguration: Sendable {
@@ -401,6 +413,9 @@ package nonisolated struct WireConfiguration: Sendable {
   package var settings: [UInt32] = []
 
   package var publicPage: Bool = false
+
+  /// 0 before state version 3.
+  package var shardCount: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1528,7 +1543,7 @@ nonisolated extension WireNothing: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Service"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0\u{1}platform\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0\u{1}platform\0\u{3}discover_for\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1541,12 +1556,17 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 3: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.settings) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.platform) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._discoverFor) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -1562,6 +1582,9 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.platform.isEmpty {
       try visitor.visitSingularStringField(value: self.platform, fieldNumber: 5)
     }
+    try { if let v = self._discoverFor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1571,6 +1594,7 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.state != rhs.state {return false}
     if lhs.settings != rhs.settings {return false}
     if lhs.platform != rhs.platform {return false}
+    if lhs._discoverFor != rhs._discoverFor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1578,7 +1602,7 @@ nonisolated extension WireService: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Configuration"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}services\0\u{1}enrollment\0\u{1}settings\0\u{3}public_page\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}services\0\u{1}enrollment\0\u{1}settings\0\u{3}public_page\0\u{3}shard_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1591,6 +1615,7 @@ nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._M
       case 3: try { try decoder.decodeSingularStringField(value: &self.enrollment) }()
       case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.settings) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.publicPage) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.shardCount) }()
       default: break
       }
     }
@@ -1612,6 +1637,9 @@ nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.publicPage != false {
       try visitor.visitSingularBoolField(value: self.publicPage, fieldNumber: 5)
     }
+    if self.shardCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.shardCount, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1621,6 +1649,7 @@ nonisolated extension WireConfiguration: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.enrollment != rhs.enrollment {return false}
     if lhs.settings != rhs.settings {return false}
     if lhs.publicPage != rhs.publicPage {return false}
+    if lhs.shardCount != rhs.shardCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -321,9 +321,21 @@ package nonisolated struct WireRegistryService: Sendable {
   /// Empty: X.
   package var platform: String = String()
 
+  /// Names, separated by spaces. Absent: the service itself.
+  package var discoverFor: String {
+    get {_discoverFor ?? String()}
+    set {_discoverFor = newValue}
+  }
+  /// Returns true if `discoverFor` has been explicitly set.
+  package var hasDiscoverFor: Bool {self._discoverFor != nil}
+  /// Clears the value of `discoverFor`. Subsequent reads from it will return its default value.
+  package mutating func clearDiscoverFor() {self._discoverFor = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _discoverFor: String? = nil
 }
 
 package nonisolated struct WireRegistrySetting: Sendable {
@@ -856,9 +868,21 @@ package nonisolated struct WireRegistryServiceChange: Sendable {
   /// Empty: as it is, or the default.
   package var platform: String = String()
 
+  /// Names, separated by spaces. Absent: as it is.
+  package var discoverFor: String {
+    get {_discoverFor ?? String()}
+    set {_discoverFor = newValue}
+  }
+  /// Returns true if `discoverFor` has been explicitly set.
+  package var hasDiscoverFor: Bool {self._discoverFor != nil}
+  /// Clears the value of `discoverFor`. Subsequent reads from it will return its default value.
+  package mutating func clearDiscoverFor() {self._discoverFor = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _discoverFor: String? = nil
 }
 
 package nonisolated struct WireRegistryServiceState: Sendable {
@@ -1435,7 +1459,7 @@ nonisolated extension WireRegistryMember: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistryService"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0\u{1}platform\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}state\0\u{1}settings\0\u{1}platform\0\u{3}discover_for\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1448,12 +1472,17 @@ nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeSingularStringField(value: &self.state) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.settings) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.platform) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._discoverFor) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -1469,6 +1498,9 @@ nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.platform.isEmpty {
       try visitor.visitSingularStringField(value: self.platform, fieldNumber: 5)
     }
+    try { if let v = self._discoverFor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1478,6 +1510,7 @@ nonisolated extension WireRegistryService: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.state != rhs.state {return false}
     if lhs.settings != rhs.settings {return false}
     if lhs.platform != rhs.platform {return false}
+    if lhs._discoverFor != rhs._discoverFor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1690,7 +1723,7 @@ nonisolated extension WireRegistryInvite: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireRegistryEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistryEntry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}stamp\0\u{1}found\0\u{1}service\0\u{3}service_state\0\u{1}settings\0\u{3}create_invite\0\u{3}use_invite\0\u{1}member\0\u{3}lay_out\0\u{1}join\0\u{3}member_state\0\u{1}remove\0\u{3}add_replica\0\u{3}remove_replica\0\u{3}create_join_token\0\u{3}rotate_gossip_key\0\u{3}patch_settings\0\u{1}pin\0\u{3}promote_gossip_key\0\u{3}raise_state_version\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}stamp\0\u{1}found\0\u{1}service\0\u{3}service_state\0\u{1}settings\0\u{3}create_invite\0\u{3}use_invite\0\u{1}member\0\u{3}lay_out\0\u{1}join\0\u{3}member_state\0\u{1}remove\0\u{3}add_replica\0\u{3}remove_replica\0\u{3}create_join_token\0\u{3}rotate_gossip_key\0\u{3}patch_settings\0\u{1}pin\0\u{3}promote_gossip_key\0\u{3}raise_state_version\0\u{4}\u{9}change_operator\0\u{3}note_operator_use\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2326,7 +2359,7 @@ nonisolated extension WireRegistrySettingsPatch: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RegistryServiceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}settings\0\u{1}platform\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}schema\0\u{1}settings\0\u{1}platform\0\u{4}\u{2}discover_for\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2338,12 +2371,17 @@ nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftPro
       case 2: try { try decoder.decodeSingularStringField(value: &self.schema) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.settings) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.platform) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._discoverFor) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -2356,6 +2394,9 @@ nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftPro
     if !self.platform.isEmpty {
       try visitor.visitSingularStringField(value: self.platform, fieldNumber: 4)
     }
+    try { if let v = self._discoverFor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2364,6 +2405,7 @@ nonisolated extension WireRegistryServiceChange: SwiftProtobuf.Message, SwiftPro
     if lhs.schema != rhs.schema {return false}
     if lhs.settings != rhs.settings {return false}
     if lhs.platform != rhs.platform {return false}
+    if lhs._discoverFor != rhs._discoverFor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -16,7 +16,9 @@ final class Shards {
     var service = ServiceSettings()
     private let folder: String?
 
-    static let tombstoneKey = [UInt8](repeating: 7, count: 32)
+    static let keys = ShardKeys(tombstone: [UInt8](repeating: 7, count: 32)) { Shards.hash($0) }
+
+    private static func hash(_ name: ScreenName) -> UInt64 { name.folded.utf8.reduce(17) { $0 &* 31 &+ UInt64($1) } }
 
     init(_ count: Int = 1, seed: UInt64 = 1, folder: String? = nil, settings: ServiceSettings = ServiceSettings())
         throws
@@ -32,7 +34,7 @@ final class Shards {
 
     func open(_ id: ShardID) throws {
         machines[id] = nil
-        machines[id] = try ShardMachine(path: path(id), shard: id, tombstoneKey: Self.tombstoneKey)
+        machines[id] = try ShardMachine(path: path(id), shard: id, keys: Self.keys)
     }
 
     func close() { machines = [:] }
@@ -60,7 +62,8 @@ final class Shards {
         change(&service)
         services.removeAll { $0.name == name }
         services.append(service)
-        let configuration = DomainConfiguration(version: version, services: services, settings: cluster)
+        let configuration = DomainConfiguration(
+            version: version, services: services, settings: cluster, shardCount: ids.count)
         for id in ids { try apply(.configure(configuration), to: id) }
     }
 
@@ -87,7 +90,7 @@ final class Shards {
 
     /// Where a user is kept: any function of the name will do here.
     func shard(of name: ScreenName) -> ShardID {
-        ids[Int(name.folded.utf8.reduce(UInt64(17)) { $0 &* 31 &+ UInt64($1) } % UInt64(ids.count))]
+        ids[Int(Self.hash(name) % UInt64(ids.count))]
     }
 
     func home(of client: ClientID) -> ShardID { ids[Int(client.rawValue % UInt64(ids.count))] }

@@ -28,7 +28,10 @@ struct RegistrationTests {
             let (volunteer, other) = (try await node.registered(1), try await node.registered(2))
             let path = "/v1/clients/\(volunteer.id)/services"
             let items = try await volunteer.call(.GET, path).json["items"].array
-            #expect(items.map { $0["name"].string } == ["dmcheck", "dmcheck-bluesky", "profile-sample"])
+            #expect(
+                items.map { $0["name"].string } == [
+                    "dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample",
+                ])
             #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x"])
             #expect(try await other.call(.GET, path).status == 403)
             #expect(try await node.api.call(.GET, path).status == 401)

@@ -75,10 +75,8 @@ extension JSONWriter {
         field("schema", service.schema.rawValue)
         field("platform", service.platform.rawValue)
         field("state", service.state.rawValue)
-        for setting in ServiceSettingName.allCases {
-            key(named: setting.rawValue)
-            value(service.settings[keyPath: setting.keyPath])
-        }
+        for setting in ServiceSettingName.allCases { setting.write(service.settings[setting], to: &self) }
+        if service.schema == .users { strings("discoverFor", service.discoversFor.map(\.text)) }
     }
 
     mutating func members(of settings: ClusterSettings) {

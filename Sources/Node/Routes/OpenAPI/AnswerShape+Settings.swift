@@ -6,10 +6,11 @@ extension AnswerShape {
     static let service = AnswerShape(
         "Service",
         [
-            .always("name", .text), .always("schema", .words([Service.Schema.verdict.rawValue])),
+            .always("name", .text), .always("schema", .words(Service.Schema.allCases.map(\.rawValue))),
             .always("platform", .words(Platform.allCases.map(\.rawValue))),
             .always("state", .words(Service.State.allCases.map(\.rawValue))),
-        ] + ServiceSettingName.allCases.map { .always($0.rawValue, .count) })
+            .sometimes("discoverFor", .list(.text)),
+        ] + ServiceSettingName.allCases.map { .always($0.rawValue, $0.answerSchema) })
 
     static let settings = AnswerShape(
         "Settings",

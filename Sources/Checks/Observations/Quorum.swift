@@ -1,0 +1,18 @@
+/// The rule that says which observations of a task make its verdict.
+///
+/// It depends only on the stored observations. So a report and the history, which is derived later, always agree.
+struct Quorum {
+    /// Each client's latest observation, oldest first.
+    private(set) var votes: [Observation] = []
+
+    /// Counts the task's next observation. Conditional results never decide (N14).
+    ///
+    /// - Returns: the agreeing observations, with this one last, if they make a verdict.
+    mutating func add(_ observation: Observation, redundancy: Int) -> [Observation]? {
+        votes.removeAll { $0.client == observation.client }
+        votes.append(observation)
+        guard !observation.row.isConditional else { return nil }
+        let agreeing = votes.filter { !$0.row.isConditional && $0.row.agrees(with: observation.row) }
+        return agreeing.count >= redundancy ? agreeing : nil
+    }
+}
