@@ -83,7 +83,8 @@ build() {
 # Asks the compiler only if a source file, or a folder of them, has changed since this product was last built: even a build that
 # has nothing to do reads all packages first.
 build_product() {
-    local stamp=$root/.build/built-$1 sources=("$root/Package.swift" "$root/Package.resolved" "$root/Sources")
+    # Package.resolved is no source: the first build writes it.
+    local stamp=$root/.build/built-$1 sources=("$root/Package.swift" "$root/Sources")
     [[ $1 == dmcheck ]] || sources+=("$root/Tests")
     if [[ -x $root/.build/release/$1 && -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]; then return; fi
     install_missing

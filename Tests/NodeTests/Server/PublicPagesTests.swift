@@ -82,9 +82,12 @@ struct PublicPagesTests {
 
     private static let figures = "/volunteer/figures"
 
-    private func client(_ name: String, _ results: Int, _ state: ClientState = .active) -> ClientRecord {
+    private func client(_ name: String, _ results: Int, _ state: ClientState = .active, reason: String? = nil)
+        -> ClientRecord
+    {
         var client = StandInRecords.client(ClientID(rawValue: 987_654_321), name)
         client.state = state
+        client.reason = reason
         client.statistics.usersByVerdict = [VerdictCount(verdict: .dm, count: results)]
         return client
     }
@@ -142,7 +145,8 @@ struct PublicPagesTests {
     func content() async throws {
         let clients = [
             client("bob", 250), client("Ann", 200), client("ann", 100, .unregistered), client("idle", 0),
-            client("rude", 49, .quarantined), client("\"<b>\u{202e}", 1, .unregistered),
+            client("rude", 49, .quarantined), client("Escaped", 900, .unregistered, reason: "lies"),
+            client("\"<b>\u{202e}", 1, .unregistered),
         ]
         let site = Site(Cluster(clients: clients))
         let reply = try await site.get(Self.figures)

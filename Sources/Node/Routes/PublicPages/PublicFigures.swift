@@ -54,6 +54,8 @@ struct PublicFigures: Sendable {
         hasAllClients = page.next == nil
         let activeSince = now.adding(seconds: -Self.activeSeconds)
         for client in page.items where client.state != .quarantined {
+            // A quarantine outlasts unregistering.
+            if client.state == .unregistered, client.reason != nil { continue }
             let results = client.statistics.usersByVerdict.reduce(0) { $0 + $1.count }
             guard results > 0 else { continue }
             let key = client.screenName.lowercased()
