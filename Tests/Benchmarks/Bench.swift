@@ -30,12 +30,22 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Measure a cluster of three nodes; node I has the port and 10 (I - 1) more.")
     var cluster = false
 
+    @Flag(help: "Measure relations: storing, discovery and reading.")
+    var relations = false
+
+    @Flag(help: "Compare throughput with and without sampled trust.")
+    var trust = false
+
     @Flag(help: "Only the baseline.")
     var baselineOnly = false
 
     func validate() throws {
-        guard users >= 50_000 else {
-            throw ValidationError("fewer than 50000 users are checked before anything is measured")
+        guard [cluster, relations, trust, baselineOnly].count(where: \.self) <= 1 else {
+            throw ValidationError("choose only one of --cluster, --relations, --trust and --baseline-only")
+        }
+        let minimum = relations ? 5000 : 50_000
+        guard users >= minimum else {
+            throw ValidationError("this measurement needs at least \(minimum) users")
         }
     }
 
@@ -54,6 +64,12 @@ struct Bench: AsyncParsableCommand {
             var measured = ClusterRun(run: run)
             let outcome = await outcome { try await measured.measure() }
             try show(measured.figures, outcome)
+        } else if relations {
+            var measured = RelationsRun(run: run)
+            let outcome = await outcome { try await measured.measure() }
+            try show(measured.figures, outcome)
+        } else if trust {
+            try show(await TrustRun(run: run).measure(), .success(()))
         } else {
             let outcome = await outcome { try await run.measure() }
             try show(run.figures, outcome)

@@ -1,3 +1,5 @@
+import NIOCore
+
 /// The sizes of a measurement, each with where it comes from.
 enum Limits {
     /// Users stored: the size for which the goals are given.
@@ -44,4 +46,34 @@ enum Limits {
     static let usersPerWrite = 50
     /// A response's head and body, at most; the longest expected is a lease of 180 users, about 12 KiB.
     static let responseBytes = 16 << 20
+    /// Volunteers start after this delay, when all TLS handshakes are complete.
+    static let handshakes = TimeAmount.milliseconds(500)
+    /// Rounds of work that finish no user before a measurement fails.
+    static let idleRounds = 10
+
+    /// The mean length of a list when storing is measured: what an active account follows.
+    static let longList = 200
+    /// The default bucket size of `followings`.
+    static let listsPerBucket = 4
+    /// Timeout for storing all long lists; ten times what raw SQLite needs on a slow machine.
+    static let storingSeconds = 600
+    /// The mean length of a list in discovery: the goal names ten relations for each user.
+    static let shortList = 10
+    /// The bucket size in discovery. A report then has as many relations as one with long lists.
+    static let discoveryBucket = listsPerBucket * longList / shortList
+    /// Users whose followers are compared with the graph: two for each shard on average.
+    static let sampledUsers = 32
+    /// Names in one recheck or one part of a list.
+    static let namesPerCall = 1000
+    /// The default page size of a listing.
+    static let pageSize = 100
+    /// Pages that the baseline reads; enough for a median.
+    static let pageReads = 100
+    /// How long pages are read under load: more than one checkpoint interval.
+    static let readingSeconds = 15
+
+    /// Users that are checked before trust is measured: several buckets for each volunteer.
+    static let usersUntilTrusted = 20_000
+    /// Turns of each of two compared nodes. A turn lasts about a second with a million users.
+    static let turns = 4
 }

@@ -8,6 +8,21 @@ struct Names {
         self.count = count
     }
 
+    func all() -> [String] {
+        var random = SplitMix64(seed: 11)
+        return (0..<count).map { index in
+            var name: [UInt8] = []
+            append(name: index, to: &name, random: &random)
+            return String(decoding: name, as: UTF8.self)
+        }
+    }
+
+    /// The position of a name in the list.
+    static func index(of name: UnsafeRawBufferPointer) -> Int {
+        let digits = name.split(separator: UInt8(ascii: "_")).last
+        return digits.flatMap { Int(String(decoding: $0, as: UTF8.self), radix: 36) } ?? 0
+    }
+
     /// The list as a CSV with its header, every third user with a 19-digit account id.
     func csv() -> [UInt8] {
         var text: [UInt8] = Array("screenName,accountID\n".utf8)

@@ -8,6 +8,8 @@ struct Endpoint: Sendable {
     let port: Int
     let tls: NIOSSLContext
     let group: any EventLoopGroup
+    /// The local address of connections; by default the system chooses.
+    var source: String?
 
     init(host: String, port: Int, authority: String, group: any EventLoopGroup) throws {
         self.host = host
@@ -22,7 +24,10 @@ struct Endpoint: Sendable {
     /// Opens a TLS connection whose last handler is the given one.
     func connect(_ handler: @escaping @Sendable () -> any ChannelHandler) async throws -> any Channel {
         let tls = tls
-        return try await ClientBootstrap(group: group)
+        var bootstrap = ClientBootstrap(group: group)
+        if let source { bootstrap = bootstrap.bind(to: try SocketAddress(ipAddress: source, port: 0)) }
+        return
+            try await bootstrap
             .connectTimeout(.seconds(5))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in

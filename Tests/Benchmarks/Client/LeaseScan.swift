@@ -13,12 +13,8 @@ enum LeaseScan {
 
     private static let idKey: StaticString = "\"id\":\""
     private static let nameKey: StaticString = "\"screenName\":\""
-    private static let verdicts: [StaticString] = [
-        "\",\"verdict\":\"dm\"}", "\",\"verdict\":\"non_dm\"}", "\",\"verdict\":\"non_dm\"}",
-        "\",\"verdict\":\"non_dm\"}", "\",\"verdict\":\"protected\"}", "\",\"verdict\":\"unknown\"}",
-    ]
 
-    static func report(for answer: ByteBuffer, allocator: ByteBufferAllocator) -> Report? {
+    static func report(for answer: ByteBuffer, by checker: Checker, allocator: ByteBufferAllocator) -> Report? {
         answer.withUnsafeReadableBytes { bytes in
             guard let id = string(after: idKey, in: bytes, from: 0) else { return nil }
             var body = allocator.buffer(capacity: 16 << 10)
@@ -28,7 +24,9 @@ enum LeaseScan {
             while let name = string(after: nameKey, in: bytes, from: index) {
                 body.writeStaticString(users == 0 ? "{\"screenName\":\"" : ",{\"screenName\":\"")
                 body.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[name]))
-                body.writeStaticString(verdicts[users % verdicts.count])
+                body.writeStaticString("\",")
+                checker.write(UnsafeRawBufferPointer(rebasing: bytes[name]), &body)
+                body.writeStaticString("}")
                 users += 1
                 index = name.upperBound
             }

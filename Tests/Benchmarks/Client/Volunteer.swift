@@ -16,8 +16,9 @@ final class Volunteer: ChannelInboundHandler {
         /// It ends once it has reported so many users, or at this time, or when there is nothing left.
         let users: Int
         let end: NIODeadline
-        /// From one lease to the next, when the load is to be steady; nil: as fast as it goes.
+        /// The time for each user, when the load is to be steady; nil: as fast as it goes.
         let period: TimeAmount?
+        let checker: Checker
     }
 
     /// What it has done.
@@ -26,6 +27,7 @@ final class Volunteer: ChannelInboundHandler {
         var leaseLatencies = Latencies()
         var reportLatencies = Latencies()
         var refusals: [Int: Int] = [:]
+        /// When its last report was answered.
         var ended = NIODeadline.now()
         var foundNothing = false
     }
@@ -53,6 +55,7 @@ final class Volunteer: ChannelInboundHandler {
     private let order: Order
     private let done: EventLoopPromise<Tally>
     private let leaseHead: ByteBuffer
+    private let leaseBody: String
     private let reportHead: String
     private var parser = ResponseParser()
     private var state = State.resting
@@ -64,7 +67,9 @@ final class Volunteer: ChannelInboundHandler {
         self.order = order
         self.done = done
         let common = "Host: \(order.host)\r\nAuthorization: Bearer \(order.token)\r\nContent-Type: application/json\r\n"
-        leaseHead = ByteBuffer(string: "POST /v1/leases HTTP/1.1\r\n\(common)Content-Length: 2\r\nIdempotency-Key: ")
+        leaseBody = #"{"service":"\#(order.checker.service)"}"#
+        leaseHead = ByteBuffer(
+            string: "POST /v1/leases HTTP/1.1\r\n\(common)Content-Length: \(leaseBody.utf8.count)\r\nIdempotency-Key: ")
         reportHead = "/results HTTP/1.1\r\n\(common)Content-Length: "
     }
 
@@ -99,7 +104,8 @@ final class Volunteer: ChannelInboundHandler {
         switch state {
         case .leasing(let scheduled):
             if response.status == 200,
-                let report = LeaseScan.report(for: response.body, allocator: context.channel.allocator)
+                let report = LeaseScan.report(
+                    for: response.body, by: order.checker, allocator: context.channel.allocator)
             {
                 tally.leaseLatencies.record((now - scheduled).nanoseconds)
                 emptyAnswers = 0
@@ -111,6 +117,7 @@ final class Volunteer: ChannelInboundHandler {
             guard response.status == 200 else { throw Failure.refused("a report", response) }
             tally.reportLatencies.record((now - sent).nanoseconds)
             tally.users += users
+            tally.ended = now
             cycle += 1
             if tally.users >= order.users || now >= order.end {
                 finish(context: context)
@@ -143,7 +150,7 @@ final class Volunteer: ChannelInboundHandler {
 
     /// The time at which the next lease is due, whenever the last one was answered: what is late counts as waiting.
     private func scheduledLease(_ period: TimeAmount) -> NIODeadline {
-        order.begin + .nanoseconds(period.nanoseconds * Int64(cycle))
+        order.begin + .nanoseconds(period.nanoseconds * Int64(tally.users))
     }
 
     private func schedule(at time: NIODeadline, context: ChannelHandlerContext) {
@@ -158,7 +165,8 @@ final class Volunteer: ChannelInboundHandler {
         if case .ended = state { return }
         state = .leasing(scheduled: scheduled)
         var request = leaseHead
-        request.writeString("\(order.client)-\(order.begin.uptimeNanoseconds)-\(cycle)-\(emptyAnswers)\r\n\r\n{}")
+        request.writeString(
+            "\(order.client)-\(order.begin.uptimeNanoseconds)-\(cycle)-\(emptyAnswers)\r\n\r\n\(leaseBody)")
         context.writeAndFlush(wrapOutboundOut(request), promise: nil)
     }
 
@@ -173,7 +181,6 @@ final class Volunteer: ChannelInboundHandler {
 
     private func finish(context: ChannelHandlerContext) {
         state = .ended
-        tally.ended = .now()
         done.succeed(tally)
         context.close(promise: nil)
     }

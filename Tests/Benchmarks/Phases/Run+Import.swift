@@ -48,8 +48,8 @@ extension Run {
                 "memory of the node after import and marking"))
     }
 
-    func counts(_ connection: OperatorConnection) async throws -> Counts {
-        try decode(Counts.self, try await connection.call("GET", "/v1/counts?service=dmcheck"))
+    func counts(_ connection: OperatorConnection, service: String = "dmcheck") async throws -> Counts {
+        try decode(Counts.self, try await connection.call("GET", "/v1/counts?service=\(service)"))
     }
 
     func decode<Value: Decodable>(_ type: Value.Type, _ response: HTTPResponse) throws -> Value {

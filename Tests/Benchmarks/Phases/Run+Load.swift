@@ -20,7 +20,7 @@ extension Run {
             let secret = String(repeating: "s", count: 40) + client
             let body = """
                 {"screenName":"bench_\(number)","secret":"\(secret)","capability":\
-                {"usersPerWindow":1000000,"windowSeconds":900,"maxBuckets":10,"services":["dmcheck"]}}
+                {"usersPerWindow":1000000,"windowSeconds":900,"maxBuckets":10}}
                 """
             try await connection.call("PUT", "/v1/clients/\(client)", body: Array(body.utf8), expecting: [200, 201])
             enrolled.append(Enrolled(client: client, token: "\(client).\(secret)"))
@@ -125,24 +125,24 @@ extension Run {
     /// Lets the volunteers check so many users in all, at most, at so many a second or as fast as they can, each at one of
     /// the nodes.
     func volunteer(
-        _ volunteers: [Enrolled], at endpoints: [Endpoint], users: Int, usersPerSecond: Double?
+        _ volunteers: [Enrolled], at endpoints: [Endpoint], users: Int, usersPerSecond: Double?,
+        checker: Checker = .verdicts
     ) async throws -> Outcome {
-        // By then every connection has its handshake behind it.
-        let begin = NIODeadline.now() + .milliseconds(500)
+        let begin = NIODeadline.now() + Limits.handshakes
         let period = usersPerSecond.map { rate in
-            TimeAmount.nanoseconds(Int64(1e9 * Double(Limits.bucketSize * volunteers.count) / rate))
+            TimeAmount.nanoseconds(Int64(1e9 * Double(volunteers.count) / rate))
         }
         let share = (users + volunteers.count - 1) / volunteers.count
         let tallies = try await withThrowingTaskGroup(of: Volunteer.Tally.self) { tasks in
             for (number, enrolled) in volunteers.enumerated() {
-                // Spread over a period, so that they do not all knock at once.
+                // Spread over the time of a bucket, so that they do not all knock at once.
                 let offset = TimeAmount.nanoseconds(
-                    (period?.nanoseconds ?? 0) * Int64(number) / Int64(volunteers.count))
+                    (period?.nanoseconds ?? 0) * Int64(Limits.bucketSize * number) / Int64(volunteers.count))
                 let endpoint = endpoints[number % endpoints.count]
                 let order = Volunteer.Order(
                     client: enrolled.client, token: enrolled.token, host: "\(endpoint.host):\(endpoint.port)",
                     begin: begin + offset, users: share, end: begin + .seconds(Int64(Limits.phaseSeconds)),
-                    period: period)
+                    period: period, checker: checker)
                 tasks.addTask { try await endpoint.volunteer(order) }
             }
             return try await tasks.reduce(into: []) { $0.append($1) }

@@ -62,13 +62,7 @@ struct Run {
     func baseline() throws -> Double {
         note("raw SQLite, a row for each result")
         let tasks = Limits.baselineTasks
-        let path = "\(folder)/baseline.db"
-        let rows = try RowPerResult(path: path, tasks: tasks)
-        defer {
-            rows.close()
-            for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + suffix) }
-        }
-        return try rows.storeAll(tasks: tasks)
+        return try RowPerResult(path: "\(folder)/baseline.db", tasks: tasks).storeAll(tasks: tasks)
     }
 
     /// Stops the node, starts it again, and answers the seconds until it was ready.
