@@ -8,7 +8,7 @@ import Testing
 struct DeterminismTests {
     /// One random life: clients take, report, give back and forget leases, operators add, mark, delete and recheck, time
     /// passes, events come late. Whatever happens, the books must balance.
-    private func live(_ shards: Shards, steps: Int) throws {
+    func live(_ shards: Shards, steps: Int) throws {
         let volunteers = (1...4).map { Volunteer(UInt64($0)) }
         for volunteer in volunteers.dropLast() { try shards.register(volunteer) }
         // One whose window is smaller than a bucket: what it is given has to be split off.
