@@ -1,6 +1,7 @@
 import Checks
 import Foundation
 import HashRing
+import ShardStore
 import Testing
 
 /// During a rolling upgrade, replicas of two versions apply one log and answer each other's queries.
@@ -22,6 +23,21 @@ struct PreviousVersionTests {
         let machine = try Recording.machine(path: copy.path)
         try #require(machine.appliedIndex > 0)
         try replay(on: machine)
+    }
+
+    @Test("a snapshot keeps the previous layout until the state version rises, so the previous version can open it")
+    func layoutWaitsForTheStateVersion() throws {
+        func layout(_ image: [UInt8]) throws -> (version: Int64, tables: Int64) {
+            let file = try Connection(image: image)
+            return try (
+                file.number("PRAGMA user_version"),
+                file.number("SELECT count(*) FROM sqlite_schema WHERE type = 'table'")
+            )
+        }
+        let recorded = try layout(Array(Data(contentsOf: Recording.shardFile)))
+        let machine = try Recording.machine(path: nil)
+        try replay(on: machine)
+        #expect(try layout(machine.snapshot()) == recorded)
     }
 
     @Test("a sample of every message between nodes is read, and written again unchanged")

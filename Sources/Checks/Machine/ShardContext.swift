@@ -97,6 +97,7 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
+        if hasVersion3 { try ShardSchema.migrations.runDeferredStep(on: connection) }
         try store("configuration", newer.packed())
     }
 

@@ -9,7 +9,10 @@ extension ShardMachine {
         try flush()
         var hash = SHA256()
         let names = try file.connection.prepare(
-            "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite_%' ORDER BY name")
+            """
+            SELECT name FROM (SELECT * FROM sqlite_schema UNION ALL SELECT * FROM sqlite_temp_schema)
+            WHERE type = 'table' AND name NOT LIKE 'sqlite_%' ORDER BY name
+            """)
         var tables: [String] = []
         while try names.next() { tables.append(names.text(0)) }
         for table in tables where table != "position" {
