@@ -21,6 +21,15 @@ package enum Limits {
     /// and below 6 MiB with the longest handles.
     package static let rememberedBuckets = 64
 
+    /// Buckets whose unpacked observations stay in memory until the next report, by shard.
+    package static let cachedObservationBuckets = 16
+
+    /// Exclusions of one client in a shard beyond which a revert adds none. Every grant to the client reads them all.
+    package static let exclusionsByRevert = 1000
+
+    /// The newest observations that the origin of a verdict shows, besides those that made it.
+    package static let observationsPerOrigin = 200
+
     /// Clients whose records stay in memory between commits, by shard.
     package static let rememberedClients = 4096
 

@@ -25,6 +25,9 @@ package enum Limits {
 
     /// How long a request may take, as the interface promises.
     package static let requestTimeout = Duration.seconds(10)
+
+    /// How much longer the dry run of a revert may take. It reads every observation of the client.
+    package static let workCountPatience = Duration.seconds(50)
     /// The additional time that a lease request may wait for work, as the interface allows.
     package static let longestWaitSeconds = 30
     /// The retry delay after a refusal because of overload or a missing leader.

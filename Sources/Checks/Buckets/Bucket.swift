@@ -25,7 +25,7 @@ struct Bucket {
     var observed = false
     /// The first uid if the users have consecutive uids, otherwise 0.
     var uid: Int64
-    /// When its epoch began.
+    /// When its epoch began. A closed bucket that a revert opens again joins the epoch of that time.
     var epoch: Timestamp
     var formed: Timestamp
     /// One ``PositionOutcome`` byte per position.

@@ -21,7 +21,7 @@ final class BucketsTable {
         update = try connection.prepare(
             """
             UPDATE buckets SET state = ?2, attempts = ?3, rounds = ?4, flags = ?5, outcomes = ?6, waiting = ?7,
-                unproven = ?8, apart = ?9, returned = ?10
+                unproven = ?8, apart = ?9, returned = ?10, epoch = ?11
             WHERE first = ?1
             """)
         shrink = try connection.prepare("UPDATE buckets SET count = ?2 WHERE first = ?1")
@@ -62,6 +62,7 @@ final class BucketsTable {
         update.bind(8, bucket.unproven)
         update.bind(9, bucket.apart?.milliseconds)
         update.bind(10, bucket.returned)
+        update.bind(11, bucket.epoch.milliseconds)
         try update.run()
     }
 

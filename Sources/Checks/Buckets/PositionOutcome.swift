@@ -6,6 +6,7 @@
 /// - A verdict's raw value plus 0x10: a conditional verdict; waits for another client.
 /// - 0x17: an account mismatch; waits for another client.
 /// - 0x18: a mismatch that is outdated because the account id was corrected.
+/// - 0x1F: reopened by a revert while the bucket is leased; waits for the next lease.
 /// - 0x20: moved. 0x21: deleted.
 /// - 0x22 plus the raw value of a ``TaskFailure``: failed.
 ///
@@ -16,6 +17,7 @@ struct PositionOutcome: Equatable {
     init(byte: UInt8) { self.byte = byte }
 
     static let waiting = PositionOutcome(byte: 0)
+    static let reopened = PositionOutcome(byte: reopenedCode | reportedBit)
     static let moved = PositionOutcome(byte: 0x20)
     static let deleted = PositionOutcome(byte: 0x21)
 
@@ -30,6 +32,7 @@ struct PositionOutcome: Equatable {
     /// This code and the next lie in the range of conditional verdicts, so they count as waiting.
     private static let mismatchCode: UInt8 = 0x17
     private static let outdatedCode: UInt8 = 0x18
+    private static let reopenedCode: UInt8 = 0x1F
     private static let reportedBit: UInt8 = 0x40
     private static let raisedBit: UInt8 = 0x80
     private var core: UInt8 { byte & 0x3F }
@@ -49,6 +52,9 @@ struct PositionOutcome: Equatable {
     /// Whether the position is waiting and its mismatch is outdated: an operator corrected the account id after the
     /// live lease was granted.
     var isOutdated: Bool { core == Self.outdatedCode }
+
+    /// Whether a revert opened the position again under the live lease, which must not report it.
+    var isReopened: Bool { core == Self.reopenedCode }
 
     /// The final verdict, if there is one.
     var verdict: Verdict? { Verdict(rawValue: core) }
@@ -78,7 +84,7 @@ struct PositionOutcome: Equatable {
 
     /// Clears the state of the ended lease, so that the position can be leased again.
     mutating func endLease() {
-        if isOutdated { dismissMismatch() }
+        if isOutdated || isReopened { byte &= Self.raisedBit }
         reported = false
     }
 

@@ -14,8 +14,8 @@ struct ReadyBuckets {
 
     var count: Int { entries.count }
 
-    /// The bucket whose tasks arrived first. O(buckets).
-    var oldest: TaskKey? { entries.map(\.first).min() }
+    /// The bucket that has waited longest: the first of the oldest epoch.
+    var oldest: TaskKey? { entries.first?.first }
 
     /// The earliest time at which one of the buckets was set apart. O(buckets).
     var firstApart: Timestamp? { entries.compactMap(\.apart).min() }

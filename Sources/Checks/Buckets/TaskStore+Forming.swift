@@ -23,12 +23,11 @@ extension TaskStore {
         let range = try waitingTasks(id, size: size, for: client)
         guard let first = range.first, let last = range.last else { return nil }
         let settings = settings(queues[id].service)
-        let length = Int64(max(1, settings.epochSeconds)) * 1000
         let neighbours = zip(range, range.dropFirst()).allSatisfy { $1.uid == $0.uid + 1 }
         var bucket = Bucket(
             first: first.key, state: .ready, redundancy: settings.redundancy,
             hasEarlier: range.contains { $0.previous != nil }, uid: neighbours ? first.uid : 0,
-            epoch: Timestamp(milliseconds: now.milliseconds - now.milliseconds % length), formed: now,
+            epoch: currentEpoch(of: queues[id].service), formed: now,
             outcomes: range.map { task in
                 switch task.mark {
                 case .waiting: PositionOutcome.waiting.byte
@@ -47,6 +46,12 @@ extension TaskStore {
         try buckets.add(bucket)
         offer(bucket)
         return bucket
+    }
+
+    /// When the service's current epoch began.
+    func currentEpoch(of service: ServiceName) -> Timestamp {
+        let length = Int64(max(1, settings(service).epochSeconds)) * 1000
+        return Timestamp(milliseconds: now.milliseconds - now.milliseconds % length)
     }
 
     /// The tasks of the next bucket, from the first waiting task to the `size`-th.

@@ -58,6 +58,9 @@ package enum Command: Hashable, Sendable {
     case slotCancelled(slot: SlotID, lease: LeaseID)
     /// Unregisters or resets the client if all its slots are closed. Otherwise the outcome lists the open slots.
     case finishUnregister(ClientID, generation: UInt64)
+    /// Starts to take a client's work back in all shards.
+    case revert(ClientWork)
+    case undoRevert(RevertID)
     case quarantine(ClientID, reason: String)
     case reinstate(ClientID)
     /// Stores the usage of the networks that belong to this shard, for the next leader.
@@ -238,6 +241,7 @@ package enum OutboxEvent: Hashable, Sendable {
     /// How a lease ended.
     package enum Ending: UInt8, Hashable, Sendable { case done = 1, released = 2 }
 
+    case revert(RevertEvent)
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
     /// A live lease ended, so the home shard closes its slot. `users` is the number of users that were granted.

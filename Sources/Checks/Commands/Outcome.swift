@@ -12,6 +12,7 @@ package enum Outcome: Hashable, Sendable {
     case inbox(source: ShardID, through: UInt64)
 
     case registered(ClientRecord, created: Bool)
+    case revert(RevertRecord)
     case reserved(ReserveAnswer)
     /// The new ask of a slot.
     case asked(SlotAsk)
@@ -51,6 +52,9 @@ package enum CheckRefusal: Error, Hashable, Sendable {
     case revokedService
     case unknownUser
     case unknownClient
+    case unknownRevert
+    /// The shard has not yet adopted the state version that the command needs.
+    case notConfigured
     case renewalTooEarly
     case idempotencyMismatch
     /// The cap or the usage window is reached, but the slots may be outdated. Drain the outboxes toward this shard,

@@ -8,7 +8,7 @@ extension CheckRefusal: PackedRecord {
         case .throttled(let seconds): writer.count(seconds)
         case .unauthenticated, .notYours, .leaseGone, .inviteRequired, .serviceNotInCapability, .unknownService,
             .revokedService, .unknownUser, .unknownClient, .renewalTooEarly, .idempotencyMismatch, .confirmSlots,
-            .notFinished, .registeredAgain, .givenBack:
+            .notFinished, .registeredAgain, .givenBack, .unknownRevert, .notConfigured:
             break
         }
     }
@@ -33,6 +33,8 @@ extension CheckRefusal: PackedRecord {
         case 16: self = .notFinished
         case 17: self = .registeredAgain
         case 18: self = .givenBack
+        case 80: self = .unknownRevert
+        case 81: self = .notConfigured
         case let code: throw .malformed("refusal \(code)")
         }
     }
@@ -57,6 +59,8 @@ extension CheckRefusal: PackedRecord {
         case .notFinished: 16
         case .registeredAgain: 17
         case .givenBack: 18
+        case .unknownRevert: 80
+        case .notConfigured: 81
         }
     }
 }

@@ -47,6 +47,8 @@ extension Command {
             .report(.of(lease, client, secret, rows: rows, release: release))
         case .renew(let lease, let client, let secret): .renew(.of(lease, client, secret))
         case .giveBack(let lease, let client, let secret): .giveBack(.of(lease, client, secret))
+        case .revert(let work): .revert(work.packed)
+        case .undoRevert(let id): .undoRevert(id.packed)
         case .lapse(let leases): .lapse(.of(leases))
         case .release(let leases): .release(.of(leases))
         case .register, .reserve, .ask, .granted, .exhausted, .fault, .touch, .beginUnregister, .slotCancelled,
@@ -98,6 +100,8 @@ extension Command {
             self = .giveBack(
                 try WireField.lease(message.lease), ClientID(rawValue: message.client),
                 try WireField.secret(message.secret))
+        case .revert(let bytes): self = .revert(try ClientWork(packed: bytes))
+        case .undoRevert(let bytes): self = .undoRevert(try RevertID(packed: bytes))
         case .lapse(let message): self = .lapse(try message.deadlines())
         case .release(let message): self = .release(try message.deadlines())
         case .register, .reserve, .ask, .granted, .exhausted, .fault, .touch, .beginUnregister, .slotCancelled,

@@ -4,6 +4,9 @@ extension OutboxEvent {
     package func packed() -> [UInt8] {
         var writer = PackedWriter(capacity: 48)
         switch self {
+        case .revert(let event):
+            writer.byte(80)
+            event.pack(into: &writer)
         case .leaseDead(let client, let slot, let lease, let at):
             writer.byte(1)
             writer.varint(client.rawValue)
@@ -45,7 +48,8 @@ extension OutboxEvent {
     package init?(packed bytes: [UInt8]) {
         var reader = PackedReader(bytes)
         let kind = reader.byte()
-        let client = ClientID(rawValue: reader.varint())
+        // The first four kinds start with the client.
+        let client = ClientID(rawValue: kind <= 4 ? reader.varint() : 0)
         switch kind {
         case 1, 2:
             let slot = SlotID(rawValue: reader.varint())
@@ -77,6 +81,9 @@ extension OutboxEvent {
             guard let fault = ClientFault(rawValue: reader.byte()) else { return nil }
             guard let count = try? reader.tally(), let lease = reader.lease() else { return nil }
             self = .faults(client: client, fault: fault, count: count, lease: lease, at: reader.time())
+        case 80:
+            guard let event = try? RevertEvent(from: &reader) else { return nil }
+            self = .revert(event)
         default: return nil
         }
         if reader.failed || !reader.atEnd { return nil }

@@ -33,6 +33,7 @@ extension Outcome {
                     $0.client = client.packed
                     $0.created = created
                 })
+        case .revert(let record): .revert(record.packed)
         case .reserved(let answer): .reserved(answer.packed)
         case .asked(let ask): .asked(ask.packed)
         case .ending(let generation, let open):
@@ -63,6 +64,7 @@ extension Outcome {
             self = .inbox(source: try WireField.shard(message.source), through: message.through)
         case .registered(let message):
             self = .registered(try ClientRecord(packed: message.client), created: message.created)
+        case .revert(let bytes): self = .revert(try RevertRecord(packed: bytes))
         case .reserved(let bytes): self = .reserved(try ReserveAnswer(packed: bytes))
         case .asked(let bytes): self = .asked(try SlotAsk(packed: bytes))
         case .ending(let message):

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import ShardStore
 
 /// A record whose fields are encoded in sequence, without tags. A layout never changes: a new layout gets a new field
 /// number in the schema.
@@ -67,5 +68,29 @@ extension Listing: PackedRecord where Item: PackedRecord {
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         let items = try [Item](from: &reader)
         self.init(items: items, next: reader.flag() ? reader.blob() : nil)
+    }
+}
+
+/// Layout: optional cursor, limit.
+extension Page: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        writer.flag(after != nil)
+        if let after { writer.blob(after) }
+        writer.count(limit)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(after: reader.flag() ? reader.blob() : nil, limit: try reader.tally())
+    }
+}
+
+extension Statement {
+    func bind(_ position: Int32, record: some PackedRecord) { bind(position, [UInt8](record.packed)) }
+
+    /// Runs a query whose first column holds a packed record.
+    func records<Record: PackedRecord>(of type: Record.Type) throws -> [Record] {
+        var rows: [WireBytes] = []
+        while try next() { rows.append(WireBytes(blob(0))) }
+        return try rows.map { try Record(packed: $0) }
     }
 }

@@ -76,6 +76,7 @@ extension Query {
                     $0.after = after
                     $0.limit = UInt32(clamping: limit)
                 })
+        case .audit(let query): .audit(query.packed)
         case .statistics: .statistics(WireNothing())
         case .digest: .digest(WireNothing())
         }
@@ -130,6 +131,7 @@ extension Query {
         case .outbox(let message):
             self = .outbox(
                 target: try WireField.shard(message.target), after: message.after, limit: Int(message.limit))
+        case .audit(let bytes): self = .audit(try AuditQuery(packed: bytes))
         case .statistics: self = .statistics
         case .digest: self = .digest
         }

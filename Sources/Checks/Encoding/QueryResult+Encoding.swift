@@ -39,6 +39,7 @@ extension QueryResult {
                     $0.first = first
                     $0.events = events.map { WireBytes($0.packed()) }
                 })
+        case .audit(let result): .audit(result.packed)
         case .statistics(let statistics): .statistics(statistics.packed)
         case .digest(let digest): .digest(WireBytes(digest))
         }
@@ -65,6 +66,7 @@ extension QueryResult {
         case .export(let bytes): self = .export(try Listing(packed: bytes))
         case .outbox(let message):
             self = .outbox(first: message.first, events: try WireField.events(message.events))
+        case .audit(let bytes): self = .audit(try AuditResult(packed: bytes))
         case .statistics(let bytes): self = .statistics(try ShardStatistics(packed: bytes))
         case .digest(let bytes): self = .digest([UInt8](bytes))
         }

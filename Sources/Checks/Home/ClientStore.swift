@@ -2,14 +2,14 @@ import HashRing
 import ShardStore
 
 /// The clients whose home is this shard: identity, slots and behaviour. Its rows alone are enough to check I4.
-///
-/// It emits no outbox events. The leader's operations carry its requests to other shards.
 final class ClientStore {
     let context: ShardContext
+    let channels: Channels
     let clients: ClientsTable
     let slots: SlotsTable
     let keys: KeysTable
     let activity: ActivityTable
+    let reverts: RevertOrders
     let sources: SourcesTable
     var lanes: LaneTurn
     private var saved = State()
@@ -24,12 +24,14 @@ final class ClientStore {
     static let tables =
         ClientsTable.tables + SlotsTable.tables + KeysTable.tables + ActivityTable.tables + SourcesTable.tables
 
-    init(_ context: ShardContext) throws {
+    init(_ context: ShardContext, channels: Channels) throws {
         self.context = context
+        self.channels = channels
         clients = try ClientsTable(context.connection)
         slots = try SlotsTable(context.connection)
         keys = try KeysTable(context.connection)
         activity = try ActivityTable(context)
+        reverts = try RevertOrders(context, channels: channels, activity: activity)
         sources = try SourcesTable(context.connection)
         lanes = LaneTurn()
         if let bytes = try context.load("home") {
@@ -56,6 +58,9 @@ final class ClientStore {
             try beginUnregister(id, by: cause, generation: generation)
         case .slotCancelled(let slot, let lease): try slotCancelled(slot, lease: lease)
         case .finishUnregister(let id, let generation): try finishUnregister(id, generation: generation)
+        case .revert(let work):
+            try clients.find(work.client).map { try reverts.start(work, of: $0) } ?? .refused(.unknownClient)
+        case .undoRevert(let id): try reverts.undo(id)
         case .quarantine(let id, let reason): try quarantine(id, reason: reason)
         case .reinstate(let id): try reinstate(id)
         case .keepSources(let records): try keep(records)

@@ -6,13 +6,12 @@ extension TaskStore {
     }
 
     /// One bounded step of the oldest job.
-    func jobStep() throws -> Outcome {
-        guard var job = try jobs.oldest() else { return .jobStep(more: false) }
+    func jobStep() throws {
+        guard var job = try jobs.oldest() else { return }
         let batch =
             job.cursor < job.lastUID ? try users.users(job.cursor + 1...job.lastUID, limit: Limits.rowsPerEntry) : []
         guard let last = batch.last, refusal(for: job.marking) == nil else {
-            try jobs.finish(job)
-            return .jobStep(more: jobs.count > 0)
+            return try jobs.finish(job)
         }
         let queue = try queues.queue(job.marking)
         let platform = platform(of: job.marking.service)
@@ -21,14 +20,13 @@ extension TaskStore {
             case .markUnmarked: _ = try mark(user, job.marking, queue)
             case .recheck(let moment):
                 guard let key = try latest(from: user.last, service: job.marking.service),
-                    let verdict = try history(of: user, service: job.marking.service).last(where: { !$0.conditional }),
-                    verdict.validFrom < moment, try !status(of: key).outcome.isWaiting
+                    let deciding = try currentVerdict(upTo: key, service: job.marking.service).sources.last,
+                    deciding.at < moment, try !status(of: key).outcome.isWaiting
                 else { continue }
                 _ = try recheck(user, job.marking, queue)
             }
         }
         job.cursor = last.uid
         if job.cursor >= job.lastUID { try jobs.finish(job) } else { try jobs.move(job) }
-        return .jobStep(more: jobs.count > 0)
     }
 }

@@ -11,6 +11,7 @@ final class LeasesTable {
     private let update: Statement
     private let byID: Statement
     private let byNumber: Statement
+    private let ofClient: Statement
     private let covering: Statement
     private var nextNumber: Int64
 
@@ -30,6 +31,8 @@ final class LeasesTable {
             "UPDATE leases SET deadline = ?2, ended = ?3, dead = ?4, state = ?5, reported = ?6 WHERE number = ?1")
         byID = try connection.prepare("SELECT \(Self.columns) FROM leases WHERE id = ?1")
         byNumber = try connection.prepare("SELECT \(Self.columns) FROM leases WHERE number = ?1")
+        ofClient = try connection.prepare(
+            "SELECT \(Self.columns) FROM leases WHERE client = ?1 AND number > ?2 ORDER BY number LIMIT 1")
         covering = try connection.prepare(
             "SELECT \(Self.columns) FROM leases WHERE first BETWEEN ?1 AND ?2 AND first + count > ?2 ORDER BY number")
         nextNumber = try connection.number("SELECT coalesce(max(number), 0) + 1 FROM leases")
@@ -102,6 +105,15 @@ final class LeasesTable {
         guard try byNumber.next() else { return nil }
         defer { byNumber.reset() }
         return row(byNumber)
+    }
+
+    /// The client's first lease after the one with this number.
+    func next(of client: ClientID, after number: Int64) throws -> Lease? {
+        ofClient.bind(1, Int64(bitPattern: client.rawValue))
+        ofClient.bind(2, number)
+        guard try ofClient.next() else { return nil }
+        defer { ofClient.reset() }
+        return row(ofClient)
     }
 
     /// Every lease that a task was ever in, in order.

@@ -6,7 +6,8 @@ extension TaskStore {
         // A mismatch alone does not exclude a client that stops half-way: it may continue the bucket later.
         let observed = bucket.outcomes.contains { byte in
             let outcome = PositionOutcome(byte: byte)
-            return outcome.reported && !outcome.isOutdated && (how == .done || !outcome.isMismatched)
+            return outcome.reported && !outcome.isOutdated && !outcome.isReopened
+                && (how == .done || !outcome.isMismatched)
         }
         let left = bucket.waiting
         queues.count(service) {

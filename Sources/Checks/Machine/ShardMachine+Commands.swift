@@ -9,7 +9,11 @@ extension ShardMachine {
             users.leases.noteAllLive()
             return .done
         case .digest: return .digest(try digest())
-        case .jobStep: return try users.jobStep()
+        case .jobStep:
+            // A step of each kind, so that a long revert does not hold up the other jobs.
+            try users.jobStep()
+            try revertJobs.step()
+            return .jobStep(more: hasJobs)
         case .purge:
             try users.purge()
             try home.purge()
@@ -35,7 +39,7 @@ extension ShardMachine {
         case .lapse(let leases): return try users.lapse(leases)
         case .release(let leases): return try users.release(leases)
         case .register, .reserve, .ask, .granted, .exhausted, .fault, .touch, .beginUnregister, .slotCancelled,
-            .finishUnregister, .quarantine, .reinstate, .keepSources:
+            .finishUnregister, .quarantine, .reinstate, .keepSources, .revert, .undoRevert:
             guard let outcome = try home.apply(command) else {
                 preconditionFailure("every command of the client store has an outcome")
             }
@@ -48,17 +52,27 @@ extension ShardMachine {
     private func take(_ events: [OutboxEvent], from source: ShardID, first: UInt64) throws -> Outcome {
         if let covered = channels.covered(source, first: first, count: events.count) {
             let known = context.faults.contains(.repeatEvents) ? 0 : covered
-            for event in events.dropFirst(known) { try home.take(event) }
+            for event in events.dropFirst(known) { try take(event, from: source) }
             if !events.isEmpty { channels.take(source, through: first + UInt64(events.count) - 1) }
         }
         return .inbox(source: source, through: channels.taken(source))
+    }
+
+    private func take(_ event: OutboxEvent, from source: ShardID) throws {
+        switch event {
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: try home.take(event)
+        case .revert(.order(let order)): try revertJobs.start(order)
+        case .revert(.distrust(let work)): try revertJobs.distrust(work)
+        case .revert(.progress(let order, let counts, let isDone)):
+            try home.reverts.noteProgress(order, counts, isDone: isDone, of: source)
+        }
     }
 
     /// The shard's summary. Called after each batch and after opening.
     package func summary() throws -> ShardSummary {
         ShardSummary(
             applied: appliedIndex, time: context.now, ready: users.readiness, outbox: channels.heads,
-            jobs: users.jobs.count > 0,
+            jobs: hasJobs,
             nextPurge: [try users.nextPurge(), try home.nextPurge()].compactMap { $0 }.min())
     }
 }

@@ -12,7 +12,7 @@ extension ShardMachine {
             let work = try home.openWork()
             return .openWork(
                 OpenWork(
-                    undecided: work.undecided, ending: work.ending, outbox: channels.heads, jobs: users.jobs.count > 0,
+                    undecided: work.undecided, ending: work.ending, outbox: channels.heads, jobs: hasJobs,
                     sources: try home.sources.records()))
         case .lease(let lease, let client, let secret): return try users.lease(lease, client, secret)
         case .mayRenew(let lease, let client, let secret): return try users.mayRenew(lease, client, secret)
@@ -28,6 +28,7 @@ extension ShardMachine {
         case .outbox(let target, let after, let limit):
             let found = try channels.events(target, after: after, limit: limit)
             return .outbox(first: found.first, events: found.events)
+        case .audit(let query): return try answer(query)
         case .statistics:
             var statistics = try users.statistics()
             statistics.clients = try home.clientCounts()

@@ -17,6 +17,7 @@ extension ShardMachine {
     ///   the events in between are lost. They carry client statistics and the ends of leases.
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
+    /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
         for home in machines.keys.sorted() {
             guard let machine = machines[home] else { continue }
@@ -30,9 +31,11 @@ extension ShardMachine {
                 to.channels.take(source, through: from.channels.sent(to: target).delivered)
             }
         }
+        let orders = try machines.keys.sorted().flatMap { try machines[$0]?.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {
             guard let machine = machines[shard] else { continue }
             try machine.file.openTransaction()
+            try machine.home.reverts.reconcile(with: orders)
             try machine.commit()
         }
     }

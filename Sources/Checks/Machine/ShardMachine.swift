@@ -14,6 +14,7 @@ package final class ShardMachine {
     let context: ShardContext
     let channels: Channels
     let users: TaskStore
+    let revertJobs: RevertJobs
     let home: ClientStore
     /// Set after a failed apply or commit. The open transaction is then in an unknown state, so no more entries are
     /// accepted.
@@ -49,8 +50,12 @@ package final class ShardMachine {
         context = try ShardContext(shard: shard, connection: file.connection, keys: keys, faults: faults)
         channels = try Channels(file.connection)
         users = try TaskStore(context, channels: channels)
-        home = try ClientStore(context)
+        home = try ClientStore(context, channels: channels)
+        revertJobs = try RevertJobs(users)
     }
+
+    /// Whether a durable job waits.
+    var hasJobs: Bool { users.jobs.count > 0 || revertJobs.hasWork }
 
     /// Statements run on the shard's file since it was opened (N7).
     package var statements: UInt64 { file.connection.statements }

@@ -22,6 +22,7 @@ enum ShardSchema {
         // Trust
 
         // Reverts
+        RevertOrders.tables, RevertJobs.tables, RevertMarks.table,
     ]
 
     private static let users = """

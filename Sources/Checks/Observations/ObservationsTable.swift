@@ -12,6 +12,8 @@ struct ObservationRecord {
 
 /// All reports, by bucket and in order. Append-only, except that a deleted user's rows are erased.
 final class ObservationsTable {
+    /// Increases with every write, for caches.
+    private(set) var version = 0
     private let insert: Statement
     private let next: Statement
     private let ofBucket: Statement
@@ -38,6 +40,7 @@ final class ObservationsTable {
         insert.bind(3, lease)
         insert.bind(4, at.milliseconds)
         insert.bind(5, ObservationRows.pack(rows, at: at))
+        version += 1
         try insert.run()
     }
 
@@ -73,6 +76,7 @@ final class ObservationsTable {
 
     /// Erases all observations of one position.
     func erase(_ position: Int, of bucket: TaskKey) throws {
+        version += 1
         for record in try records(of: bucket) where record.rows.contains(where: { $0.position == position }) {
             rewrite.bind(1, bucket.rawValue)
             rewrite.bind(2, record.ordinal)

@@ -159,9 +159,12 @@ extension TaskStore {
         }
         report.bucket[position] = .verdict(row.verdict)
         report.verdicts[Int(row.verdict.rawValue)] += 1
-        if report.bucket.hasEarlier {
+        // After an undo, a task can have a verdict of its own while it is leased.
+        if report.bucket.hasEarlier || report.bucket.observed && !revertMarks.isEmpty {
             let key = report.bucket.first.advanced(by: position)
-            if let old = try verdict(from: tasks.task(key)?.previous, service: report.service) {
+            if let old = try verdict(
+                from: revertMarks.isEmpty ? tasks.task(key)?.previous : key, service: report.service)
+            {
                 report.replaced[Int(old.rawValue)] += 1
             }
         }

@@ -37,6 +37,7 @@ package enum Query: Hashable, Sendable {
     case export(ServiceName, Page)
 
     // The whole shard
+    case audit(AuditQuery)
     /// Events for `target` after number `after`.
     case outbox(target: ShardID, after: UInt64, limit: Int)
     case statistics
@@ -103,6 +104,7 @@ package enum QueryResult: Hashable, Sendable {
     case events(Listing<EventRecord>)
     case counts(ShardCounts)
     case export(Listing<ExportRow>)
+    case audit(AuditResult)
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
     case digest([UInt8])

@@ -5,6 +5,7 @@ extension TaskStore {
         var events = [EventRecord(at: user.added, kind: "added")]
         var known: Set<ServiceName> = []
         let mismatches = try self.mismatches.all(of: user.uid)
+        let deciding = Set(try history(of: user).filter { !$0.conditional }.compactMap(\.leases.last))
         for task in try chain(from: user.last).reversed() {
             let service = service(of: task.key)
             let again = !known.insert(service).inserted
@@ -13,7 +14,8 @@ extension TaskStore {
                     at: try tasks.arrival(of: task.key), kind: again ? "markedAgain" : "marked", service: service,
                     details: [EventRecord.Detail(name: "lane", value: .text(lane(of: task.key).name))]))
             if let (bucket, position) = try status(of: task.key).bucket {
-                events += try trace(task.key, in: bucket, at: position, service: service, mismatches)
+                events += try trace(
+                    task.key, in: bucket, at: position, service: service, mismatches, deciding: deciding)
             }
         }
         if let correction = try self.mismatches.correction(of: user.uid) {
@@ -28,7 +30,8 @@ extension TaskStore {
     }
 
     private func trace(
-        _ key: TaskKey, in bucket: Bucket, at position: Int, service: ServiceName, _ mismatches: [AccountMismatch]
+        _ key: TaskKey, in bucket: Bucket, at position: Int, service: ServiceName, _ mismatches: [AccountMismatch],
+        deciding: Set<LeaseID>
     ) throws -> [EventRecord] {
         var events = [EventRecord(at: bucket.formed, kind: "bucketed", service: service)]
         let holders = try leases.leases(covering: key).filter { $0.holds(Int(key.rawValue - $0.first.rawValue)) }
@@ -39,20 +42,25 @@ extension TaskStore {
             }
             events.append(event("leased", lease.granted, [.init(name: "attempt", value: .number(lease.attempt))]))
             if let dead = lease.dead { events.append(event("leaseDead", dead)) }
-            let said = try loadObservations(of: bucket.first)[position]?.filter { $0.lease == lease.id } ?? []
+            let said = try allObservations(of: bucket.first)[position]?.filter { $0.lease == lease.id } ?? []
             for observation in said {
                 var details: [EventRecord.Detail] = [.init(name: "verdict", value: .text(observation.row.verdict.name))]
                 if observation.row.followsChecker { details.append(.init(name: "followsChecker", value: .flag(true))) }
                 if let note = observation.row.note { details.append(.init(name: "note", value: .text(note))) }
                 events.append(event("reported", observation.at, details))
+                for period in observation.reverts {
+                    let revert = [EventRecord.Detail(name: "revert", value: .text(period.revert.description))]
+                    events.append(event("reverted", period.since, revert))
+                    if let until = period.until { events.append(event("unreverted", until, revert)) }
+                }
             }
             for mismatch in mismatches where mismatch.lease == lease.id {
                 let account = EventRecord.Detail(name: "accountID", value: .text(mismatch.account.text))
                 events.append(event("accountMismatch", mismatch.at, [account]))
             }
-            // Only the last lease can have produced the verdict. After each earlier lease the user was requeued.
+            // After each lease that made no verdict, the user was requeued.
             let isLast = number == holders.count - 1
-            if let ended = lease.ended, !isLast || bucket[position].verdict == nil {
+            if let ended = lease.ended, !deciding.contains(lease.id) {
                 switch lease.state {
                 case .live: break
                 case .done where isLast && bucket[position].failure != nil: break

@@ -58,6 +58,8 @@ extension TaskStore {
 
     /// The user's latest verdict for a service, searching backward from the task `previous`.
     func verdict(from previous: TaskKey?, service: ServiceName) throws -> Verdict? {
+        // A revert leaves the outcomes of earlier tasks as they are, so only the observations can tell.
+        guard revertMarks.isEmpty else { return try currentVerdict(upTo: previous, service: service).verdict }
         var next = try latest(from: previous, service: service)
         while let key = next {
             if let verdict = try status(of: key).outcome.verdict { return verdict }

@@ -127,11 +127,12 @@ extension TaskStore {
         corrected.map { lease.granted > $0 } ?? true
     }
 
-    /// The mismatches from leases that were granted after the last correction.
+    /// The mismatches from leases that were granted after the last correction, unless they are reverted.
     func currentMismatches(of uid: Int64) throws -> [AccountMismatch] {
         let corrected = try mismatches.correction(of: uid)?.at
         return try mismatches.all(of: uid).filter { mismatch in
-            try leases.find(mismatch.lease).map { Self.isCurrent($0, since: corrected) } ?? false
+            guard let lease = try leases.find(mismatch.lease) else { return false }
+            return try Self.isCurrent(lease, since: corrected) && !revertMarks.isReverted(mismatch, of: lease)
         }
     }
 

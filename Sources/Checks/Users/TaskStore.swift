@@ -16,6 +16,7 @@ final class TaskStore {
     let leases: LeasesTable
     let refusals: Refusals
     let observations: ObservationsTable
+    let revertMarks: RevertMarks
     let exclusions: Exclusions
     let jobs: JobsTable
     /// The grantable buckets of each queue.
@@ -23,6 +24,7 @@ final class TaskStore {
     /// The buckets of each queue that were set apart. Their users are granted one by one.
     var apart: [Int: ReadyBuckets] = [:]
     var remembered = BucketCache()
+    var observationCache = ObservationCache()
     var totals: UserTotals
     private var savedTotals: UserTotals
 
@@ -39,6 +41,7 @@ final class TaskStore {
         leases = try LeasesTable(connection, shard: context.shard)
         refusals = try Refusals(connection)
         observations = try ObservationsTable(connection)
+        revertMarks = try RevertMarks(connection)
         exclusions = try Exclusions(connection)
         jobs = try JobsTable(connection)
         totals = try UserTotals(packed: context.load("totals") ?? UserTotals().packed())

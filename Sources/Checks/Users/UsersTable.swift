@@ -134,9 +134,9 @@ final class UsersTable {
         try setAccount.run()
     }
 
-    func flagRenamed(_ uid: Int64) throws {
+    func flagRenamed(_ uid: Int64, _ isRenamed: Bool = true) throws {
         setFlags.bind(1, uid)
-        setFlags.bind(2, 1)
+        setFlags.bind(2, isRenamed ? 1 : 0)
         try setFlags.run()
     }
 

@@ -37,6 +37,15 @@ package enum Request: Sendable {
     case reinstate(Caller, ClientID)
     case reset(Caller, ClientID)
 
+    case revert(Caller, ClientWork)
+    case undoRevert(Caller, RevertID)
+    case showRevert(Caller, RevertID)
+    case reverts(Caller, ClientID, PageRequest)
+    /// What a revert would take back.
+    case countWork(Caller, ClientWork)
+    case observations(Caller, ClientWork, PageRequest)
+    case origin(Caller, ScreenName, ServiceName, asOf: Timestamp?)
+
     /// At most ``Limits/usersPerRequest`` rows; a longer import comes as several.
     case addUsers(Caller, [UserReference], mark: Marking?, replacingAccounts: Bool = false)
     case users(Caller, UserFilter, PageRequest)

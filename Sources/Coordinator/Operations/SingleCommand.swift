@@ -6,6 +6,8 @@ struct SingleCommand: Operation {
     let request: RequestID
     let shard: ShardID
     let command: Command
+    /// Whether to deliver pending events to the shard first.
+    var drains = false
     /// Maps the outcome to a response; `nil` if it is unexpected.
     let answer: @Sendable (Outcome) -> Response?
 
@@ -13,7 +15,10 @@ struct SingleCommand: Operation {
 
     func advance(_ event: Event, in node: inout NodeState) -> Progress {
         switch event {
-        case .begin:
+        case .begin where drains:
+            node.drain(toward: shard)
+            return .running
+        case .begin, .drained:
             node.admit(command, to: shard, step: 0)
             return .running
         case .outcome(_, .success(.refused(let refusal))): node.refuse(request, Refusal(refusal))

@@ -28,6 +28,8 @@ extension Request {
     /// The oldest state version whose programs can apply the request.
     var stateVersion: UInt32 {
         switch self {
+        case .revert, .undoRevert, .showRevert, .reverts, .countWork, .observations, .origin:
+            StateVersion.relationsAndTrust
         case .putService(_, _, let change): change.stateVersion
         default: needsBlueskyVersion ? StateVersion.bluesky : 1
         }

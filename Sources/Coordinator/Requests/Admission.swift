@@ -106,7 +106,7 @@ extension Command {
         case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers, .mark,
             .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse, .release,
-            .keepSources:
+            .keepSources, .revert, .undoRevert:
             nil
         }
     }

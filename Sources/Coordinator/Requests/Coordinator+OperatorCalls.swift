@@ -37,7 +37,7 @@ extension Coordinator {
         case .statistics(let caller):
             if isOperator(id, caller) { start(id, Survey(request: id, kind: .statistics)) }
         default:
-            if !beginUserCall(id, request) { beginRegistryCall(id, request) }
+            if !beginUserCall(id, request), !beginRevertCall(id, request) { beginRegistryCall(id, request) }
         }
     }
 
@@ -94,6 +94,56 @@ extension Coordinator {
         default: return false
         }
         return true
+    }
+
+    /// Begins a call that traces or reverts a client's work; `false` for any other.
+    private mutating func beginRevertCall(_ id: RequestID, _ request: Request) -> Bool {
+        switch request {
+        case .revert(let caller, let work):
+            if isOperator(id, caller) { orderRevert(id, .revert(work), at: node.home(of: work.client)) }
+        case .undoRevert(let caller, let revert):
+            if isOperator(id, caller), hasHome(id, revert) { orderRevert(id, .undoRevert(revert), at: revert.home) }
+        case .showRevert(let caller, let revert):
+            guard isOperator(id, caller), hasHome(id, revert) else { break }
+            start(
+                id,
+                SingleQuery(request: id, shard: revert.home, query: .audit(.revert(revert))) {
+                    if case .audit(.revert(let record)) = $0 { .revert(record) } else { nil }
+                })
+        case .reverts(let caller, let client, let page):
+            if isOperator(id, caller) { start(id, ListingCall(request: id, kind: .reverts(client), page: page)) }
+        case .countWork(let caller, let work):
+            if isOperator(id, caller) {
+                start(id, WorkCount(request: id, work: work), patience: Limits.workCountPatience)
+            }
+        case .observations(let caller, let work, let page):
+            if isOperator(id, caller) { start(id, ListingCall(request: id, kind: .observations(work), page: page)) }
+        case .origin(let caller, let name, let service, let asOf):
+            guard isOperator(id, caller), isService(id, service) else { break }
+            let query = Query.audit(.origin(name, service, asOf: asOf))
+            start(
+                id,
+                SingleQuery(request: id, shard: node.shard(of: name), query: query) {
+                    if case .audit(.origin(let origin)) = $0 { .origin(origin) } else { nil }
+                })
+        default: return false
+        }
+        return true
+    }
+
+    /// The home shard must know of the client's latest results to tell a new order from a repeated one.
+    private mutating func orderRevert(_ id: RequestID, _ command: Command, at home: ShardID) {
+        start(
+            id,
+            SingleCommand(request: id, shard: home, command: command, drains: true) {
+                if case .revert(let record) = $0 { .revert(record) } else { nil }
+            })
+    }
+
+    private mutating func hasHome(_ id: RequestID, _ revert: RevertID) -> Bool {
+        if revert.home.index < node.shards.count { return true }
+        refuseAtOnce(id, Refusal(.unknownRevert))
+        return false
     }
 
     private mutating func isService(_ id: RequestID, _ service: ServiceName) -> Bool {

@@ -16,9 +16,11 @@ extension Refusal {
         case .revokedService: self = .conflict("the service is revoked")
         case .unknownUser: self = .notFound("no such user")
         case .unknownClient: self = .notFound("no such client")
+        case .unknownRevert: self = .notFound("no such revert")
         case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
         case .idempotencyMismatch: self = .idempotencyMismatch
-        case .registeredAgain: self = .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
+        case .registeredAgain, .notConfigured:
+            self = .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
         case .confirmSlots, .notFinished: self = .internalError("a shard asked for a step that was taken")
         }
     }

@@ -19,7 +19,7 @@ package struct Endpoints: Sendable {
     package func table() -> RouteTable {
         let calls =
             clients + clientAdministration + leases + results + users + userRecords + marks + services + settings
-            + operators + cluster + nodes + exports + backups + health + publicPages
+            + reverts + origins + operators + cluster + nodes + exports + backups + health + publicPages
         return RouteTable(calls + [OpenAPIDocument.route(describing: calls)])
     }
 

@@ -192,6 +192,15 @@ package nonisolated struct WireQuery: Sendable {
     set {query = .mayReport(newValue)}
   }
 
+  /// Packed.
+  package var audit: Data {
+    get {
+      if case .audit(let v)? = query {return v}
+      return Data()
+    }
+    set {query = .audit(newValue)}
+  }
+
   package var outbox: WireOutboxQuery {
     get {
       if case .outbox(let v)? = query {return v}
@@ -240,6 +249,8 @@ package nonisolated struct WireQuery: Sendable {
     case export(WireExportQuery)
     case mayRenew(WireLeaseHolder)
     case mayReport(WireReport)
+    /// Packed.
+    case audit(Data)
     case outbox(WireOutboxQuery)
     case statistics(WireNothing)
     case digest(WireNothing)
@@ -630,6 +641,14 @@ package nonisolated struct WireQueryResult: Sendable {
     set {result = .mayReport(newValue)}
   }
 
+  package var audit: Data {
+    get {
+      if case .audit(let v)? = result {return v}
+      return Data()
+    }
+    set {result = .audit(newValue)}
+  }
+
   package var outbox: WireOutboxPart {
     get {
       if case .outbox(let v)? = result {return v}
@@ -676,6 +695,7 @@ package nonisolated struct WireQueryResult: Sendable {
     case counts(Data)
     case export(Data)
     case mayReport(Data)
+    case audit(Data)
     case outbox(WireOutboxPart)
     case statistics(Data)
     /// As it is, not packed.
@@ -783,6 +803,14 @@ package nonisolated struct WireOutcome: Sendable {
     set {outcome = .ending(newValue)}
   }
 
+  package var revert: Data {
+    get {
+      if case .revert(let v)? = outcome {return v}
+      return Data()
+    }
+    set {outcome = .revert(newValue)}
+  }
+
   package var added: Data {
     get {
       if case .added(let v)? = outcome {return v}
@@ -871,6 +899,7 @@ package nonisolated struct WireOutcome: Sendable {
     case reserved(Data)
     case asked(Data)
     case ending(WireEndingClient)
+    case revert(Data)
     case added(Data)
     case marked(Data)
     case rechecked(Data)
@@ -972,7 +1001,7 @@ fileprivate nonisolated let _protobuf_package = "dmcheck"
 
 nonisolated extension WireQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Query"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}authenticate\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{3}may_register\0\u{3}may_unregister\0\u{2}\u{b}lease\0\u{3}lease_as_granted\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_renew\0\u{3}may_report\0\u{2}\u{b}outbox\0\u{1}statistics\0\u{1}digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}authenticate\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{3}may_register\0\u{3}may_unregister\0\u{2}\u{b}lease\0\u{3}lease_as_granted\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_renew\0\u{3}may_report\0\u{2}\u{b}outbox\0\u{1}statistics\0\u{1}digest\0\u{2}&audit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1251,6 +1280,14 @@ nonisolated extension WireQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
           self.query = .digest(v)
         }
       }()
+      case 80: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.query != nil {try decoder.handleConflictingOneOf()}
+          self.query = .audit(v)
+        }
+      }()
       default: break
       }
     }
@@ -1349,6 +1386,10 @@ nonisolated extension WireQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     case .digest?: try {
       guard case .digest(let v)? = self.query else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
+    }()
+    case .audit?: try {
+      guard case .audit(let v)? = self.query else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 80)
     }()
     case nil: break
     }
@@ -1738,7 +1779,7 @@ nonisolated extension WireOutboxQuery: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireQueryResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".QueryResult"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}refused\0\u{1}authenticated\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{1}registration\0\u{2}\u{b}lease\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_report\0\u{2}\u{d}outbox\0\u{1}statistics\0\u{1}digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}refused\0\u{1}authenticated\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{1}registration\0\u{2}\u{b}lease\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_report\0\u{2}\u{d}outbox\0\u{1}statistics\0\u{1}digest\0\u{2}&audit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1916,6 +1957,14 @@ nonisolated extension WireQueryResult: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.result = .digest(v)
         }
       }()
+      case 80: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.result != nil {try decoder.handleConflictingOneOf()}
+          self.result = .audit(v)
+        }
+      }()
       default: break
       }
     }
@@ -2007,6 +2056,10 @@ nonisolated extension WireQueryResult: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .digest(let v)? = self.result else { preconditionFailure() }
       try visitor.visitSingularBytesField(value: v, fieldNumber: 42)
     }()
+    case .audit?: try {
+      guard case .audit(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 80)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2056,7 +2109,7 @@ nonisolated extension WireOutboxPart: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireOutcome: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Outcome"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}done\0\u{1}refused\0\u{1}digest\0\u{3}job_step\0\u{1}inbox\0\u{2}\u{f}registered\0\u{1}reserved\0\u{1}asked\0\u{1}ending\0\u{2}\u{11}added\0\u{1}marked\0\u{1}rechecked\0\u{3}job_started\0\u{1}granted\0\u{3}nothing_to_grant\0\u{1}fenced\0\u{1}reported\0\u{1}renewed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}done\0\u{1}refused\0\u{1}digest\0\u{3}job_step\0\u{1}inbox\0\u{2}\u{f}registered\0\u{1}reserved\0\u{1}asked\0\u{1}ending\0\u{2}\u{11}added\0\u{1}marked\0\u{1}rechecked\0\u{3}job_started\0\u{1}granted\0\u{3}nothing_to_grant\0\u{1}fenced\0\u{1}reported\0\u{1}renewed\0\u{2} revert\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2238,6 +2291,14 @@ nonisolated extension WireOutcome: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.outcome = .renewed(v)
         }
       }()
+      case 80: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.outcome != nil {try decoder.handleConflictingOneOf()}
+          self.outcome = .revert(v)
+        }
+      }()
       default: break
       }
     }
@@ -2320,6 +2381,10 @@ nonisolated extension WireOutcome: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .renewed?: try {
       guard case .renewed(let v)? = self.outcome else { preconditionFailure() }
       try visitor.visitSingularSInt64Field(value: v, fieldNumber: 48)
+    }()
+    case .revert?: try {
+      guard case .revert(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 80)
     }()
     case nil: break
     }

@@ -4,6 +4,7 @@ import HashRing
 enum CommandCase: CallCase {
     case configure, digest, jobStep, purge, inbox, outboxDelivered
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
+    case revert, undoRevert
     case quarantine, reinstate, keepSources
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case lapse, release
@@ -27,6 +28,8 @@ enum CommandCase: CallCase {
         case .slotCancelled: self = .slotCancelled
         case .finishUnregister: self = .finishUnregister
         case .quarantine: self = .quarantine
+        case .revert: self = .revert
+        case .undoRevert: self = .undoRevert
         case .reinstate: self = .reinstate
         case .keepSources: self = .keepSources
         case .addUsers: self = .addUsers
@@ -69,6 +72,8 @@ enum CommandCase: CallCase {
         case .slotCancelled: [.slotCancelled(slot: slot, lease: lease)]
         case .finishUnregister: [.finishUnregister(client, generation: UInt64.max)]
         case .quarantine: [.quarantine(client, reason: "why")]
+        case .revert: RevertSample.works.map { .revert($0) }
+        case .undoRevert: [.undoRevert(RevertSample.id)]
         case .reinstate: [.reinstate(client)]
         case .keepSources: [.keepSources([]), .keepSources(Sample.sources)]
         case .addUsers: [.addUsers(Sample.users, mark: marking), .addUsers([], mark: nil, replacingAccounts: true)]
@@ -118,10 +123,12 @@ enum CommandCase: CallCase {
 }
 
 enum EventCase: CallCase {
+    case revert
     case leaseDead, leaseEnded, resultsAccepted, faults
 
     init(_ value: OutboxEvent) {
         switch value {
+        case .revert: self = .revert
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
         case .resultsAccepted: self = .resultsAccepted
@@ -143,6 +150,7 @@ enum EventCase: CallCase {
                     client: client, counts: $0, conclusive: Sample.tally, agreeing: 1, judged: 2,
                     at: Timestamp(milliseconds: -1))
             }
+        case .revert: RevertSample.events.map { .revert($0) }
         case .faults:
             ClientFault.allCases.map { .faults(client: client, fault: $0, count: 2, lease: lease, at: moment) }
         }

@@ -2,6 +2,7 @@ import Checks
 
 enum OutcomeCase: CallCase {
     case done, refused, digest, jobStep, inbox, registered, reserved, asked, ending
+    case revert
     case added, marked, rechecked, jobStarted, granted, nothingToGrant, fenced, reported, renewed
 
     init(_ value: Outcome) {
@@ -23,6 +24,7 @@ enum OutcomeCase: CallCase {
         case .nothingToGrant: self = .nothingToGrant
         case .fenced: self = .fenced
         case .reported: self = .reported
+        case .revert: self = .revert
         case .renewed: self = .renewed
         }
     }
@@ -64,6 +66,7 @@ enum OutcomeCase: CallCase {
         case .nothingToGrant: [.nothingToGrant]
         case .fenced: [.fenced(granted: nil)] + Sample.leases.map { .fenced(granted: $0) }
         case .reported: ReceiptStateCase.allSamples.map { .reported(Self.receipt($0)) }
+        case .revert: [.revert(RevertSample.record)]
         case .renewed: Sample.moments.map { .renewed(deadline: $0) }
         }
     }

@@ -3,7 +3,7 @@ import Checks
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export
-    case outbox, statistics, digest
+    case audit, outbox, statistics, digest
 
     init(_ value: Query) {
         switch value {
@@ -27,6 +27,7 @@ enum QueryCase: CallCase {
         case .counts: self = .counts
         case .export: self = .export
         case .outbox: self = .outbox
+        case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
         }
@@ -67,6 +68,7 @@ enum QueryCase: CallCase {
         case .counts: [.counts(Sample.service)]
         case .export: pages.map { .export(.dmcheck, $0) }
         case .outbox: [.outbox(target: Sample.shard, after: UInt64.max, limit: 100)]
+        case .audit: RevertSample.queries.map { .audit($0) }
         case .statistics: [.statistics]
         case .digest: [.digest]
         }
@@ -76,7 +78,7 @@ enum QueryCase: CallCase {
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export
-    case outbox, statistics, digest
+    case audit, outbox, statistics, digest
 
     init(_ value: QueryResult) {
         switch value {
@@ -98,6 +100,7 @@ enum QueryResultCase: CallCase {
         case .counts: self = .counts
         case .export: self = .export
         case .outbox: self = .outbox
+        case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
         }
@@ -124,6 +127,7 @@ enum QueryResultCase: CallCase {
         case .counts: [.counts(ShardCounts()), .counts(Sample.counts)]
         case .export: Self.listings(Sample.exportRows).map { .export($0) }
         case .outbox: [.outbox(first: UInt64.max, events: EventCase.allSamples), .outbox(first: 0, events: [])]
+        case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
         case .digest: [.digest([]), .digest([UInt8](0...255))]
         }

@@ -2,6 +2,7 @@ import Checks
 
 enum RefusalCase: CallCase {
     case unauthenticated, notYours, leaseGone, identityTaken, inviteRequired, quarantined, throttled
+    case unknownRevert, notConfigured
     case serviceNotInCapability, unknownService, revokedService, unknownUser, unknownClient, renewalTooEarly
     case idempotencyMismatch, confirmSlots, notFinished, registeredAgain, givenBack
 
@@ -19,6 +20,8 @@ enum RefusalCase: CallCase {
         case .revokedService: self = .revokedService
         case .unknownUser: self = .unknownUser
         case .unknownClient: self = .unknownClient
+        case .unknownRevert: self = .unknownRevert
+        case .notConfigured: self = .notConfigured
         case .renewalTooEarly: self = .renewalTooEarly
         case .idempotencyMismatch: self = .idempotencyMismatch
         case .confirmSlots: self = .confirmSlots
@@ -42,6 +45,8 @@ enum RefusalCase: CallCase {
         case .revokedService: [.revokedService]
         case .unknownUser: [.unknownUser]
         case .unknownClient: [.unknownClient]
+        case .unknownRevert: [.unknownRevert]
+        case .notConfigured: [.notConfigured]
         case .renewalTooEarly: [.renewalTooEarly]
         case .idempotencyMismatch: [.idempotencyMismatch]
         case .confirmSlots: [.confirmSlots]

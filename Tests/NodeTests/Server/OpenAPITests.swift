@@ -57,6 +57,13 @@ struct OpenAPITests {
             ("GET", "/v1/clients/{id}", "7", client, ""),
             ("PUT", "/v1/clients/{id}", "7", "", #"{"screenName":"a","secret":"SECRET"}"#),
             ("GET", "/v1/clients", "", admin, ""), ("GET", "/v1/clients/{id}/activity", "7", admin, ""),
+            ("POST", "/v1/clients/{id}/revert", "7", admin, "{}"),
+            ("POST", "/v1/clients/{id}/revert", "7", admin, #"{"dryRun":true}"#),
+            ("GET", "/v1/reverts/{revert}", "0001000000000001", admin, ""),
+            ("POST", "/v1/reverts/{revert}/undo", "0001000000000001", admin, ""),
+            ("GET", "/v1/clients/{id}/reverts", "7", admin, ""),
+            ("GET", "/v1/clients/{id}/observations", "7", admin, ""),
+            ("GET", "/v1/users/{screenName}/origin", "known", admin, ""),
             ("POST", "/v1/leases", "", client, "{}"), ("GET", "/v1/leases", "", client, ""),
             (
                 "POST", "/v1/leases/{lease}/results", lease, client,

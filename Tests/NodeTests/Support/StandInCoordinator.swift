@@ -98,6 +98,12 @@ final class StandInCoordinator: RequestPerforming {
             receipt.accepted = rows.count
             return .success(.reported(receipt))
         case .client(_, let id): return .success(.client(StandInRecords.client(id, "someone")))
+        case .revert, .undoRevert, .showRevert: return .success(.revert(StandInRecords.revert))
+        case .reverts: return .success(.reverts(Listing(items: [StandInRecords.revert], next: nil)))
+        case .countWork: return .success(.workCounts(WorkCounts()))
+        case .observations:
+            return .success(.observations(Listing(items: StandInRecords.origin.observations, next: nil)))
+        case .origin: return .success(.origin(StandInRecords.origin))
         case .clients: return .success(.clients(Listing(items: StandInRecords.clients, next: [1, 2, 3])))
         case .activity, .userEvents: return .success(.events(Listing(items: [StandInRecords.event], next: nil)))
         case .addUsers(_, let users, let mark, _):
@@ -158,6 +164,9 @@ extension Request {
         case .malformedReport(let caller), .lease(let caller, _), .leases(let caller), .showLease(let caller, _),
             .renew(let caller, _), .report(let caller, _, _, _, _), .giveBack(let caller, _), .unknownLease(let caller):
             (caller, .client)
+        case .revert(let caller, _), .undoRevert(let caller, _), .showRevert(let caller, _), .reverts(let caller, _, _),
+            .countWork(let caller, _), .observations(let caller, _, _), .origin(let caller, _, _, _):
+            (caller, .operator)
         case .client(let caller, _), .unregister(let caller, _): (caller, .either)
         case .clients(let caller, _), .activity(let caller, _, _, _, _), .quarantine(let caller, _, _),
             .reinstate(let caller, _), .reset(let caller, _), .addUsers(let caller, _, _, _), .users(let caller, _, _),

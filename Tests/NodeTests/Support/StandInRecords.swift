@@ -41,6 +41,21 @@ enum StandInRecords {
             }, possiblyRenamed: true)
     }
 
+    static let revert = RevertRecord(
+        order: RevertOrder(
+            id: RevertID(home: leases[0].id.shard, random: 1), work: ClientWork(client: clients[0].id, to: now),
+            startedAt: now), counts: WorkCounts(), shards: 4, shardsDone: 1)
+
+    static let origin = VerdictOrigin(
+        verdict: VerdictRecord(
+            service: .dmcheck, verdict: .dm, conditional: false, validFrom: now, validTo: nil, clients: [clients[0].id],
+            leases: [leases[0].id]),
+        observations: [
+            ObservationItem(
+                service: .dmcheck, client: clients[0].id, lease: leases[0].id, at: now, status: .current,
+                result: ReportedResult(screenName: users[0].screenName, verdict: .dm, note: "seen"))
+        ])
+
     static let event = EventRecord(
         at: now, kind: "reported", service: .dmcheck, client: clients.first?.id, lease: leases.first?.id,
         details: [.init(name: "verdict", value: .text("dm")), .init(name: "attempt", value: .number(1))])

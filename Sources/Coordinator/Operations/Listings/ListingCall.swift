@@ -5,6 +5,8 @@ import HashRing
 struct ListingCall: Operation {
     enum Kind: Sendable {
         case clients
+        case reverts(ClientID)
+        case observations(ClientWork)
         case users(UserFilter)
         case export(ServiceName)
         case activity(ClientID, from: Timestamp?, to: Timestamp?)
@@ -17,6 +19,8 @@ struct ListingCall: Operation {
     private var cursor: ListingCursor?
     private var queries = 0
     private var clients: [ClientRecord] = []
+    private var reverts: [RevertRecord] = []
+    private var observations: [ObservationItem] = []
     private var users: [UserListItem] = []
     private var rows: [ExportRow] = []
     private var records: [EventRecord] = []
@@ -32,9 +36,15 @@ struct ListingCall: Operation {
     mutating func advance(_ event: Event, in node: inout NodeState) -> Progress {
         switch event {
         case .begin: return begin(in: &node)
-        case .drained: askNext(in: &node)
+        case .drained, .answer(_, .success(.client)): askNext(in: &node)
         case .answer(_, .success(.clients(let part))):
             clients += part.items
+            return step(part.next, in: &node)
+        case .answer(_, .success(.audit(.reverts(let part)))):
+            reverts += part.items
+            return step(part.next, in: &node)
+        case .answer(_, .success(.audit(.observations(let part)))):
+            observations += part.items
             return step(part.next, in: &node)
         case .answer(_, .success(.users(let part))):
             users += part.items
@@ -62,8 +72,8 @@ struct ListingCall: Operation {
     /// The one shard that is listed; `nil`: all.
     private func onlyShard(in node: NodeState) -> ShardID? {
         switch kind {
-        case .clients, .users, .export: nil
-        case .activity(let client, _, _): node.home(of: client)
+        case .clients, .users, .export, .observations: nil
+        case .activity(let client, _, _), .reverts(let client): node.home(of: client)
         case .events(let name): node.shard(of: name)
         }
     }
@@ -71,6 +81,8 @@ struct ListingCall: Operation {
     private var cursorKind: ListingCursor.Kind {
         switch kind {
         case .clients: .clients
+        case .reverts: .reverts
+        case .observations: .observations
         case .users: .users
         case .export: .export
         case .activity: .activity
@@ -92,13 +104,18 @@ struct ListingCall: Operation {
         }
         if case .activity(let client, _, _) = kind {
             node.drain(toward: node.home(of: client))
+        } else if case .observations(let work) = kind, page.cursor == nil {
+            // Only the home shard knows whether there is such a client.
+            node.ask(.client(work.client), of: node.home(of: work.client), step: 0)
         } else {
             askNext(in: &node)
         }
         return .running
     }
 
-    private var count: Int { clients.count + users.count + rows.count + records.count }
+    private var count: Int {
+        clients.count + users.count + rows.count + records.count + reverts.count + observations.count
+    }
 
     private mutating func askNext(in node: inout NodeState) {
         guard let cursor else { return }
@@ -107,6 +124,8 @@ struct ListingCall: Operation {
         let query: Query =
             switch kind {
             case .clients: .clients(part)
+            case .reverts(let client): .audit(.reverts(client, part))
+            case .observations(let work): .audit(.observations(work, part))
             case .users(let filter): .users(filter, part)
             case .export(let service): .export(service, part)
             case .activity(let client, let from, let to): .activity(client, from: from, to: to, part)
@@ -134,6 +153,8 @@ struct ListingCall: Operation {
         let response: Response =
             switch kind {
             case .clients: .clients(Listing(items: clients, next: next))
+            case .reverts: .reverts(Listing(items: reverts, next: next))
+            case .observations: .observations(Listing(items: observations, next: next))
             case .users: .users(Listing(items: users, next: next))
             case .export: .export(Listing(items: rows, next: next))
             case .activity, .events: .events(Listing(items: records, next: next))

@@ -2,7 +2,10 @@ import HashRing
 
 /// The position of a listing across shards. Callers treat it as opaque. It includes a version and the kind of listing.
 struct ListingCursor: Hashable, Sendable {
-    enum Kind: UInt8, Sendable { case clients = 1, users, export, activity, events }
+    enum Kind: UInt8, Sendable {
+        case clients = 1, users, export, activity, events
+        case reverts = 80, observations
+    }
 
     var shard: ShardID
     /// The shard's own cursor; `nil`: from its beginning.

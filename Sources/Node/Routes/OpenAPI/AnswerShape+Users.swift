@@ -7,7 +7,7 @@ extension AnswerShape {
         .sometimes("reason", .words(TaskFailure.allCases.map(\.name))),
     ]
 
-    private static let verdictWords = AnswerSchema.words(Verdict.allCases.map(\.name))
+    static let verdictWords = AnswerSchema.words(Verdict.allCases.map(\.name))
 
     static let listedUser = AnswerShape(
         "ListedUser", [.always("screenName", .text), .sometimes("accountID", .text)] + taskFields)

@@ -1,0 +1,165 @@
+import ShardStore
+
+/// A pass over a client's leases in one shard.
+private struct RevertJob {
+    /// The revert or undo to carry out. `nil` if the work is only distrusted: it still counts, and is checked again.
+    var order: RevertOrder?
+    var work: ClientWork
+    /// The number of the last lease that was visited.
+    var cursor: Int64 = 0
+    var counts = WorkCounts()
+    var isDone = false
+}
+
+extension RevertJob: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        order.pack(into: &writer)
+        work.pack(into: &writer)
+        writer.signed(cursor)
+        counts.pack(into: &writer)
+        writer.flag(isDone)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(
+            order: try RevertOrder?(from: &reader), work: try ClientWork(from: &reader), cursor: reader.signed(),
+            counts: try WorkCounts(from: &reader), isDone: reader.flag())
+    }
+}
+
+/// A shard's durable jobs on the work of clients. They run in the order of their arrival, one step per log entry, so
+/// any leader can continue them.
+///
+/// Finished jobs stay. They make a repeated order harmless, and they say whose work is distrusted.
+final class RevertJobs {
+    /// `turn` orders the unfinished jobs. `revert` is 0 for distrusted work.
+    static let tables = """
+        CREATE TABLE revert_jobs(
+            client INTEGER NOT NULL, revert INTEGER NOT NULL, turn INTEGER, job BLOB NOT NULL,
+            PRIMARY KEY(client, revert)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX revert_jobs_turn ON revert_jobs(turn) WHERE turn IS NOT NULL;
+        CREATE INDEX leases_client ON leases(client);
+        """
+
+    private(set) var hasWork: Bool
+    private let store: TaskStore
+    private let insert: Statement
+    private let update: Statement
+    private let select: Statement
+    private let oldest: Statement
+
+    init(_ store: TaskStore) throws {
+        let connection = store.context.connection
+        self.store = store
+        insert = try connection.prepare(
+            """
+            INSERT OR REPLACE INTO revert_jobs
+            VALUES(?1, ?2, (SELECT coalesce(max(turn), 0) + 1 FROM revert_jobs WHERE turn IS NOT NULL), ?3)
+            """)
+        update = try connection.prepare(
+            "UPDATE revert_jobs SET job = ?3, turn = iif(?4, NULL, turn) WHERE client = ?1 AND revert = ?2")
+        select = try connection.prepare("SELECT job FROM revert_jobs WHERE client = ?1 AND revert = ?2")
+        oldest = try connection.prepare("SELECT job FROM revert_jobs WHERE turn IS NOT NULL ORDER BY turn LIMIT 1")
+        hasWork = try !oldest.records(of: RevertJob.self).isEmpty
+    }
+
+    /// Starts a revert, or replaces it by its undo. A repeated order is answered with the progress.
+    func start(_ order: RevertOrder) throws {
+        guard let known = try find(order.work.client, order.id) else {
+            // What the client reports from now on counts, whatever the order's end is.
+            var work = order.work
+            let end = Timestamp(milliseconds: store.now.milliseconds + 1)
+            work.to = min(work.to ?? end, end)
+            return try add(RevertJob(order: order, work: work))
+        }
+        guard known.order != order else { return try report(known) }
+        try add(RevertJob(order: order, work: known.work, counts: known.counts))
+    }
+
+    /// Starts to queue the users again whose verdict rests only on distrusted work.
+    func distrust(_ work: ClientWork) throws {
+        var work = work
+        if let earlier = try find(work.client, nil)?.work.from { work.from = work.from.map { min($0, earlier) } }
+        try add(RevertJob(order: nil, work: work))
+    }
+
+    /// One bounded step of the oldest job.
+    func step() throws {
+        guard hasWork, var job = try oldest.records(of: RevertJob.self).first else { return }
+        let reader = WorkReader(store: store, work: job.work)
+        let next = try reader.visitLeases(after: job.cursor) { lease in
+            switch job.order {
+            case let order? where order.undoneAt == nil: job.counts.add(try revert(lease, order.id, reader))
+            case let order?: try restore(lease, order.id, reader)
+            case nil: try requeueUnconfirmed(lease, reader)
+            }
+        }
+        if let next { job.cursor = next } else { job.isDone = true }
+        update.bind(4, job.isDone ? 1 : 0)
+        try write(job, with: update)
+        try report(job)
+        if job.isDone { hasWork = try !oldest.records(of: RevertJob.self).isEmpty }
+    }
+
+    /// Every order that has reached this shard.
+    func orders() throws -> [RevertOrder] {
+        try store.context.connection.prepare("SELECT job FROM revert_jobs ORDER BY client, revert")
+            .records(of: RevertJob.self).compactMap(\.order)
+    }
+
+    // MARK: One lease
+
+    private func revert(_ lease: Lease, _ id: RevertID, _ reader: WorkReader) throws -> WorkCounts {
+        let users = try reader.users(of: lease)
+        let mark = RevertMark(
+            period: RevertPeriod(revert: id, since: store.now), work: reader.work,
+            positions: users.compactMap { $0.observation == nil ? nil : $0.position })
+        try Redecision.apply(mark, to: lease, users: users, in: store)
+        return reader.counts(of: users)
+    }
+
+    private func restore(_ lease: Lease, _ id: RevertID, _ reader: WorkReader) throws {
+        for var mark in try store.revertMarks.all(of: lease) where mark.period.revert == id && mark.period.until == nil
+        {
+            mark.period.until = store.now
+            try Redecision.apply(mark, to: lease, users: reader.users(of: lease), in: store)
+        }
+    }
+
+    private func requeueUnconfirmed(_ lease: Lease, _ reader: WorkReader) throws {
+        let marking = Marking(service: store.service(of: lease.first), lane: store.lane(of: lease.first))
+        guard lease.reported, store.refusal(for: marking) == nil else { return }
+        for user in try reader.users(of: lease) where user.observation != nil && user.current.rests(on: lease.id) {
+            let isUnconfirmed = try user.current.sources.allSatisfy { source in
+                try source.client == lease.client || find(source.client, nil)?.work.includes(source) == true
+            }
+            if isUnconfirmed { _ = try store.recheck(user.user, marking, lease.first.queue) }
+        }
+    }
+
+    // MARK: The table
+
+    private func report(_ job: RevertJob) throws {
+        guard let order = job.order else { return }
+        try store.channels.emit(.revert(.progress(order, job.counts, isDone: job.isDone)), to: order.id.home)
+    }
+
+    private func add(_ job: RevertJob) throws {
+        try write(job, with: insert)
+        hasWork = true
+    }
+
+    private func write(_ job: RevertJob, with statement: Statement) throws {
+        statement.bind(1, Int64(bitPattern: job.work.client.rawValue))
+        statement.bind(2, job.order?.id.rawValue ?? 0)
+        statement.bind(3, record: job)
+        try statement.run()
+    }
+
+    private func find(_ client: ClientID, _ revert: RevertID?) throws -> RevertJob? {
+        select.bind(1, Int64(bitPattern: client.rawValue))
+        select.bind(2, revert?.rawValue ?? 0)
+        return try select.records(of: RevertJob.self).first
+    }
+}

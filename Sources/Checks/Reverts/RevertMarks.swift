@@ -1,0 +1,87 @@
+import ShardStore
+
+/// The time during which a revert keeps an observation from counting.
+struct RevertPeriod {
+    var revert: RevertID
+    var since: Timestamp
+    /// When the undo reached the observation.
+    var until: Timestamp?
+}
+
+/// The part of one lease's work that one revert took back.
+struct RevertMark {
+    var period: RevertPeriod
+    /// Selects the lease's account mismatches.
+    var work: ClientWork
+    /// A bit for each position of the lease whose observation is reverted. A time would not do: a live lease can report
+    /// again within the millisecond of the revert.
+    private var positions: [UInt8]
+
+    init(period: RevertPeriod, work: ClientWork, positions: [Int]) {
+        self.period = period
+        self.work = work
+        self.positions = [UInt8](repeating: 0, count: (positions.max() ?? 0) / 8 + 1)
+        for position in positions { self.positions[position / 8] |= 1 << (position % 8) }
+    }
+
+    func covers(_ position: Int) -> Bool {
+        position / 8 < positions.count && positions[position / 8] & 1 << (position % 8) != 0
+    }
+}
+
+extension RevertMark: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        period.revert.pack(into: &writer)
+        writer.time(period.since)
+        writer.optionalTime(period.until)
+        work.pack(into: &writer)
+        writer.blob(positions)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        period = RevertPeriod(revert: try RevertID(from: &reader), since: reader.time(), until: reader.optionalTime())
+        work = try ClientWork(from: &reader)
+        positions = reader.blob()
+    }
+}
+
+/// The marks of a shard: one row per lease and revert. The observations themselves are never changed (I7).
+final class RevertMarks {
+    static let table = """
+        CREATE TABLE revert_marks(
+            lease INTEGER NOT NULL, revert INTEGER NOT NULL, mark BLOB NOT NULL, PRIMARY KEY(lease, revert)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    /// Whether nothing was ever reverted in this shard.
+    private(set) var isEmpty: Bool
+    /// Increases with every write, for caches.
+    private(set) var version = 0
+    private let upsert: Statement
+    private let select: Statement
+
+    init(_ connection: Connection) throws {
+        upsert = try connection.prepare("INSERT OR REPLACE INTO revert_marks VALUES(?1, ?2, ?3)")
+        select = try connection.prepare("SELECT mark FROM revert_marks WHERE lease = ?1 ORDER BY revert")
+        isEmpty = try connection.number("SELECT EXISTS(SELECT 1 FROM revert_marks)") == 0
+    }
+
+    func save(_ mark: RevertMark, of lease: Lease) throws {
+        upsert.bind(1, lease.number)
+        upsert.bind(2, mark.period.revert.rawValue)
+        upsert.bind(3, record: mark)
+        try upsert.run()
+        isEmpty = false
+        version += 1
+    }
+
+    func all(of lease: Lease) throws -> [RevertMark] {
+        guard !isEmpty else { return [] }
+        select.bind(1, lease.number)
+        return try select.records(of: RevertMark.self)
+    }
+
+    func isReverted(_ mismatch: AccountMismatch, of lease: Lease) throws -> Bool {
+        try all(of: lease).contains { $0.period.until == nil && $0.work.includes(mismatch.at) }
+    }
+}

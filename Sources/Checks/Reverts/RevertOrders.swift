@@ -1,0 +1,163 @@
+import HashRing
+import ShardStore
+
+/// A revert as the client's home shard stores it.
+private struct StoredRevert {
+    /// One shard's last word.
+    struct Part {
+        var counts = WorkCounts()
+        var isDone = false
+    }
+
+    var order: RevertOrder
+    /// The client's accepted results when the revert began.
+    var results: Int
+    /// By the shard's index.
+    var parts: [Part]
+
+    var record: RevertRecord {
+        RevertRecord(
+            order: order, counts: parts.reduce(into: WorkCounts()) { $0.add($1.counts) }, shards: parts.count,
+            shardsDone: parts.count(where: \.isDone))
+    }
+}
+
+extension StoredRevert: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        order.pack(into: &writer)
+        writer.count(results)
+        for part in parts {
+            part.counts.pack(into: &writer)
+            writer.flag(part.isDone)
+        }
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(order: try RevertOrder(from: &reader), results: reader.count(), parts: [])
+        while !reader.atEnd { parts.append(Part(counts: try WorkCounts(from: &reader), isDone: reader.flag())) }
+    }
+}
+
+/// The reverts of the clients whose home is this shard. It sends each order to all shards and sums up their progress.
+final class RevertOrders {
+    static let tables = """
+        CREATE TABLE reverts(
+            number INTEGER PRIMARY KEY, id INTEGER NOT NULL UNIQUE, client INTEGER NOT NULL, revert BLOB NOT NULL
+        ) STRICT;
+        CREATE INDEX reverts_client ON reverts(client);
+        """
+
+    private let context: ShardContext
+    private let channels: Channels
+    private let activity: ActivityTable
+    private let upsert: Statement
+    private let byID: Statement
+    private let byClient: Statement
+
+    init(_ context: ShardContext, channels: Channels, activity: ActivityTable) throws {
+        self.context = context
+        self.channels = channels
+        self.activity = activity
+        upsert = try context.connection.prepare(
+            "INSERT INTO reverts(id, client, revert) VALUES(?1, ?2, ?3) ON CONFLICT(id) DO UPDATE SET revert = ?3")
+        byID = try context.connection.prepare("SELECT revert FROM reverts WHERE id = ?1")
+        byClient = try context.connection.prepare("SELECT revert FROM reverts WHERE client = ?1 ORDER BY number")
+    }
+
+    /// Starts a revert. A repeated call names the same revert, unless that is undone or has missed newer results.
+    func start(_ work: ClientWork, of client: HomeClient) throws -> Outcome {
+        guard context.hasVersion3 else { return .refused(.notConfigured) }
+        let results = client.counters.verdicts.reduce(0, +)
+        if let same = try all(of: work.client).last(where: { $0.order.work == work }), same.order.undoneAt == nil {
+            let isPast = work.to.map { $0 <= same.order.startedAt } ?? false
+            if isPast || same.results == results || !same.record.isDone { return .revert(same.record) }
+        }
+        let id = RevertID(home: context.shard, random: context.choice)
+        let order = RevertOrder(id: id, work: work, startedAt: context.now)
+        var revert = StoredRevert(order: order, results: results, parts: context.shards.map { _ in .init() })
+        try send(&revert)
+        try log("revert", order)
+        return .revert(revert.record)
+    }
+
+    func undo(_ id: RevertID) throws -> Outcome {
+        guard var revert = try find(id) else { return .refused(.unknownRevert) }
+        if revert.order.undoneAt == nil {
+            revert.order.undoneAt = context.now
+            try send(&revert)
+            try log("unrevert", revert.order)
+        }
+        return .revert(revert.record)
+    }
+
+    func noteProgress(_ order: RevertOrder, _ counts: WorkCounts, isDone: Bool, of shard: ShardID) throws {
+        guard var revert = try find(order.id), shard.index < revert.parts.count else { return }
+        let wasDone = revert.record.isDone
+        // The end of the revert says nothing about its undo.
+        revert.parts[shard.index] = StoredRevert.Part(counts: counts, isDone: isDone && order == revert.order)
+        try save(revert)
+        let record = revert.record
+        guard record.isDone, !wasDone else { return }
+        try log(
+            order.undoneAt == nil ? "revertDone" : "unrevertDone", order,
+            [
+                .init(name: "observations", value: .number(record.counts.observations)),
+                .init(name: "users", value: .number(record.counts.users)),
+            ])
+    }
+
+    func record(_ id: RevertID) throws -> RevertRecord? { try find(id)?.record }
+
+    func list(of client: ClientID, _ page: Page) throws -> Listing<RevertRecord> {
+        try Listing(all: all(of: client).map(\.record), page)
+    }
+
+    /// After a restore, which can lose events: adopts the orders that only other shards' copies know, and repeats all.
+    func reconcile(with orders: [RevertOrder]) throws {
+        for order in orders where order.id.home == context.shard {
+            let known = try find(order.id)
+            guard known == nil || order.undoneAt != nil && known?.order.undoneAt == nil else { continue }
+            try save(StoredRevert(order: order, results: 0, parts: context.shards.map { _ in .init() }))
+        }
+        let all = try context.connection.prepare("SELECT revert FROM reverts ORDER BY number")
+        for var revert in try all.records(of: StoredRevert.self) { try send(&revert) }
+    }
+
+    private func send(_ revert: inout StoredRevert) throws {
+        for index in revert.parts.indices { revert.parts[index].isDone = false }
+        try save(revert)
+        for shard in context.shards { try channels.emit(.revert(.order(revert.order)), to: shard) }
+    }
+
+    private func log(_ kind: String, _ order: RevertOrder, _ details: [EventRecord.Detail] = []) throws {
+        try activity.add(
+            kind, of: order.work.client, at: context.now,
+            details: [.init(name: "revert", value: .text(order.id.description))] + details)
+    }
+
+    private func save(_ revert: StoredRevert) throws {
+        upsert.bind(1, revert.order.id.rawValue)
+        upsert.bind(2, Int64(bitPattern: revert.order.work.client.rawValue))
+        upsert.bind(3, record: revert)
+        try upsert.run()
+    }
+
+    private func find(_ id: RevertID) throws -> StoredRevert? {
+        byID.bind(1, id.rawValue)
+        return try byID.records(of: StoredRevert.self).first
+    }
+
+    private func all(of client: ClientID) throws -> [StoredRevert] {
+        byClient.bind(1, Int64(bitPattern: client.rawValue))
+        return try byClient.records(of: StoredRevert.self)
+    }
+}
+
+extension ClientStore {
+    /// Has every shard queue the users again whose verdict rests only on what this client has said since `since`, or
+    /// also on the work of other clients that was distrusted in this way. The verdicts stay until new ones are made.
+    func requeueUnconfirmed(of client: ClientID, since: Timestamp) throws {
+        let work = ClientWork(client: client, from: since)
+        for shard in context.shards { try channels.emit(.revert(.distrust(work)), to: shard) }
+    }
+}
