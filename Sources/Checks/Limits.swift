@@ -43,6 +43,28 @@ package enum Limits {
     /// wrong.
     package static let agreeingMismatches = 2
 
+    /// Partners that are remembered for one client, and sent in one event.
+    package static let partnersPerClient = 32
+    /// A client's latest leases that are weighed one by one. Older ones are summed.
+    static let periodsPerClient = 32
+    /// Clients that must have outvoted a client in a crowd before it is quarantined. A wrong known answer counts as one.
+    static let accusers = 6
+    /// A crowd is this many clients among a shard's ``recentLeases``.
+    static let crowd = 12
+    static let recentLeases = 64
+    /// In a crowd, the clients over which the confirmations of one full bucket are spread.
+    static let confirmersPerLease = 6
+    /// How long a spot check may wait for others to share a lease with, in seconds.
+    static let spotCheckSeconds = 10
+    /// New users that a grant moves so that a spot check need not wait.
+    static let cheapMoves = 32
+    /// The largest share of known answers in a lease, in millionths.
+    static let knownShare = 250_000
+    /// Known answers that a grant may pass over because they were shown before.
+    static let knownSkipped = 64
+    /// Clients whose reliability is in the metrics.
+    static let leastReliableClients = 20
+
     /// How long ended leases and keys are remembered, in seconds: the interface promises 24 hours.
     package static let memorySeconds = 86400
 

@@ -46,6 +46,16 @@ struct Bucket {
     /// The number of waiting positions that the live lease has not reported yet.
     var open: Int { outcomes.reduce(0) { $0 + (PositionOutcome(byte: $1).isOpen ? 1 : 0) } }
 
+    /// Whether no lease has left a trace on its waiting users.
+    var isFresh: Bool { attempts + unproven + returned == 0 && !observed }
+
+    /// Takes over the age and the attempts of the bucket that its users come from.
+    mutating func inheritAttempts(of source: Bucket) {
+        (attempts, unproven, returned, rounds) = (source.attempts, source.unproven, source.returned, source.rounds)
+        epoch = source.epoch
+        if returned > 0 { formed = source.formed }
+    }
+
     /// The position of a task, or `nil` if it is not in this bucket.
     func position(of key: TaskKey) -> Int? {
         key >= first && key < end ? Int(key.rawValue - first.rawValue) : nil

@@ -29,7 +29,10 @@ final class BucketsTable {
         containing = try connection.prepare(
             "SELECT \(Self.columns) FROM buckets WHERE first <= ?1 ORDER BY first DESC LIMIT 1")
         open = try connection.prepare(
-            "SELECT epoch, first, waiting, count, unproven, apart FROM buckets WHERE state = 1 ORDER BY epoch, first")
+            """
+            SELECT epoch, first, waiting, count, unproven, apart, attempts + unproven + returned + (flags & 2) = 0
+            FROM buckets WHERE state = 1 ORDER BY epoch, first
+            """)
     }
 
     func add(_ bucket: Bucket) throws {
@@ -100,7 +103,8 @@ final class BucketsTable {
                     first.queue,
                     ReadyBuckets.Entry(
                         epoch: open.int(0), first: first, count: Int(open.int(3)), waiting: Int(open.int(2)),
-                        unproven: Int(open.int(4)), apart: open.optionalInt(5).map(Timestamp.init(milliseconds:)))
+                        unproven: Int(open.int(4)), apart: open.optionalInt(5).map(Timestamp.init(milliseconds:)),
+                        isFresh: open.int(6) == 1)
                 ))
         }
         return entries

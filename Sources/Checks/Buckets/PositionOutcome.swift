@@ -6,6 +6,7 @@
 /// - A verdict's raw value plus 0x10: a conditional verdict; waits for another client.
 /// - 0x17: an account mismatch; waits for another client.
 /// - 0x18: a mismatch that is outdated because the account id was corrected.
+/// - 0x1E: a known answer. It is no task of the list, and counts as deleted once it is reported or its lease ends.
 /// - 0x1F: reopened by a revert while the bucket is leased; waits for the next lease.
 /// - 0x20: moved. 0x21: deleted.
 /// - 0x22 plus the raw value of a ``TaskFailure``: failed.
@@ -18,6 +19,7 @@ struct PositionOutcome: Equatable {
 
     static let waiting = PositionOutcome(byte: 0)
     static let reopened = PositionOutcome(byte: reopenedCode | reportedBit)
+    static let known = PositionOutcome(byte: 0x1E)
     static let moved = PositionOutcome(byte: 0x20)
     static let deleted = PositionOutcome(byte: 0x21)
 

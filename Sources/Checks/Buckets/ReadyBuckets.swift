@@ -8,6 +8,7 @@ struct ReadyBuckets {
         var waiting: Int
         var unproven: Int
         var apart: Timestamp?
+        var isFresh: Bool
     }
 
     private(set) var entries: [Entry] = []
@@ -38,7 +39,7 @@ struct ReadyBuckets {
     mutating func put(_ bucket: Bucket) {
         let entry = Entry(
             epoch: bucket.epoch.milliseconds, first: bucket.first, count: bucket.count, waiting: bucket.waiting,
-            unproven: bucket.unproven, apart: bucket.apart)
+            unproven: bucket.unproven, apart: bucket.apart, isFresh: bucket.isFresh)
         put(entry)
     }
 

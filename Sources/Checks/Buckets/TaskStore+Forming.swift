@@ -56,7 +56,7 @@ extension TaskStore {
 
     /// The tasks of the next bucket, from the first waiting task to the `size`-th.
     private func waitingTasks(_ id: Int, size: Int, for client: ClientID?) throws -> [Task] {
-        let largest = platform(of: queues[id].service) == .bluesky ? Limits.handlesPerBucket : Limits.bucketPositions
+        let largest = largestBucket(of: queues[id].service)
         let limit = min(max(1, size), largest, queues[id].waiting)
         let looks = client != nil && !exclusions.isEmpty
         var range: [Task] = []

@@ -70,6 +70,8 @@ package enum Command: Hashable, Sendable {
     /// Adds users and optionally marks them. Existing users are not duplicated. An account id that differs from the
     /// stored one is reported by row, or replaces it if `replacingAccounts` is set.
     case addUsers([UserReference], mark: Marking?, replacingAccounts: Bool = false)
+    /// Adds known answers, or corrects them.
+    case addKnown([KnownAnswer], ServiceName)
     case mark([ScreenName], Marking)
     /// A durable job: marks every user that the service has not marked yet.
     case markUnmarked(Marking)
@@ -114,6 +116,8 @@ package struct Registration: Hashable, Sendable {
     package var capability: Capability?
     /// The registry has admitted an invite for this client (or enrollment is open).
     package var invited: Bool
+    /// The valid invite that came with the registration.
+    package var invite: InviteID?
 
     package init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
         self.screenName = screenName
@@ -207,10 +211,12 @@ package struct GrantOrder: Hashable, Sendable {
     package var notAfter: Timestamp
     /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
     package var isProven: Bool
+    /// The ``Source/network`` that the client asks from.
+    package var network: Source
 
     package init(
         lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
-        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool
+        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool, network: Source = .local
     ) {
         self.lease = lease
         self.client = client
@@ -222,6 +228,7 @@ package struct GrantOrder: Hashable, Sendable {
         self.slot = slot
         self.notAfter = notAfter
         self.isProven = isProven
+        self.network = network
     }
 }
 
@@ -250,6 +257,10 @@ package enum OutboxEvent: Hashable, Sendable {
     /// several clients.
     case resultsAccepted(
         client: ClientID, counts: [VerdictCount], conclusive: Int, agreeing: Int, judged: Int, at: Timestamp)
+    /// Results of the client were compared with other clients' or with known answers.
+    case compared(client: ClientID, Evidence)
+    /// From the client's home shard to all shards.
+    case trustChanged(client: ClientID, TrustStatus)
     /// Rows for users that are not in the bucket.
     case faults(client: ClientID, fault: ClientFault, count: Int, lease: LeaseID, at: Timestamp)
 }

@@ -1,22 +1,29 @@
-/// Layout: id, screen name, state, reason, three timestamps, capability, statistics.
+/// Layout: id, screen name, state, reason, three timestamps, capability, statistics. A flag in the state announces
+/// the reliability, which older programs cannot read.
 extension ClientRecord: PackedRecord {
+    private static let hasReliability: UInt8 = 0x80
+
     func pack(into writer: inout PackedWriter) {
         writer.varint(id.rawValue)
         writer.text(screenName)
-        writer.byte(state.code)
+        writer.byte(state.code | (reliability == nil ? 0 : Self.hasReliability))
         writer.optionalText(reason)
         writer.time(firstRegisteredAt)
         writer.time(lastRegisteredAt)
         writer.time(lastAccessAt)
         capability.pack(into: &writer)
         statistics.pack(into: &writer)
+        reliability?.pack(into: &writer)
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        let (id, screenName, code) = (reader.client(), reader.text(), reader.byte())
+        guard let state = ClientState(code: code & ~Self.hasReliability) else { throw .malformed("state \(code)") }
         self.init(
-            id: reader.client(), screenName: reader.text(), state: try reader.code(), reason: reader.optionalText(),
+            id: id, screenName: screenName, state: state, reason: reader.optionalText(),
             firstRegisteredAt: reader.time(), lastRegisteredAt: reader.time(), lastAccessAt: reader.time(),
             capability: try Capability(from: &reader), statistics: try ClientStatistics(from: &reader))
+        if code & Self.hasReliability != 0 { reliability = try Reliability(from: &reader) }
     }
 }
 

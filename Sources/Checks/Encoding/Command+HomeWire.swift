@@ -124,6 +124,7 @@ extension Registration {
             $0.screenName = screenName
             $0.secret = WireBytes(secret.bytes)
             $0.invited = invited
+            if let invite { $0.invite = invite.rawValue }
             guard let capability else { return }
             $0.capability = .with {
                 $0.usersPerWindow = UInt32(clamping: capability.usersPerWindow)
@@ -146,6 +147,7 @@ extension Registration {
         self.init(
             screenName: wire.screenName, secret: try WireField.secret(wire.secret),
             capability: wire.hasCapability ? capability : nil, invited: wire.invited)
+        invite = wire.hasInvite ? InviteID(rawValue: wire.invite) : nil
     }
 }
 

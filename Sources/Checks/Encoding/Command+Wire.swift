@@ -30,6 +30,12 @@ extension Command {
                     $0.users = WireBytes(PackedRows.pack(users: users))
                     if let mark { $0.mark = mark.wire }
                 })
+        case .addKnown(let answers, let service):
+            .addKnown(
+                .with {
+                    $0.answers = answers.packed
+                    $0.service = service.text
+                })
         case .mark(let names, let marking): .mark(.names(names, marking))
         case .markUnmarked(let marking): .markUnmarked(marking.wire)
         case .recheck(let names, let marking): .recheck(.names(names, marking))
@@ -74,6 +80,8 @@ extension Command {
                 try PackedRows.unpackUsers([UInt8](message.users)),
                 mark: message.hasMark ? try Marking(wire: message.mark) : nil,
                 replacingAccounts: message.replacingAccounts)
+        case .addKnown(let message):
+            self = .addKnown(try [KnownAnswer](packed: message.answers), try WireField.service(message.service))
         case .mark(let message):
             self = .mark(try PackedRows.unpackNames([UInt8](message.names)), try Marking(wire: message.mark))
         case .markUnmarked(let message): self = .markUnmarked(try Marking(wire: message))

@@ -33,6 +33,14 @@ extension OutboxEvent {
             writer.count(agreeing)
             writer.count(judged)
             writer.time(at)
+        case .compared(let client, let evidence):
+            writer.byte(70)
+            client.pack(into: &writer)
+            evidence.pack(into: &writer)
+        case .trustChanged(let client, let status):
+            writer.byte(71)
+            client.pack(into: &writer)
+            status.pack(into: &writer)
         case .faults(let client, let fault, let count, let lease, let at):
             writer.byte(4)
             writer.varint(client.rawValue)
@@ -81,6 +89,14 @@ extension OutboxEvent {
             guard let fault = ClientFault(rawValue: reader.byte()) else { return nil }
             guard let count = try? reader.tally(), let lease = reader.lease() else { return nil }
             self = .faults(client: client, fault: fault, count: count, lease: lease, at: reader.time())
+        case 70:
+            let client = reader.client()
+            guard let evidence = try? Evidence(from: &reader) else { return nil }
+            self = .compared(client: client, evidence)
+        case 71:
+            let client = reader.client()
+            guard let status = try? TrustStatus(from: &reader) else { return nil }
+            self = .trustChanged(client: client, status)
         case 80:
             guard let event = try? RevertEvent(from: &reader) else { return nil }
             self = .revert(event)

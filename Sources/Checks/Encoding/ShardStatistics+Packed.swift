@@ -32,8 +32,10 @@ extension ShardStatistics: PackedRecord {
         clients.pack(into: &writer)
         writer.count(leasesLive)
         for total in [leasesGranted, resultsAccepted] { writer.varint(total) }
-        // Empty at state version 1, whose programs cannot read it.
-        if !history.isEmpty { history.pack(into: &writer) }
+        // Left out while empty, because older programs cannot read them.
+        let hasTrust = trust != TrustTotals()
+        if !history.isEmpty || hasTrust { history.pack(into: &writer) }
+        if hasTrust { trust.pack(into: &writer) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -46,6 +48,7 @@ extension ShardStatistics: PackedRecord {
         leasesGranted = UInt64(try reader.tally())
         resultsAccepted = UInt64(try reader.tally())
         if !reader.atEnd { history = try ResultHistory(from: &reader) }
+        if !reader.atEnd { trust = try TrustTotals(from: &reader) }
     }
 }
 

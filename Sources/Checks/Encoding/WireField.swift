@@ -152,6 +152,7 @@ extension GrantOrder {
             $0.slot = slot.rawValue
             $0.notAfter = notAfter.milliseconds
             $0.isProven = isProven
+            $0.network = network.rawValue
         }
     }
 
@@ -161,6 +162,6 @@ extension GrantOrder {
             secret: try WireField.secret(wire.secret), service: try WireField.service(wire.service),
             lane: try WireField.lane(wire.lane), allowance: Int(wire.allowance), home: try WireField.shard(wire.home),
             slot: SlotID(rawValue: wire.slot), notAfter: Timestamp(milliseconds: wire.notAfter),
-            isProven: wire.isProven)
+            isProven: wire.isProven, network: Source(rawValue: wire.network))
     }
 }

@@ -2,7 +2,7 @@
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .revert: break
+        case .trustChanged, .revert: break
         case .leaseDead(_, let slot, let lease, _): try leaseDied(slot, lease)
         case .leaseEnded(_, let slot, let lease, let ending, let users, _):
             try leaseEnded(slot, lease, ending, users: users)
@@ -14,8 +14,28 @@ extension ClientStore {
                 client.counters.judged += judged
                 client.lastAccessAt = max(client.lastAccessAt, at)
             }
+        case .compared(let id, let evidence): try weigh(evidence, about: id)
         case .faults(let id, let fault, let count, let lease, _):
             _ = try countFault(id, fault, count: count, lease: lease)
+        }
+    }
+
+    /// Counts the evidence, and acts on what follows from it.
+    private func weigh(_ evidence: Evidence, about id: ClientID) throws {
+        try update(id) { client in
+            client.counters.agreeing += evidence.total.agreed
+            client.counters.judged += evidence.total.compared
+        }
+        switch try reputations.add(evidence, about: id) {
+        case nil: break
+        case .trusted: try activity.add("trusted", of: id, at: context.now, service: evidence.service)
+        case .trustLost(let since):
+            try activity.add("trustLost", of: id, at: context.now, service: evidence.service)
+            try requeueUnconfirmed(of: id, since: since)
+        case .unreliable(let since):
+            // The client sees the reason, so it has no figures.
+            _ = try quarantine(id, reason: "the agreement of its results for \(evidence.service) is too low")
+            try requeueUnconfirmed(of: id, since: since)
         }
     }
 

@@ -15,7 +15,7 @@ extension ClientStore {
             return try clients.find(id).map { .registration(generation: $0.generation) } ?? .refused(.unknownClient)
         case .client(let id):
             guard let client = try clients.find(id) else { return .refused(.unknownClient) }
-            return .client(client.record(at: context.now))
+            return .client(try record(of: client))
         case .clients(let page): return .clients(try list(page))
         case .activity(let id, let from, let to, let page):
             guard try clients.find(id) != nil else { return .refused(.unknownClient) }
@@ -37,6 +37,12 @@ extension ClientStore {
         }
     }
 
+    private func record(of client: HomeClient) throws -> ClientRecord {
+        var record = client.record(at: context.now)
+        record.reliability = try reputations.reliability(of: client.id)
+        return record
+    }
+
     private func list(_ page: Page) throws -> Listing<ClientRecord> {
         var after: UInt64?
         if let position = page.after {
@@ -45,11 +51,11 @@ extension ClientStore {
         }
         let found = try clients.list(after: after, limit: page.limit)
         guard found.count == page.limit, let last = found.last else {
-            return Listing(items: found.map { $0.record(at: context.now) }, next: nil)
+            return Listing(items: try found.map(record), next: nil)
         }
         var writer = PackedWriter()
         writer.varint(last.id.rawValue)
-        return Listing(items: found.map { $0.record(at: context.now) }, next: writer.bytes)
+        return Listing(items: try found.map(record), next: writer.bytes)
     }
 
     /// The work that a new leader resumes: undecided slots and unfinished unregistrations.

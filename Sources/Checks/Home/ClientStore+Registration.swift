@@ -8,6 +8,7 @@ extension ClientStore {
                 id: id, screenName: registration.screenName, secret: registration.secret, capability: capability,
                 at: context.now)
             try clients.save(client)
+            if let invite = registration.invite { try reputations.setInvite(invite, of: id) }
             try activity.add("registered", of: id, at: context.now)
             return .registered(client.record(at: context.now), created: true)
         }
@@ -70,6 +71,7 @@ extension ClientStore {
             client.reason = reason
             client.throttledUntil = nil
         }
+        try reputations.quarantine(id)
         try activity.add(
             "quarantined", of: id, at: context.now, details: [.init(name: "reason", value: .text(reason))])
         return .done
@@ -83,6 +85,7 @@ extension ClientStore {
             client.throttledUntil = nil
             client.conduct = HomeClient.Conduct()
         }
+        try reputations.reinstate(id)
         try activity.add("reinstated", of: id, at: context.now)
         return .done
     }

@@ -11,6 +11,7 @@ final class ClientStore {
     let activity: ActivityTable
     let reverts: RevertOrders
     let sources: SourcesTable
+    let reputations: Reputations
     var lanes: LaneTurn
     private var saved = State()
 
@@ -33,6 +34,7 @@ final class ClientStore {
         activity = try ActivityTable(context)
         reverts = try RevertOrders(context, channels: channels, activity: activity)
         sources = try SourcesTable(context.connection)
+        reputations = try Reputations(context, channels: channels)
         lanes = LaneTurn()
         if let bytes = try context.load("home") {
             var reader = PackedReader(bytes)
@@ -64,7 +66,8 @@ final class ClientStore {
         case .quarantine(let id, let reason): try quarantine(id, reason: reason)
         case .reinstate(let id): try reinstate(id)
         case .keepSources(let records): try keep(records)
-        case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .addUsers, .mark, .markUnmarked, .recheck,
+        case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .addUsers, .addKnown, .mark,
+            .markUnmarked, .recheck,
             .recheckOlder, .deleteUser, .grant, .fence, .cancel, .report, .renew, .giveBack, .lapse, .release:
             nil
         }

@@ -3,12 +3,9 @@ extension TaskStore {
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
         let service = service(of: lease.first)
         let settings = settings(service)
-        // A mismatch alone does not exclude a client that stops half-way: it may continue the bucket later.
-        let observed = bucket.outcomes.contains { byte in
-            let outcome = PositionOutcome(byte: byte)
-            return outcome.reported && !outcome.isOutdated && !outcome.isReopened
-                && (how == .done || !outcome.isMismatched)
-        }
+        for position in bucket.outcomes.indices where bucket[position] == .known { bucket[position] = .deleted }
+        var observed = isObserved(bucket, how)
+        if observed { bucket.observed = true }
         let left = bucket.waiting
         queues.count(service) {
             $0.leased -= left
@@ -16,6 +13,10 @@ extension TaskStore {
         }
         countAttempt(of: lease, how, left: left, &bucket)
         try raiseMarked(&bucket)
+        if settings.trust == .sampled, let sampled = context.service(service) {
+            try HeldUsers(store: self, service: sampled, lane: lane(of: bucket.first)).collect(from: &bucket)
+            observed = isObserved(bucket, how)
+        }
         if bucket.attempts >= settings.maxAttempts {
             fail(&bucket, .attempts)
         } else if bucket.apart == nil, bucket.waiting > 0, isToSetApart(bucket, settings) {
@@ -24,7 +25,6 @@ extension TaskStore {
         }
         for position in bucket.outcomes.indices where bucket[position].reported { bucket[position].endLease() }
         if observed {
-            bucket.observed = true
             try exclusions.add(lease.client, bucket.first, bucket.count, until: Exclusions.forEver)
         }
         switch how {
@@ -54,6 +54,16 @@ extension TaskStore {
             .leaseEnded(
                 client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.users, at: now),
             to: lease.home)
+    }
+
+    /// Whether the ending lease reported on a user that still waits in the bucket. A mismatch alone does not count for a
+    /// client that stops half-way: it may continue the bucket later.
+    private func isObserved(_ bucket: Bucket, _ how: Lease.State) -> Bool {
+        bucket.outcomes.contains { byte in
+            let outcome = PositionOutcome(byte: byte)
+            return outcome.reported && !outcome.isOutdated && !outcome.isReopened
+                && (how == .done || !outcome.isMismatched)
+        }
     }
 
     /// Updates the bucket's attempt counters for an ended lease.
@@ -106,12 +116,12 @@ extension TaskStore {
         }
     }
 
-    /// Fails all waiting positions. They stay failed until they are rechecked.
-    private func fail(_ bucket: inout Bucket, _ failure: TaskFailure) {
-        let waiting = bucket.waiting
-        guard waiting > 0 else { return }
-        for position in bucket.outcomes.indices where bucket[position].isWaiting {
+    /// Fails all waiting positions, or those in `positions`. They stay failed until they are rechecked.
+    func fail(_ bucket: inout Bucket, _ failure: TaskFailure, positions: Range<Int>? = nil) {
+        var waiting = 0
+        for position in positions ?? bucket.outcomes.indices where bucket[position].isWaiting {
             bucket[position] = .failed(bucket[position].isMismatched ? .accountMismatch : failure)
+            waiting += 1
         }
         queues.count(service(of: bucket.first)) {
             $0.bucketed -= waiting
@@ -124,32 +134,39 @@ extension TaskStore {
     /// Adds a bucket to the index of grantable buckets, or updates its entry.
     func offer(_ bucket: Bucket) {
         if bucket.apart == nil {
-            ready[bucket.queue, default: ReadyBuckets()].put(bucket)
+            ready[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
         } else {
-            apart[bucket.queue, default: ReadyBuckets()].put(bucket)
+            apart[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
         }
     }
 
     /// Removes a bucket from the index of grantable buckets.
     func withdraw(_ bucket: Bucket) {
-        if bucket.apart == nil { ready[bucket.queue]?.remove(bucket) } else { apart[bucket.queue]?.remove(bucket) }
+        let queue = queues.index(of: bucket.queue)
+        if bucket.apart == nil { ready[queue]?.remove(bucket) } else { apart[queue]?.remove(bucket) }
     }
 
-    /// When the next bucket that was set apart reaches `maxWaitSeconds`. O(buckets set apart).
+    /// When the next bucket that was set apart or held reaches `maxWaitSeconds`. O(buckets set apart).
     var nextGivingUp: Timestamp? {
         queues.all.compactMap { queue in
             guard let service = context.service(queue.service), service.state == .active else { return nil }
-            return apart[queue.id]?.firstApart?.adding(seconds: service.settings.maxWaitSeconds)
+            let since =
+                queue.role == .held
+                ? ready[queue.id]?.entries.first.map { Timestamp(milliseconds: $0.epoch) } : apart[queue.id]?.firstApart
+            return since?.adding(seconds: service.settings.maxWaitSeconds)
         }.min()
     }
 
-    /// Fails a bounded number of users that were set apart and got no verdict within `maxWaitSeconds`. Skips services
-    /// that are not active.
+    /// Fails a bounded number of users that were set apart or held and got no verdict within `maxWaitSeconds`. Skips
+    /// services that are not active.
     func giveUpApart() throws {
         for queue in queues.all {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             let due = now.adding(seconds: -service.settings.maxWaitSeconds)
-            let entries = (apart[queue.id]?.entries ?? []).filter { $0.apart.map { $0 <= due } ?? false }
+            let entries =
+                queue.role == .held
+                ? (ready[queue.id]?.entries ?? []).filter { $0.epoch <= due.milliseconds }
+                : (apart[queue.id]?.entries ?? []).filter { $0.apart.map { $0 <= due } ?? false }
             for entry in entries.prefix(Limits.purgeRows) {
                 guard var bucket = try buckets.bucket(at: entry.first) else { continue }
                 fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)

@@ -7,7 +7,7 @@ extension TaskStore {
         if try refusals.contains(order.lease) { return .nothingToGrant }
         guard now <= order.notAfter, context.service(order.service)?.state == .active,
             let queue = queues.find(Marking(service: order.service, lane: order.lane)),
-            var bucket = try choose(order, from: queue)
+            var bucket = try bucket(for: order, from: queue)
         else {
             try refusals.add(order.lease, .none, at: max(now, order.notAfter))
             return .nothingToGrant
@@ -18,9 +18,10 @@ extension TaskStore {
         bucket.state = .leased
         try buckets.save(bucket)
         let waiting = bucket.waiting
+        let tasks = waiting - bucket.outcomes.count { PositionOutcome(byte: $0) == .known }
         queues.count(order.service) {
-            $0.bucketed -= waiting
-            $0.leased += waiting
+            $0.bucketed -= tasks
+            $0.leased += tasks
         }
         totals.leasesGranted += 1
         context.note(.granted(order.lease, order.client, order.secret, users: waiting))
@@ -33,12 +34,18 @@ extension TaskStore {
                 deadline: now.adding(seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds)), state: .live,
                 attempt: bucket.attempts + 1, users: waiting, reported: false,
                 positions: waiting == bucket.count ? nil : positions, isProven: order.isProven))
+        if settings.trust == .sampled { try confirmations.setNetwork(order.network, of: lease, in: order.service) }
         return .granted(try record(lease, bucket: bucket))
+    }
+
+    private func bucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
+        guard let mixer = BucketMixer(order, queue: queue, in: self) else { return try choose(order, from: queue) }
+        return try mixer.bucket()
     }
 
     /// Picks a random bucket from the oldest epoch that has one for this client, or else forms a new bucket. Users that
     /// were set apart come first for proven clients and last for others.
-    private func choose(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
+    func choose(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
         if order.isProven, let bucket = try chooseApart(order, from: queue) { return bucket }
         let allowance = max(1, order.allowance)
         if let bucket = try chooseReady(order, from: queue, allowance) { return bucket }

@@ -11,7 +11,9 @@ extension TaskStore {
         if uid > 0 { return BucketUsers(try users.references(uid...uid + Int64(count) - 1)) }
         return BucketUsers(
             try tasks.tasks(from: first, count: count).map { task in
-                BucketUsers.Entry(uid: task.uid, user: try users.find(uid: task.uid)?.reference)
+                let user =
+                    try task.uid < 0 ? known.find(uid: task.uid)?.answer.user : users.find(uid: task.uid)?.reference
+                return BucketUsers.Entry(uid: task.uid, user: user)
             })
     }
 
@@ -42,7 +44,9 @@ extension TaskStore {
     }
 
     private func record(_ lease: Lease, users: [UserReference]) -> LeaseRecord {
-        LeaseRecord(
+        let isMixed = context.service(service(of: lease.first)).map(measuresClients) == true
+        let users = isMixed ? BucketMixer.shuffled(users, for: lease.id) : users
+        return LeaseRecord(
             id: lease.id, service: service(of: lease.first), grantedAt: lease.granted, deadline: lease.deadline,
             attempt: lease.attempt, reported: lease.reported, users: users)
     }

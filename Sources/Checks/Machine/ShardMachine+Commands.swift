@@ -24,6 +24,7 @@ extension ShardMachine {
             return .done
         case .addUsers(let references, let marking, let replacingAccounts):
             return try users.add(references, mark: marking, replacingAccounts: replacingAccounts)
+        case .addKnown(let answers, let service): return try users.addKnown(answers, to: service)
         case .mark(let names, let marking): return try users.mark(names, marking)
         case .markUnmarked(let marking): return try users.start(.markUnmarked, marking)
         case .recheck(let names, let marking): return try users.recheck(names, marking)
@@ -60,7 +61,8 @@ extension ShardMachine {
 
     private func take(_ event: OutboxEvent, from source: ShardID) throws {
         switch event {
-        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: try home.take(event)
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
+        case .trustChanged(let client, let status): try users.trust.set(status, of: client)
         case .revert(.order(let order)): try revertJobs.start(order)
         case .revert(.distrust(let work)): try revertJobs.distrust(work)
         case .revert(.progress(let order, let counts, let isDone)):

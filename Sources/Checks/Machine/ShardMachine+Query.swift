@@ -32,6 +32,7 @@ extension ShardMachine {
         case .statistics:
             var statistics = try users.statistics()
             statistics.clients = try home.clientCounts()
+            statistics.trust.add(try home.reputations.totals())
             return .statistics(statistics)
         case .digest: return .digest(try digest())
         case .authenticate, .mayLease, .mayRegister, .mayUnregister, .client, .clients, .activity, .slots:

@@ -20,6 +20,7 @@ enum ShardSchema {
         // Relations
 
         // Trust
+        Reputations.table, TrustStatuses.table, Confirmations.tables, KnownAnswers.tables,
 
         // Reverts
         RevertOrders.tables, RevertJobs.tables, RevertMarks.table,

@@ -2,9 +2,10 @@ extension TaskStore {
     /// The services and lanes that have work to grant, sorted.
     var readiness: [ShardSummary.Readiness] {
         var all: [ShardSummary.Readiness] = []
-        for queue in queues.all {
+        for queue in queues.all where queue.role == .main {
+            let held = queues.find(queue.marking, role: .held).flatMap { ready[$0]?.count } ?? 0
             let buckets =
-                (ready[queue.id]?.count ?? 0) + (apart[queue.id]?.count ?? 0) + (queue.waiting > 0 ? 1 : 0)
+                (ready[queue.id]?.count ?? 0) + (apart[queue.id]?.count ?? 0) + (queue.waiting > 0 ? 1 : 0) + held
             guard buckets > 0, context.service(queue.service)?.state == .active else { continue }
             all.append(ShardSummary.Readiness(service: queue.service, lane: queue.lane, buckets: buckets))
         }

@@ -5,14 +5,23 @@ struct Quorum {
     /// Each client's latest observation, oldest first.
     private(set) var votes: [Observation] = []
 
+    /// Starts from observations that made no verdict.
+    init(_ earlier: [Observation] = []) {
+        for observation in earlier { replaceVote(by: observation) }
+    }
+
     /// Counts the task's next observation. Conditional results never decide (N14).
     ///
     /// - Returns: the agreeing observations, with this one last, if they make a verdict.
     mutating func add(_ observation: Observation, redundancy: Int) -> [Observation]? {
-        votes.removeAll { $0.client == observation.client }
-        votes.append(observation)
+        replaceVote(by: observation)
         guard !observation.row.isConditional else { return nil }
         let agreeing = votes.filter { !$0.row.isConditional && $0.row.agrees(with: observation.row) }
-        return agreeing.count >= redundancy ? agreeing : nil
+        return agreeing.count >= max(redundancy, observation.row.needed) ? agreeing : nil
+    }
+
+    private mutating func replaceVote(by observation: Observation) {
+        votes.removeAll { $0.client == observation.client }
+        votes.append(observation)
     }
 }

@@ -36,8 +36,9 @@ struct ReportInProgress {
     /// The home shards of the other clients in `judged`.
     var homes: [ClientID: ShardID] = [:]
     private var earlierRows: [Int: ObservationRows.Row]?
-    /// Earlier observations of the bucket by position, loaded on demand.
-    var said: [Int: [Observation]]?
+    /// Reads the earlier observations. `nil` if there can be none.
+    var reader: VoteReader?
+    var comparison: Comparison?
 
     init(lease: Lease, bucket: Bucket, users: BucketUsers, service: ServiceName) {
         self.lease = lease

@@ -44,12 +44,19 @@ extension TaskStore {
             observationCache = ObservationCache(version: version)
         }
         if let known = observationCache.buckets[bucket] { return known }
+        let said = try readObservations(of: bucket) { _ in true }
+        observationCache.buckets[bucket] = said
+        return said
+    }
+
+    /// The same for some positions, without the cache.
+    func readObservations(of bucket: TaskKey, where isWanted: (Int) -> Bool) throws -> [Int: [Observation]] {
         var said: [Int: [Observation]] = [:]
         for record in try observations.records(of: bucket) {
             guard let lease = try leases.find(number: record.lease) else { continue }
             let marks = try revertMarks.all(of: lease)
             let start = bucket.number - lease.first.number
-            for row in record.rows {
+            for row in record.rows where isWanted(row.position) {
                 var observation = Observation(
                     client: lease.client, lease: lease.id, home: lease.home, at: record.at, row: row)
                 observation.leaseNumber = lease.number
@@ -57,42 +64,27 @@ extension TaskStore {
                 said[row.position, default: []].append(observation)
             }
         }
-        observationCache.buckets[bucket] = said
         return said
     }
 
-    /// The observations of a bucket that count, by position, oldest first.
-    func loadObservations(of bucket: TaskKey) throws -> [Int: [Observation]] {
-        let all = try allObservations(of: bucket)
-        return revertMarks.isEmpty ? all : all.mapValues { $0.filter { !$0.isReverted } }
-    }
-
-    /// The observations that count, of a task and of the tasks that it was moved from, oldest first.
-    func loadObservations(of key: TaskKey) throws -> [Observation] {
-        var said: [Observation] = []
-        var next: TaskKey? = key
-        while let key = next {
-            if let (bucket, position) = try status(of: key).bucket {
-                said.insert(contentsOf: try allObservations(of: bucket.first)[position] ?? [], at: 0)
-            }
-            next = try latest(from: tasks.task(key)?.previous, service: service(of: key))
-            if let earlier = next, try status(of: earlier).outcome != .moved { next = nil }
+    /// Whether `row` completes a verdict: enough distinct clients agree. Sets how many that are.
+    func decides(_ row: inout ObservationRows.Row, after votes: [Observation], _ report: inout ReportInProgress) -> Bool
+    {
+        let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
+        let others = votes.filter { $0.client != client }
+        if let comparison = report.comparison {
+            row.needed = comparison.needed(for: row, after: others, redundancy: redundancy)
         }
-        return said.filter { !$0.isReverted }
-    }
-
-    /// Whether `row` completes a verdict: enough distinct clients agree. Conditional results do not count (N14).
-    func agrees(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws -> Bool {
-        let key = report.bucket.first.advanced(by: row.position)
-        if report.said == nil { report.said = try loadObservations(of: report.bucket.first) }
-        let earlier =
-            report.bucket.hasEarlier ? try loadObservations(of: key) : report.said?[row.position] ?? []
-        var quorum = Quorum()
-        for observation in earlier { _ = quorum.add(observation, redundancy: report.bucket.redundancy) }
-        let lease = report.lease
-        let own = Observation(client: lease.client, lease: lease.id, home: lease.home, at: now, row: row)
-        guard quorum.add(own, redundancy: report.bucket.redundancy) != nil else { return false }
-        for vote in quorum.votes where quorum.votes.count > 1 {
+        guard !others.isEmpty else { return max(redundancy, row.needed) <= 1 && !row.isConditional }
+        var quorum = Quorum(others)
+        let own = Observation(client: client, lease: report.lease.id, home: report.lease.home, at: now, row: row)
+        let isDecided = quorum.add(own, redundancy: redundancy) != nil
+        if let comparison = report.comparison, comparison.isSampled {
+            comparison.compare(own, with: others, decides: isDecided)
+            return isDecided
+        }
+        guard isDecided else { return false }
+        for vote in quorum.votes {
             report.judged[vote.client, default: Judged()].judged += 1
             if vote.row.agrees(with: row) { report.judged[vote.client, default: Judged()].agreeing += 1 }
             report.homes[vote.client] = vote.home

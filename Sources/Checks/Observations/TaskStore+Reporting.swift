@@ -92,6 +92,8 @@ extension TaskStore {
     private func judge(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket) throws -> ReportInProgress {
         var report = ReportInProgress(
             lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service(of: lease.first))
+        report.comparison = Comparison(lease, in: self)
+        if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
         for (row, result) in rows.enumerated() { try judge(result, row: row, &report) }
         return report
     }
@@ -147,12 +149,14 @@ extension TaskStore {
     /// Accepts one row. It completes a verdict, or the position waits for another client.
     private func take(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws {
         let position = row.position
-        report.rows.append(row)
+        var row = row
+        defer { report.rows.append(row) }
         report.receipt.accepted += 1
         report.accepted[Int(row.verdict.rawValue)] += 1
-        let alone = report.bucket.redundancy <= 1 && !report.bucket.observed && !row.isConditional
-        let made = try alone || agrees(row, &report)
-        guard made else {
+        try report.comparison?.compareWithKnown(row, of: report.users.entries[position])
+        guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
+        let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
+        guard decides(&row, after: votes, &report) else {
             report.bucket[position].reported = true
             if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
             return
@@ -163,7 +167,7 @@ extension TaskStore {
         if report.bucket.hasEarlier || report.bucket.observed && !revertMarks.isEmpty {
             let key = report.bucket.first.advanced(by: position)
             if let old = try verdict(
-                from: revertMarks.isEmpty ? tasks.task(key)?.previous : key, service: report.service)
+                from: revertMarks.isEmpty ? ended : key, service: report.service)
             {
                 report.replaced[Int(old.rawValue)] += 1
             }
@@ -195,6 +199,7 @@ extension TaskStore {
                 let count = report.accepted[Int(verdict.rawValue)]
                 return count > 0 ? VerdictCount(verdict: verdict, count: count) : nil
             }
+            try report.comparison?.save()
             let own = report.judged[lease.client] ?? Judged()
             try channels.emit(
                 .resultsAccepted(

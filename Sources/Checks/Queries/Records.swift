@@ -188,6 +188,7 @@ package struct ShardStatistics: Hashable, Sendable {
     package var resultsAccepted: UInt64 = 0
     /// When those rows were accepted.
     package var history = ResultHistory()
+    package var trust = TrustTotals()
 
     /// The counts of one service.
     package struct ServiceCounts: Hashable, Sendable {

@@ -27,6 +27,7 @@ extension TaskStore {
         statistics.leasesGranted = UInt64(totals.leasesGranted)
         statistics.resultsAccepted = UInt64(totals.resultsAccepted)
         statistics.history = totals.history
+        statistics.trust.services = context.configuration.services.filter(measuresClients).map(trustTotals)
         var tasks = ShardCounts()
         var byVerdict = Verdict.zeroCounts
         for service in queues.counts.keys.sorted() {
@@ -49,6 +50,14 @@ extension TaskStore {
         }
         statistics.tasks = tasks
         return statistics
+    }
+
+    private func trustTotals(of service: Service) -> TrustTotals.OfService {
+        var totals = TrustTotals.OfService(
+            service: service.name, trustedClients: trust.trusted(for: service.name).count,
+            knownUsers: known.count(in: service.name))
+        for lane in Lane.allCases { HeldUsers(store: self, service: service, lane: lane).count(into: &totals) }
+        return totals
     }
 
     /// When the first task of a queue that is neither leased nor finished was marked.

@@ -9,10 +9,12 @@ extension TaskStore {
         for task in try chain(from: user.last).reversed() {
             let service = service(of: task.key)
             let again = !known.insert(service).inserted
-            events.append(
-                EventRecord(
-                    at: try tasks.arrival(of: task.key), kind: again ? "markedAgain" : "marked", service: service,
-                    details: [EventRecord.Detail(name: "lane", value: .text(lane(of: task.key).name))]))
+            if queues[task.key.queue].role == .main {
+                events.append(
+                    EventRecord(
+                        at: try tasks.arrival(of: task.key), kind: again ? "markedAgain" : "marked", service: service,
+                        details: [EventRecord.Detail(name: "lane", value: .text(lane(of: task.key).name))]))
+            }
             if let (bucket, position) = try status(of: task.key).bucket {
                 events += try trace(
                     task.key, in: bucket, at: position, service: service, mismatches, deciding: deciding)
@@ -33,7 +35,10 @@ extension TaskStore {
         _ key: TaskKey, in bucket: Bucket, at position: Int, service: ServiceName, _ mismatches: [AccountMismatch],
         deciding: Set<LeaseID>
     ) throws -> [EventRecord] {
-        var events = [EventRecord(at: bucket.formed, kind: "bucketed", service: service)]
+        let isHeld = queues[bucket.queue].role == .held
+        var events = [
+            EventRecord(at: bucket.formed, kind: isHeld ? "awaitsConfirmation" : "bucketed", service: service)
+        ]
         let holders = try leases.leases(covering: key).filter { $0.holds(Int(key.rawValue - $0.first.rawValue)) }
         for (number, lease) in holders.enumerated() {
             func event(_ kind: String, _ at: Timestamp, _ details: [EventRecord.Detail] = []) -> EventRecord {
@@ -79,7 +84,7 @@ extension TaskStore {
                 mismatches.count { $0.account == mismatch.account } >= Limits.agreeingMismatches
             }
             let isAtOnce = failure == .attempts || failure == .accountMismatch && isAgreed
-            let end = bucket.apart?.adding(seconds: settings(service).maxWaitSeconds)
+            let end = (isHeld ? bucket.formed : bucket.apart)?.adding(seconds: settings(service).maxWaitSeconds)
             events.append(
                 EventRecord(
                     at: isAtOnce ? last : max(last, end ?? last), kind: "failed", service: service,

@@ -107,6 +107,8 @@ struct Redecision {
     private func exclude(_ voters: Set<ClientID>, from bucket: Bucket) throws {
         let exclusions = store.exclusions
         try exclusions.lift(lease.client, from: bucket.first)
+        // With sampling, a grant looks at the voters of each user.
+        let voters = store.settings(service).trust == .sampled ? [] : voters
         var ends = voters.sorted().map { (client: $0, until: Exclusions.forEver) }
         let coolDown = store.settings(service).coolDownSeconds
         if !isUndo, coolDown > 0 { ends.append((lease.client, store.now.adding(seconds: coolDown).milliseconds)) }

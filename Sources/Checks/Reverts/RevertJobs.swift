@@ -134,7 +134,7 @@ final class RevertJobs {
             let isUnconfirmed = try user.current.sources.allSatisfy { source in
                 try source.client == lease.client || find(source.client, nil)?.work.includes(source) == true
             }
-            if isUnconfirmed { _ = try store.recheck(user.user, marking, lease.first.queue) }
+            if isUnconfirmed { _ = try store.recheck(user.user, marking, store.queues.queue(marking)) }
         }
     }
 

@@ -1,8 +1,19 @@
 /// The tasks of one service and lane, in order of arrival: `formed..<next` wait for a bucket.
 struct TaskQueue {
+    /// The raw values are stored. Only a main queue has tasks without a bucket.
+    enum Role: Int {
+        /// Marked users.
+        case main = 0
+        /// Users that wait for a confirmation; see ``HeldUsers``.
+        case held = 1
+        /// The buckets of ``BucketMixer``.
+        case mixed = 2
+    }
+
     let id: Int
     let service: ServiceName
     let lane: Lane
+    let role: Role
     /// The number of the next task.
     var next = 0
     /// Bucket formation has processed all tasks below this number.
@@ -11,6 +22,8 @@ struct TaskQueue {
     var waiting = 0
     /// When the last task arrived.
     var lastArrival = Timestamp(milliseconds: 0)
+
+    var marking: Marking { Marking(service: service, lane: lane) }
 }
 
 /// One service's tasks by state and users by verdict. Updated in the same apply as the tasks.

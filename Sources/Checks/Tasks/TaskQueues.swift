@@ -4,7 +4,7 @@ import ShardStore
 final class TaskQueues {
     /// By id, from 1: queue `id` is at `id - 1`.
     private(set) var all: [TaskQueue] = []
-    private var ids: [Marking: Int] = [:]
+    private var ids: [TaskQueue.Role: [Marking: Int]] = [:]
     private(set) var counts: [ServiceName: ServiceCounts] = [:]
     private var changedQueues: Set<Int> = []
     private var changedServices: Set<ServiceName> = []
@@ -19,9 +19,10 @@ final class TaskQueues {
         while try select.next() {
             let queue = TaskQueue(
                 id: Int(select.int(0)), service: ServiceName(stored: select.text(1)),
-                lane: select.int(2) == 1 ? .urgent : .normal)
+                lane: select.int(2) & 1 == 1 ? .urgent : .normal,
+                role: TaskQueue.Role(rawValue: Int(select.int(2) >> 1)) ?? .main)
             all.append(queue)
-            ids[Marking(service: queue.service, lane: queue.lane)] = queue.id
+            ids[queue.role, default: [:]][queue.marking] = queue.id
         }
         for position in all.indices {
             guard let bytes = try context.load("queue/\(position + 1)") else { continue }
@@ -45,18 +46,22 @@ final class TaskQueues {
     }
 
     /// The queue of a service and lane, if anything was ever marked for it.
-    func find(_ marking: Marking) -> Int? { ids[marking] }
+    func find(_ marking: Marking, role: TaskQueue.Role = .main) -> Int? { ids[role]?[marking] }
+
+    /// The queue under which the ready buckets of queue `id` are indexed. A mixed bucket that comes back competes with
+    /// the buckets of its main queue.
+    func index(of id: Int) -> Int { self[id].role == .mixed ? find(self[id].marking) ?? id : id }
 
     /// The queue of a service and lane. Creates it on first use.
-    func queue(_ marking: Marking) throws -> Int {
-        if let id = ids[marking] { return id }
+    func queue(_ marking: Marking, role: TaskQueue.Role = .main) throws -> Int {
+        if let id = find(marking, role: role) { return id }
         let id = all.count + 1
         insert.bind(1, id)
         insert.bind(2, marking.service.text)
-        insert.bind(3, Int(marking.lane.rawValue))
+        insert.bind(3, role.rawValue << 1 | Int(marking.lane.rawValue))
         try insert.run()
-        all.append(TaskQueue(id: id, service: marking.service, lane: marking.lane))
-        ids[marking] = id
+        all.append(TaskQueue(id: id, service: marking.service, lane: marking.lane, role: role))
+        ids[role, default: [:]][marking] = id
         changedQueues.insert(id)
         return id
     }

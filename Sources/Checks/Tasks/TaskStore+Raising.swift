@@ -40,6 +40,7 @@ extension TaskStore {
             bucket.state = .closed
             withdraw(bucket)
             try exclusions.bucketClosed(bucket)
+            try confirmations.bucketClosed(bucket.first)
         } else {
             offer(bucket)
         }

@@ -105,6 +105,7 @@ extension TaskStore {
     /// If the id was corrected after the lease was granted, the client compared against the old id. Its mismatch then
     /// does not count, and the user keeps waiting.
     func judgeMismatch(_ account: AccountID, _ position: Int, _ report: inout ReportInProgress) throws {
+        guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
         let uid = report.users.entries[position].uid
         let lease = report.lease
         let isCurrent = Self.isCurrent(lease, since: try mismatches.correction(of: uid)?.at)

@@ -49,6 +49,20 @@ extension TaskStore {
         return .added(tally)
     }
 
+    /// Adds known answers, or corrects them. One without an account id takes that of the user on the list.
+    func addKnown(_ answers: [KnownAnswer], to service: ServiceName) throws -> Outcome {
+        if let refusal = refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
+        guard context.hasVersion3 else { return .refused(.unknownService) }
+        var tally = UserTally()
+        for var answer in answers {
+            answer.user.accountID = try answer.user.accountID ?? users.find(answer.user.screenName)?.account
+            if try known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
+        }
+        // An account id may have changed.
+        if tally.existing > 0 { remembered = BucketCache() }
+        return .added(tally)
+    }
+
     /// Marks users for a service.
     func mark(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
         if let refusal = refusal(for: marking) { return .refused(refusal) }

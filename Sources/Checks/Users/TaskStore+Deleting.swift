@@ -2,7 +2,8 @@ extension TaskStore {
     /// Deletes a user's name, observations and verdicts. A tombstone remains, and an empty row that keeps task ranges
     /// contiguous.
     func delete(_ name: ScreenName) throws -> Outcome {
-        guard let user = try users.find(name) else { return .refused(.unknownUser) }
+        let wasKnown = try deleteKnown(name)
+        guard let user = try users.find(name) else { return wasKnown ? .done : .refused(.unknownUser) }
         let chain = try chain(from: user.last)
         var seen: Set<ServiceName> = []
         for task in chain {
@@ -20,6 +21,21 @@ extension TaskStore {
         if user.last == nil { totals.unmarked -= 1 }
         totals.deleted += 1
         return .done
+    }
+
+    /// Deletes the known answers of that name, and what clients said about them. Returns whether there were any.
+    private func deleteKnown(_ name: ScreenName) throws -> Bool {
+        var wasKnown = false
+        for service in context.configuration.services {
+            guard let uid = try known.find(name, in: service.name)?.uid else { continue }
+            for key in try known.delete(uid, in: service.name) {
+                if let task = try tasks.task(key), task.uid == uid { try erase(task) }
+            }
+            // Generation 0: the name was never counted as a user.
+            try tombstones.add(name, uid: uid, generation: 0, at: now)
+            wasKnown = true
+        }
+        return wasKnown
     }
 
     /// Takes the user out of a service's counts; `key` is its last task there.

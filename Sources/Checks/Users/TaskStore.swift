@@ -19,6 +19,9 @@ final class TaskStore {
     let revertMarks: RevertMarks
     let exclusions: Exclusions
     let jobs: JobsTable
+    let trust: TrustStatuses
+    let confirmations: Confirmations
+    let known: KnownAnswers
     /// The grantable buckets of each queue.
     var ready: [Int: ReadyBuckets] = [:]
     /// The buckets of each queue that were set apart. Their users are granted one by one.
@@ -44,13 +47,16 @@ final class TaskStore {
         revertMarks = try RevertMarks(connection)
         exclusions = try Exclusions(connection)
         jobs = try JobsTable(connection)
+        trust = try TrustStatuses(connection)
+        confirmations = try Confirmations(connection)
+        known = try KnownAnswers(context)
         totals = try UserTotals(packed: context.load("totals") ?? UserTotals().packed())
         savedTotals = totals
         for (queue, entry) in try buckets.ready() {
             if entry.apart == nil {
-                ready[queue, default: ReadyBuckets()].put(entry)
+                ready[queues.index(of: queue), default: ReadyBuckets()].put(entry)
             } else {
-                apart[queue, default: ReadyBuckets()].put(entry)
+                apart[queues.index(of: queue), default: ReadyBuckets()].put(entry)
             }
         }
     }
@@ -68,6 +74,15 @@ final class TaskStore {
 
     /// The settings of a service, or the defaults if it is unknown.
     func settings(_ service: ServiceName) -> ServiceSettings { context.service(service)?.settings ?? ServiceSettings() }
+
+    /// Whether the service uses sampling or has known answers in this shard.
+    func measuresClients(_ service: Service) -> Bool {
+        service.settings.trust == .sampled || known.count(in: service.name) > 0
+    }
+
+    func largestBucket(of service: ServiceName) -> Int {
+        platform(of: service) == .bluesky ? Limits.handlesPerBucket : Limits.bucketPositions
+    }
 
     func platform(of service: ServiceName) -> Platform { context.service(service)?.platform ?? .x }
 

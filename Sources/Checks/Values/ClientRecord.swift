@@ -54,6 +54,8 @@ package struct ClientRecord: Hashable, Sendable {
     package var lastAccessAt: Timestamp
     package var capability: Capability
     package var statistics: ClientStatistics
+    /// `nil` until the client used an invite or was compared.
+    package var reliability: Reliability?
 
     package init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,

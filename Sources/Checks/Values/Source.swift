@@ -22,6 +22,9 @@ package struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
         self.init(address)
     }
 
+    /// The /24 of an IPv4 address, or the /64. Clients of one such network do not confirm each other.
+    package var network: Source { rawValue >> 32 == 1 ? Source(rawValue: rawValue & ~0xFF) : self }
+
     /// `192.0.2.7`, or `2001:db8:0:1::/64`.
     package var description: String {
         rawValue >> 32 == 1

@@ -48,6 +48,8 @@ package enum Request: Sendable {
 
     /// At most ``Limits/usersPerRequest`` rows; a longer import comes as several.
     case addUsers(Caller, [UserReference], mark: Marking?, replacingAccounts: Bool = false)
+    /// Stores known answers, which must suit the service. Answered with ``Response/added(_:)``.
+    case addKnown(Caller, [KnownAnswer], ServiceName)
     case users(Caller, UserFilter, PageRequest)
     case user(Caller, ScreenName, asOf: Timestamp?)
     case userEvents(Caller, ScreenName, PageRequest)

@@ -30,6 +30,7 @@ extension Request {
         switch self {
         case .revert, .undoRevert, .showRevert, .reverts, .countWork, .observations, .origin:
             StateVersion.relationsAndTrust
+        case .addKnown: StateVersion.relationsAndTrust
         case .putService(_, _, let change): change.stateVersion
         default: needsBlueskyVersion ? StateVersion.bluesky : 1
         }

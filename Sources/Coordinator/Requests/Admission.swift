@@ -104,7 +104,8 @@ extension Command {
         case .renew(let lease, let client, let secret): .mayRenew(lease, client, secret)
         case .giveBack(let lease, let client, let secret): .lease(lease, client, secret)
         case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
-            .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers, .mark,
+            .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
+            .addKnown, .mark,
             .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse, .release,
             .keepSources, .revert, .undoRevert:
             nil

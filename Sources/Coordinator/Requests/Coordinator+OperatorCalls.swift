@@ -67,6 +67,8 @@ extension Coordinator {
         switch request {
         case .addUsers(let caller, let users, let mark, let replacingAccounts):
             add(id, caller, users, mark, replacingAccounts: replacingAccounts)
+        case .addKnown(let caller, let answers, let service):
+            fanOut(id, caller, answers.count, service, .addKnown(answers, service))
         case .mark(let caller, let names, let marking):
             fanOut(id, caller, names.count, marking.service, .mark(names, marking))
         case .recheck(let caller, let names, let marking):

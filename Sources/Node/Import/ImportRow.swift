@@ -12,6 +12,10 @@ package struct InvalidRow: Equatable, Sendable {
     package enum Reason: String, CaseIterable, Sendable {
         case invalidScreenName
         case invalidAccountID
+        /// A known answer that is `unknown`, or not a verdict of the service.
+        case invalidVerdict
+        /// A known user of another platform than the service's.
+        case unsuitable
         /// The id has lost its last digits: `1.13403E+18`, as spreadsheets write long numbers.
         case roundedAccountID
         case malformedRow

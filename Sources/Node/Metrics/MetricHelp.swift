@@ -7,6 +7,8 @@ enum MetricHelp {
         "dmcheck_alarms_total": "Alarms raised; the log says which.",
         "dmcheck_certificate_expiry_timestamp_seconds":
             "When the certificate ends that is shown to clients or peers.",
+        "dmcheck_client_reliability": "The agreement of each of the least reliable clients.",
+        "dmcheck_client_results_compared": "The comparisons behind dmcheck_client_reliability.",
         "dmcheck_clients": "Clients of the cluster by state.",
         "dmcheck_clock_offset_seconds": "How far this node's clock is ahead of its peers' median.",
         "dmcheck_coordinator_inputs_total": "What the coordinator was told: requests, messages, ended writes.",
@@ -14,6 +16,7 @@ enum MetricHelp {
         "dmcheck_data_size_bytes": "The size of the disk of the data folder.",
         "dmcheck_http_answers_total": "Answers by route and class of status.",
         "dmcheck_http_request_seconds": "From a request's head to its answer, by route.",
+        "dmcheck_known_users": "Users with a known answer.",
         "dmcheck_leases_live": "Leases of the cluster that have not ended.",
         "dmcheck_log_bytes_total": "Bytes of entries written to the log.",
         "dmcheck_log_entries_total": "Entries written to the log.",
@@ -35,6 +38,8 @@ enum MetricHelp {
         "dmcheck_peer_join_requests_total": "Newcomers that asked to join here.",
         "dmcheck_peer_links": "Links to other nodes that are open.",
         "dmcheck_peer_refused_total": "What came over a link and could not be read.",
+        "dmcheck_results_agreed": "Compared results that agreed.",
+        "dmcheck_results_compared": "Results that were compared with other clients or known answers.",
         "dmcheck_shards_led": "Shards that this node leads.",
         "dmcheck_shards_moving": "Shards that are not where the ring wants them, by what they are at.",
         "dmcheck_shards_without_leader": "Shards that nobody leads, as this node sees it.",
@@ -43,7 +48,10 @@ enum MetricHelp {
         "dmcheck_store_rows_total": "Rows that this process has written, changed and deleted.",
         "dmcheck_store_statements_total": "Statements that this process has run.",
         "dmcheck_tasks": "Tasks of the cluster by state, and users that are not marked.",
+        "dmcheck_trusted_clients": "Clients of which only a share of the results is checked.",
         "dmcheck_underreplicated_shards": "Shards of which a voter does not answer, or is missing.",
         "dmcheck_users": "Users of the cluster.",
+        "dmcheck_users_awaiting_second": "Users that wait for a second client.",
+        "dmcheck_users_awaiting_third": "Users on which clients disagree.",
     ]
 }

@@ -84,6 +84,16 @@ package final class PrometheusRegistry: MetricsFactory {
         }
     }
 
+    /// Replaces all series of a gauge whose dimension values come and go. The caller limits their number.
+    func replaceGauges(_ label: String, by dimension: String, _ values: [(String, Double)]) {
+        let fresh = PrometheusRegistry()
+        for (name, value) in values {
+            Gauge(label: label, dimensions: [(dimension, name)], factory: fresh).record(value)
+        }
+        let family = fresh.state.withLock { $0.families[label] }
+        state.withLock { $0.families[label] = family }
+    }
+
     /// Everything, in the text format 0.0.4, sorted by name and labels.
     package func exposition() -> [UInt8] {
         let (families, dropped) = state.withLock { ($0.families, $0.dropped) }

@@ -5,6 +5,7 @@ import Synchronization
 
 /// Gauges for the cluster's totals and counters for this node's storage, updated at each scrape.
 struct StateGauges: Sendable {
+    private let registry: PrometheusRegistry
     private let users: Gauge
     private let leases: Gauge
     private let oldest: Gauge
@@ -13,6 +14,7 @@ struct StateGauges: Sendable {
     private let store: [(counter: MirroredCounter, total: any KeyPath<StoreFigures, Int64> & Sendable)]
 
     init(registry: PrometheusRegistry) {
+        self.registry = registry
         users = Gauge(label: "dmcheck_users", factory: registry)
         leases = Gauge(label: "dmcheck_leases_live", factory: registry)
         oldest = Gauge(label: "dmcheck_oldest_waiting_seconds", factory: registry)
@@ -45,6 +47,25 @@ struct StateGauges: Sendable {
             client.gauge.record(statistics.totals.clients.first { $0.state == client.state }?.count ?? 0)
         }
         for figure in store { figure.counter.rise(to: figures[keyPath: figure.total]) }
+        show(statistics.totals.trust)
+    }
+
+    private func show(_ trust: TrustTotals) {
+        func byService(_ label: String, _ value: (TrustTotals.OfService) -> Int) {
+            registry.replaceGauges(label, by: "service", trust.services.map { ($0.service.text, Double(value($0))) })
+        }
+        func byClient(_ label: String, _ value: (Agreement) -> Double) {
+            registry.replaceGauges(
+                label, by: "client", trust.leastReliable.map { ("\($0.client)", value($0.agreement)) })
+        }
+        byService("dmcheck_trusted_clients", \.trustedClients)
+        byService("dmcheck_known_users", \.knownUsers)
+        byService("dmcheck_users_awaiting_second", \.awaitingSecond)
+        byService("dmcheck_users_awaiting_third", \.awaitingThird)
+        byClient("dmcheck_client_reliability", \.share)
+        byClient("dmcheck_client_results_compared") { Double($0.compared) }
+        Gauge(label: "dmcheck_results_compared", factory: registry).record(trust.agreement.compared)
+        Gauge(label: "dmcheck_results_agreed", factory: registry).record(trust.agreement.agreed)
     }
 
     /// A counter that mirrors an external total. It never decreases, because concurrent scrapes can report out of

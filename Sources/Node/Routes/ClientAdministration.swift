@@ -59,6 +59,6 @@ extension Endpoints {
         var response = try await perform(request)
         if case .done = response { response = try await perform(.client(call.caller, call.client())) }
         guard case .client(let record) = response else { throw UnexpectedResponse(response: response) }
-        return .json { $0.members(of: record) }
+        return .json { $0.members(of: record, isOwn: false) }
     }
 }

@@ -21,7 +21,8 @@ extension Endpoints {
                 guard case .client(let record) = try await perform(.client(call.caller, call.client())) else {
                     throw Problem.notFound("No such client.")
                 }
-                return .json { $0.members(of: record) }
+                let isOwn = if case .client = call.caller { true } else { false }
+                return .json { $0.members(of: record, isOwn: isOwn) }
             },
             Route(
                 .get, "/v1/clients/{id}/services", "The services that a client may take leases of",
@@ -74,7 +75,7 @@ extension Endpoints {
         guard case .registered(let record, let created) = response else {
             throw UnexpectedResponse(response: response)
         }
-        return .json(created ? 201 : 200) { $0.members(of: record) }
+        return .json(created ? 201 : 200) { $0.members(of: record, isOwn: true) }
     }
 
     /// Reads this node's copy of the registry, which may be a moment behind. Settings are for operators and left out.

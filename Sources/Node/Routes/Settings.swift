@@ -46,6 +46,7 @@ extension Endpoints {
                 let link = environment.inviteLinks.link(
                     invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
                 return .json(201) {
+                    $0.field("id", InviteID(digest: Digests.sha256(Array(invite.utf8))).description)
                     $0.field("invite", invite)
                     $0.field("link", link)
                     $0.field("expiresAt", time: expiresAt)

@@ -152,14 +152,18 @@ struct ImportTally {
             $0.field("existing", counts.existing)
             $0.field("marked", counts.marked)
             $0.field("unsuitableCount", counts.unsuitable)
-            $0.field("invalidCount", invalidCount)
-            $0.array("invalid") {
-                for row in invalid {
-                    $0.object {
-                        $0.field("line", row.line)
-                        $0.field("value", row.value)
-                        $0.field("reason", row.reason.rawValue)
-                    }
+            writeInvalidRows(to: &$0)
+        }
+    }
+
+    func writeInvalidRows(to json: inout JSONWriter) {
+        json.field("invalidCount", invalidCount)
+        json.array("invalid") {
+            for row in invalid {
+                $0.object {
+                    $0.field("line", row.line)
+                    $0.field("value", row.value)
+                    $0.field("reason", row.reason.rawValue)
                 }
             }
         }

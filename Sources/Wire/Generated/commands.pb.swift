@@ -224,6 +224,14 @@ package nonisolated struct WireEntry: Sendable {
     set {command = .addUsers(newValue)}
   }
 
+  package var addKnown: WireAddKnown {
+    get {
+      if case .addKnown(let v)? = command {return v}
+      return WireAddKnown()
+    }
+    set {command = .addKnown(newValue)}
+  }
+
   package var mark: WireMark {
     get {
       if case .mark(let v)? = command {return v}
@@ -355,6 +363,7 @@ package nonisolated struct WireEntry: Sendable {
     /// Packed.
     case keepSources(Data)
     case addUsers(WireAddUsers)
+    case addKnown(WireAddKnown)
     case mark(WireMark)
     case markUnmarked(WireMarking)
     case recheck(WireMark)
@@ -525,11 +534,21 @@ package nonisolated struct WireRegister: Sendable {
 
   package var invited: Bool = false
 
+  package var invite: UInt32 {
+    get {_invite ?? 0}
+    set {_invite = newValue}
+  }
+  /// Returns true if `invite` has been explicitly set.
+  package var hasInvite: Bool {self._invite != nil}
+  /// Clears the value of `invite`. Subsequent reads from it will return its default value.
+  package mutating func clearInvite() {self._invite = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _capability: WireCapability? = nil
+  fileprivate var _invite: UInt32? = nil
 }
 
 package nonisolated struct WireReserve: Sendable {
@@ -762,6 +781,21 @@ package nonisolated struct WireAddUsers: Sendable {
   fileprivate var _mark: WireMarking? = nil
 }
 
+package nonisolated struct WireAddKnown: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Packed.
+  package var answers: Data = Data()
+
+  package var service: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct WireMark: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -846,6 +880,8 @@ package nonisolated struct WireGrant: Sendable {
 
   /// The client has finished a bucket before.
   package var isProven: Bool = false
+
+  package var network: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -935,7 +971,7 @@ fileprivate nonisolated let _protobuf_package = "dmcheck"
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Entry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}stamp\0\u{3}draw_high\0\u{3}draw_low\0\u{2}\u{6}configure\0\u{1}digest\0\u{3}job_step\0\u{1}purge\0\u{1}inbox\0\u{3}outbox_delivered\0\u{2}\u{5}register\0\u{1}reserve\0\u{1}ask\0\u{1}granted\0\u{1}exhausted\0\u{1}fault\0\u{1}touch\0\u{3}begin_unregister\0\u{3}slot_cancelled\0\u{3}finish_unregister\0\u{1}quarantine\0\u{1}reinstate\0\u{3}keep_sources\0\u{4}\u{8}add_users\0\u{1}mark\0\u{3}mark_unmarked\0\u{1}recheck\0\u{3}recheck_older\0\u{3}delete_user\0\u{1}grant\0\u{1}fence\0\u{1}cancel\0\u{1}report\0\u{1}renew\0\u{3}give_back\0\u{1}lapse\0\u{1}release\0\u{2}\u{1b}revert\0\u{3}undo_revert\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}stamp\0\u{3}draw_high\0\u{3}draw_low\0\u{2}\u{6}configure\0\u{1}digest\0\u{3}job_step\0\u{1}purge\0\u{1}inbox\0\u{3}outbox_delivered\0\u{2}\u{5}register\0\u{1}reserve\0\u{1}ask\0\u{1}granted\0\u{1}exhausted\0\u{1}fault\0\u{1}touch\0\u{3}begin_unregister\0\u{3}slot_cancelled\0\u{3}finish_unregister\0\u{1}quarantine\0\u{1}reinstate\0\u{3}keep_sources\0\u{4}\u{8}add_users\0\u{1}mark\0\u{3}mark_unmarked\0\u{1}recheck\0\u{3}recheck_older\0\u{3}delete_user\0\u{1}grant\0\u{1}fence\0\u{1}cancel\0\u{1}report\0\u{1}renew\0\u{3}give_back\0\u{1}lapse\0\u{1}release\0\u{4}\u{11}add_known\0\u{2}\u{a}revert\0\u{3}undo_revert\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1371,6 +1407,19 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
           self.command = .release(v)
         }
       }()
+      case 70: try {
+        var v: WireAddKnown?
+        var hadOneofValue = false
+        if let current = self.command {
+          hadOneofValue = true
+          if case .addKnown(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.command = .addKnown(v)
+        }
+      }()
       case 80: try {
         var v: Data?
         try decoder.decodeSingularBytesField(value: &v)
@@ -1541,6 +1590,10 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     case .release?: try {
       guard case .release(let v)? = self.command else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
+    }()
+    case .addKnown?: try {
+      guard case .addKnown(let v)? = self.command else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
     }()
     case .revert?: try {
       guard case .revert(let v)? = self.command else { preconditionFailure() }
@@ -1830,7 +1883,7 @@ nonisolated extension WireCapability: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireRegister: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Register"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}client\0\u{3}screen_name\0\u{1}secret\0\u{1}capability\0\u{1}invited\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}client\0\u{3}screen_name\0\u{1}secret\0\u{1}capability\0\u{1}invited\0\u{2}A\u{1}invite\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1843,6 +1896,7 @@ nonisolated extension WireRegister: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 3: try { try decoder.decodeSingularBytesField(value: &self.secret) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._capability) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.invited) }()
+      case 70: try { try decoder.decodeSingularFixed32Field(value: &self._invite) }()
       default: break
       }
     }
@@ -1868,6 +1922,9 @@ nonisolated extension WireRegister: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.invited != false {
       try visitor.visitSingularBoolField(value: self.invited, fieldNumber: 5)
     }
+    try { if let v = self._invite {
+      try visitor.visitSingularFixed32Field(value: v, fieldNumber: 70)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1877,6 +1934,7 @@ nonisolated extension WireRegister: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.secret != rhs.secret {return false}
     if lhs._capability != rhs._capability {return false}
     if lhs.invited != rhs.invited {return false}
+    if lhs._invite != rhs._invite {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2385,6 +2443,41 @@ nonisolated extension WireAddUsers: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 }
 
+nonisolated extension WireAddKnown: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AddKnown"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}answers\0\u{1}service\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.answers) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.answers.isEmpty {
+      try visitor.visitSingularBytesField(value: self.answers, fieldNumber: 1)
+    }
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: WireAddKnown, rhs: WireAddKnown) -> Bool {
+    if lhs.answers != rhs.answers {return false}
+    if lhs.service != rhs.service {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireMark: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Mark"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}mark\0")
@@ -2495,7 +2588,7 @@ nonisolated extension WireDeleteUser: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireGrant: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Grant"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lease\0\u{1}client\0\u{1}secret\0\u{1}service\0\u{1}lane\0\u{1}allowance\0\u{1}home\0\u{1}slot\0\u{3}not_after\0\u{3}is_proven\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lease\0\u{1}client\0\u{1}secret\0\u{1}service\0\u{1}lane\0\u{1}allowance\0\u{1}home\0\u{1}slot\0\u{3}not_after\0\u{3}is_proven\0\u{2}<network\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2513,6 +2606,7 @@ nonisolated extension WireGrant: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.slot) }()
       case 9: try { try decoder.decodeSingularSInt64Field(value: &self.notAfter) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.isProven) }()
+      case 70: try { try decoder.decodeSingularUInt64Field(value: &self.network) }()
       default: break
       }
     }
@@ -2549,6 +2643,9 @@ nonisolated extension WireGrant: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.isProven != false {
       try visitor.visitSingularBoolField(value: self.isProven, fieldNumber: 10)
     }
+    if self.network != 0 {
+      try visitor.visitSingularUInt64Field(value: self.network, fieldNumber: 70)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2563,6 +2660,7 @@ nonisolated extension WireGrant: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.slot != rhs.slot {return false}
     if lhs.notAfter != rhs.notAfter {return false}
     if lhs.isProven != rhs.isProven {return false}
+    if lhs.network != rhs.network {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -17,6 +17,9 @@ struct RegistrationCall: Operation {
         switch event {
         case .begin:
             registration.invited = node.registry.settings.enrollment == .open
+            if let invite, node.registry.invites.contains(where: { $0.digest == invite }) {
+                registration.invite = InviteID(digest: invite)
+            }
             node.admit(.register(client, registration), to: node.home(of: client), step: 0)
             return .running
         case .outcome(_, .success(.registered(let record, let created))):
@@ -33,6 +36,7 @@ struct RegistrationCall: Operation {
             return .running
         case .registry(_, .success(.done)):
             registration.invited = true
+            registration.invite = invite.map(InviteID.init(digest:))
             node.propose(.register(client, registration), to: node.home(of: client), step: 2)
             return .running
         case .outcome(_, .success(.refused(.notFinished))):

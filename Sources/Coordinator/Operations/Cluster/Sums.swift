@@ -44,5 +44,6 @@ extension ShardStatistics {
         leasesGranted += other.leasesGranted
         resultsAccepted += other.resultsAccepted
         history.add(other.history)
+        trust.add(other.trust)
     }
 }

@@ -40,7 +40,7 @@ extension LeaseRequest {
             lease: ask.lease, client: client, secret: secret, service: order.service, lane: ask.lane,
             allowance: ask.allowance, home: node.home(of: client), slot: ask.slot,
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
-            isProven: reserved?.isProven ?? false)
+            isProven: reserved?.isProven ?? false, network: order.source.network)
         node.propose(.grant(order), to: ask.lease.shard, step: Step.slot + position)
     }
 

@@ -7,6 +7,7 @@ import HashRing
 struct RowFanOut: Operation {
     enum Kind: Sendable {
         case add([UserReference], Marking?, replacingAccounts: Bool)
+        case addKnown([KnownAnswer], ServiceName)
         case mark([ScreenName], Marking)
         case recheck([ScreenName], Marking)
     }
@@ -60,6 +61,7 @@ struct RowFanOut: Operation {
     private var names: [ScreenName] {
         switch kind {
         case .add(let users, _, _): users.map(\.screenName)
+        case .addKnown(let answers, _): answers.map(\.user.screenName)
         case .mark(let names, _), .recheck(let names, _): names
         }
     }
@@ -89,6 +91,7 @@ struct RowFanOut: Operation {
         switch kind {
         case .add(let users, let marking, let replacingAccounts):
             .addUsers(rows.map { users[$0] }, mark: marking, replacingAccounts: replacingAccounts)
+        case .addKnown(let answers, let service): .addKnown(rows.map { answers[$0] }, service)
         case .mark(let names, let marking): .mark(rows.map { names[$0] }, marking)
         case .recheck(let names, let marking): .recheck(rows.map { names[$0] }, marking)
         }
@@ -120,7 +123,7 @@ struct RowFanOut: Operation {
 
     private mutating func finish(in node: inout NodeState) -> Progress {
         switch kind {
-        case .add:
+        case .add, .addKnown:
             added.accountMismatches.sort()
             node.reply(request, .added(added))
         case .mark(let names, _):

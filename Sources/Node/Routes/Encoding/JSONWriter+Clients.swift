@@ -2,10 +2,11 @@ import Checks
 
 extension JSONWriter {
     mutating func write(_ client: ClientRecord) {
-        object { $0.members(of: client) }
+        object { $0.members(of: client, isOwn: false) }
     }
 
-    mutating func members(of client: ClientRecord) {
+    /// A client's own record omits its agreement, which would tell it when it was checked.
+    mutating func members(of client: ClientRecord, isOwn: Bool) {
         field("id", client.id.description)
         field("screenName", client.screenName)
         field("state", client.state.rawValue)
@@ -19,7 +20,12 @@ extension JSONWriter {
             $0.field("maxBuckets", ifPresent: client.capability.maxBuckets)
             if let services = client.capability.services { $0.strings("services", services.lazy.map(\.text)) }
         }
-        object("statistics") { $0.members(of: client.statistics) }
+        object("statistics") {
+            $0.members(of: client.statistics)
+            let agreement = Agreement(compared: client.statistics.judged, agreed: client.statistics.agreeing)
+            if !isOwn { $0.field("agreementRate", agreement.share) }
+        }
+        if !isOwn, let reliability = client.reliability { members(of: reliability) }
     }
 
     private mutating func members(of statistics: ClientStatistics) {
@@ -36,9 +42,6 @@ extension JSONWriter {
             $0.field("malformed", statistics.malformed)
         }
         field("usersInWindow", statistics.usersInWindow)
-        // The rate is 1 until a result has been compared.
-        let rate = statistics.judged == 0 ? 1 : Double(statistics.agreeing) / Double(statistics.judged)
-        field("agreementRate", rate)
     }
 
     mutating func write(_ name: StaticString, _ counts: [VerdictCount]) {

@@ -2,12 +2,15 @@ import Checks
 
 extension AnswerShape {
     static let client = AnswerShape(
-        "Client", note: "reason: why it is throttled or quarantined",
+        "Client",
+        note:
+            "reason: why it is throttled or quarantined; invite, reliability, statistics.agreementRate: for operators",
         [
             .always("id", .text), .always("screenName", .text),
             .always("state", .words(ClientState.allCases.map(\.rawValue))), .sometimes("reason", .text),
             .always("firstRegisteredAt", .time), .always("lastRegisteredAt", .time), .always("lastAccessAt", .time),
             .always("capability", .shape(capability)), .always("statistics", .shape(clientStatistics)),
+            .sometimes("invite", .text), .sometimes("reliability", .shape(reliability)),
         ])
 
     static let offeredService = AnswerShape(
@@ -31,7 +34,7 @@ extension AnswerShape {
             .always("bucketsReleased", .count), .always("bucketsHeld", .count),
             .always("usersByVerdict", .counts(by: Verdict.allCases.map(\.name))),
             .always("faults", .counts(by: ["unassignedUser", "notOwnBucket", "unknownBucket", "malformed"])),
-            .always("usersInWindow", .count), .always("agreementRate", .number),
+            .always("usersInWindow", .count), .sometimes("agreementRate", .number),
         ])
 
     static let event = AnswerShape(

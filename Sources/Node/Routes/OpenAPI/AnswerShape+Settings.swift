@@ -29,7 +29,8 @@ extension AnswerShape {
         ])
 
     static let invite = AnswerShape(
-        "Invite", [.always("invite", .text), .always("link", .text), .always("expiresAt", .time)])
+        "Invite", note: "id: names the invite in the records of its clients",
+        [.always("id", .text), .always("invite", .text), .always("link", .text), .always("expiresAt", .time)])
 
     static let health = AnswerShape("Health", [.always("status", .words(["ok"]))])
 

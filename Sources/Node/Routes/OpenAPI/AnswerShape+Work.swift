@@ -12,7 +12,7 @@ extension AnswerShape {
             .always("invalid", .list(.shape(invalidRow))),
         ])
 
-    private static let invalidRow = AnswerShape(
+    static let invalidRow = AnswerShape(
         "InvalidRow", note: "line: from 1; a CSV's header is line 1, in JSON it is the index + 1",
         [
             .always("line", .count), .always("value", .text),

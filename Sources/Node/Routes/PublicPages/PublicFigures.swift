@@ -21,6 +21,8 @@ struct PublicFigures: Sendable {
     /// One window of X's rate limit: a working volunteer may be silent this long.
     private static let activeSeconds = 900
 
+    /// Whether the figures are rounded and shown late. Exact ones would tell a client which of its results were checked.
+    let isBlurred: Bool
     private let now: Timestamp
     private let history: ResultHistory
     private var finished = 0
@@ -35,6 +37,7 @@ struct PublicFigures: Sendable {
 
     init(_ statistics: ShardStatistics, services: [Service], now: Timestamp) {
         self.now = now
+        isBlurred = !statistics.trust.services.isEmpty
         history = statistics.history
         for part in statistics.services {
             finished += part.counts.done + part.counts.failed
@@ -43,7 +46,7 @@ struct PublicFigures: Sendable {
             }
             let open = part.counts.pending + part.counts.bucketed + part.counts.leased
             remaining += open
-            resultsNeeded += Double(open) * Double(service.settings.redundancy)
+            resultsNeeded += Double(shown(open)) * Double(service.settings.redundancy)
             if service.name == .dmcheckBluesky { remainingForBrowsers = open }
         }
     }
@@ -75,19 +78,26 @@ struct PublicFigures: Sendable {
         return (0...Self.curveSegments).map { Timestamp(milliseconds: start + length * $0 / Self.curveSegments) }
     }
 
+    /// Rounds up, so that some work never looks like none.
+    private func shown(_ count: Int) -> Int {
+        guard isBlurred else { return count }
+        let step = count < 100 ? 10 : 100
+        return (count + step - 1) / step * step
+    }
+
     func write(to json: inout JSONWriter) {
         let rate = history.resultsPerSecond(window: Self.rateWindowSeconds, now: now)
         json.field("at", time: now)
-        json.field("finished", finished)
-        json.field("remaining", remaining)
-        json.field("remainingForBrowsers", remainingForBrowsers)
+        json.field("finished", shown(finished))
+        json.field("remaining", shown(remaining))
+        json.field("remainingForBrowsers", shown(remainingForBrowsers))
         json.field("resultsPerSecond", rate)
         if remaining > 0, rate > 0 { json.field("timeLeftSeconds", (resultsNeeded / rate).rounded(.up)) }
         json.array("curve") { json in
             for time in curveTimes {
                 json.object {
                     $0.field("at", time: time)
-                    $0.field("results", history.total(before: time))
+                    $0.field("results", shown(history.total(before: time)))
                 }
             }
         }
@@ -98,7 +108,7 @@ struct PublicFigures: Sendable {
             for volunteer in ranking.prefix(Self.volunteersShown) {
                 json.object {
                     $0.field("name", volunteer.name.shown())
-                    $0.field("results", volunteer.results)
+                    $0.field("results", shown(volunteer.results))
                     $0.field("active", volunteer.isActive)
                 }
             }

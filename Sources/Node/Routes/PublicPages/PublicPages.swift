@@ -98,11 +98,15 @@ extension Endpoints {
 private actor PublicFiguresCache {
     /// How long an answer is kept, for each page of clients that was read for it.
     private static let lifetimeMilliseconds: Int64 = 5000
+    /// How late blurred figures are shown.
+    private static let delayMilliseconds: Int64 = 180_000
 
     private let now: @Sendable () -> Int64
     private let read: @Sendable () async throws -> PublicFigures
     private var latest: Task<Answer, Never>?
     private var expiry = Int64.max
+    /// Blurred figures that the next refresh shows.
+    private var withheld: (figures: PublicFigures, at: Int64)?
 
     init(now: @escaping @Sendable () -> Int64, read: @escaping @Sendable () async throws -> PublicFigures) {
         self.now = now
@@ -128,6 +132,16 @@ private actor PublicFiguresCache {
                     "The figures are not available now.", retryAfterSeconds: Int(Self.lifetimeMilliseconds / 1000),
                     outcome: .notApplied))
         }
-        return .json { figures.write(to: &$0) }
+        let shown = figures.isBlurred ? delay(figures) : figures
+        return .json { shown.write(to: &$0) }
+    }
+
+    /// Withholds the figures and returns those of the refresh before. If there are no recent ones, the new ones are
+    /// shown for two periods.
+    private func delay(_ figures: PublicFigures) -> PublicFigures {
+        defer { withheld = (figures, now()) }
+        expiry = max(expiry, now() + Self.delayMilliseconds)
+        guard let withheld, now() - withheld.at < 10 * Self.delayMilliseconds else { return figures }
+        return withheld.figures
     }
 }

@@ -1,0 +1,112 @@
+/// Mixes users that wait for confirmation, known answers and new users into one bucket for a grant.
+struct BucketMixer {
+    private let store: TaskStore
+    private let order: GrantOrder
+    private let service: Service
+    private let queue: Int
+    private let size: Int
+
+    /// `nil` if the service has nothing to mix.
+    init?(_ order: GrantOrder, queue: Int, in store: TaskStore) {
+        guard let service = store.context.service(order.service) else { return nil }
+        let held = store.queues.find(Marking(service: order.service, lane: order.lane), role: .held)
+        guard store.measuresClients(service) || held.flatMap({ store.ready[$0]?.entries.first }) != nil else {
+            return nil
+        }
+        self.store = store
+        self.order = order
+        self.service = service
+        self.queue = queue
+        size = max(1, min(order.allowance, service.settings.bucketSize, store.largestBucket(of: service.name)))
+    }
+
+    private var held: HeldUsers { HeldUsers(store: store, service: service, lane: order.lane) }
+
+    /// The bucket to grant; `nil` if the list has no work for this client.
+    func bucket() throws -> Bucket? {
+        let base = try chooseBase()
+        if base?.apart != nil { return base }
+        let known = try knownAnswers()
+        let offers = try held.offers(for: order, limit: max(1, size - known.count))
+        guard base != nil || !offers.isEmpty else { return nil }
+        // Moving a user costs a few rows. So on a busy shard, spot checks wait until they nearly fill a lease.
+        let isCheap = size - offers.reduce(0) { $0 + $1.count } <= Limits.cheapMoves
+        let isDue = !offers.isEmpty && isCheap || offers.contains(where: \.isDue)
+        if let base, known.isEmpty, !isDue, base.waiting >= size || offers.isEmpty && !canTopUp(base) { return base }
+
+        var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: store)
+        for answer in known { try builder.add(answer, for: order.client) }
+        for offer in offers where builder.bucket.count < size { try builder.take(offer.count, from: offer.bucket) }
+        if let base, builder.bucket.count < size { try fill(&builder, like: base) }
+        return try builder.finish()
+    }
+
+    /// The bucket that would be granted without mixing. Its users that already have a result are held first: they were
+    /// raised to urgent or reopened by a revert, or sampling was turned on since.
+    private func chooseBase() throws -> Bucket? {
+        for _ in 0..<Limits.formingAttempts {
+            guard var base = try store.choose(order, from: queue) else { return nil }
+            store.offer(base)
+            guard base.observed else { return base }
+            try held.collect(from: &base)
+            try store.readyChanged(&base)
+            if base.waiting > 0 { return base }
+        }
+        return nil
+    }
+
+    private func canTopUp(_ base: Bucket) -> Bool {
+        base.isFresh && (store.ready[queue]?.entries ?? []).contains { $0.first != base.first && isFiller($0) }
+    }
+
+    private func isFiller(_ entry: ReadyBuckets.Entry) -> Bool {
+        entry.isFresh && !store.exclusions.excludes(order.client, entry.first, entry.count, at: store.now)
+    }
+
+    /// Fills the bucket with new users. Users that were leased before pass on their attempts, so they are not mixed with
+    /// other new ones.
+    private func fill(_ builder: inout BucketBuilder, like base: Bucket) throws {
+        builder.bucket.inheritAttempts(of: base)
+        guard base.isFresh else { return try builder.take(size - builder.bucket.count, from: base.first) }
+        for _ in 0..<Limits.formingAttempts where builder.bucket.count < size {
+            // The rest of an earlier mix is used first, so that small buckets do not pile up.
+            let entry = store.ready[queue]?.choose(allowance: size - 1, seed: store.context.choice) { !isFiller($0) }
+            guard let entry else { return }
+            try builder.take(size - builder.bucket.count, from: entry.first)
+        }
+    }
+
+    /// Known answers that the client has not seen, and that nobody holds now.
+    private func knownAnswers() throws -> [KnownAnswers.Row] {
+        guard store.known.count(in: service.name) > 0 else { return [] }
+        let isTrusted = store.trust.trusted(for: service.name).contains(order.client)
+        let share = isTrusted ? min(service.settings.spotCheckShare, Limits.knownShare) : Limits.knownShare
+        let whole = ServiceSettings.wholeShare
+        let wanted = (size * share + store.context.draw(1, below: whole)) / whole
+        guard wanted > 0 else { return [] }
+        var chosen: [KnownAnswers.Row] = []
+        for row in try store.known.sample(in: service.name, limit: wanted + Limits.knownSkipped)
+        where chosen.count < wanted {
+            if try isAvailable(row) { chosen.append(row) }
+        }
+        return chosen
+    }
+
+    private func isAvailable(_ row: KnownAnswers.Row) throws -> Bool {
+        guard try !store.known.wasShown(row.uid, to: order.client) else { return false }
+        if let last = row.last, try store.status(of: last).outcome.isWaiting { return false }
+        // A user that is on the list anyway is first checked like any other.
+        guard let user = try store.users.find(row.answer.user.screenName),
+            let task = try store.latest(from: user.last, service: service.name)
+        else { return true }
+        return try !store.status(of: task).outcome.isWaiting
+            && !store.history(of: user, service: service.name).contains { $0.clients.contains(order.client) }
+    }
+
+    /// Shuffles the users of a lease. The order depends only on the names and the lease id, so it reveals nothing.
+    static func shuffled(_ users: [UserReference], for lease: LeaseID) -> [UserReference] {
+        let seed = UInt64(truncatingIfNeeded: lease.secret)
+        let ranks = users.map { $0.screenName.folded.utf8.reduce(seed) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }.mixed }
+        return users.indices.sorted { ranks[$0] < ranks[$1] }.map { users[$0] }
+    }
+}

@@ -1,0 +1,102 @@
+import HashRing
+
+/// Compares the rows of one report with other clients' results and with known answers. It says how many clients must
+/// agree with each row, and collects the evidence. Nothing is written before ``save()``.
+final class Comparison {
+    private let store: TaskStore
+    private let lease: Lease
+    private let service: Service
+    private let isTrusted: Bool
+    private let isQuarantined: Bool
+    private let hasKnown: Bool
+    private var evidence: [LeaseID: Evidence] = [:]
+    /// Known answers that the client met as ordinary users of the list.
+    private var shown: [(uid: Int64, task: TaskKey)] = []
+
+    var isSampled: Bool { service.settings.trust == .sampled }
+
+    /// `nil` if there is nothing to compare, and the client's results count as usual.
+    init?(_ lease: Lease, in store: TaskStore) {
+        guard let service = store.context.service(store.service(of: lease.first)),
+            store.measuresClients(service) || store.trust.quarantined.contains(lease.client)
+        else { return nil }
+        self.store = store
+        self.lease = lease
+        self.service = service
+        isTrusted = store.trust.trusted(for: service.name).contains(lease.client)
+        isQuarantined = store.trust.quarantined.contains(lease.client)
+        hasKnown = store.known.count(in: service.name) > 0
+    }
+
+    /// The number of agreeing observations, this one included, with which `row` makes a verdict. Observations of
+    /// quarantined clients raise the number, so they have no weight.
+    ///
+    /// The spot check is drawn here, when the client can no longer change its answer.
+    func needed(for row: ObservationRows.Row, after others: [Observation], redundancy: Int) -> Int {
+        let weightless = others.count { !counts($0) && !$0.row.isConditional && $0.row.agrees(with: row) }
+        let standsAlone =
+            !isSampled
+            || isTrusted && row.isConclusive && !others.contains { counts($0) && $0.row.isConclusive }
+                && store.context.draw(row.position, below: ServiceSettings.wholeShare)
+                    >= service.settings.spotCheckShare
+        let needed = isQuarantined ? others.count + 2 : max(redundancy, standsAlone ? 1 : 2) + weightless
+        return min(needed, ObservationRows.Row.mostNeeded)
+    }
+
+    /// Records how an observation compares with the earlier ones. `unknown` and conditional results are no evidence.
+    func compare(_ own: Observation, with others: [Observation], decides: Bool) {
+        let earlier = others.filter(\.row.isConclusive)
+        guard !earlier.isEmpty else { return }
+        let all = own.row.isConclusive ? earlier + [own] : earlier
+        for vote in earlier where own.row.isConclusive {
+            let agreement = Agreement(compared: 1, agreed: vote.row.agrees(with: own.row) ? 1 : 0)
+            note(own.lease) { $0.partners.add(agreement, with: vote.client) }
+            note(vote.lease) { $0.partners.add(agreement, with: own.client) }
+        }
+        if earlier.isDisputed { for vote in earlier { note(vote.lease) { $0.disputes -= 1 } } }
+        if all.isDisputed, !decides { for vote in all { note(vote.lease) { $0.disputes += 1 } } }
+        guard decides else { return }
+        let winners = all.filter { counts($0) && $0.row.agrees(with: own.row) }.map(\.client)
+        for vote in all where winners.count > 1 {
+            let agrees = vote.row.agrees(with: own.row)
+            note(vote.lease) {
+                $0.withVerdicts.count(agrees: agrees)
+                if !agrees { $0.accusers.addAccusers(winners) }
+            }
+        }
+    }
+
+    /// Compares a row with its user's known answer, if there is one. Each answer measures a client once.
+    func compareWithKnown(_ row: ObservationRows.Row, of entry: BucketUsers.Entry) throws {
+        guard hasKnown, let name = entry.user?.screenName, let known = try store.known.find(name, in: service.name)
+        else { return }
+        if entry.uid != known.uid {
+            guard try !store.known.wasShown(known.uid, to: lease.client) else { return }
+            shown.append((known.uid, lease.first.advanced(by: row.position)))
+        }
+        if row.isConclusive { note(lease.id) { $0.withKnown.count(agrees: row.verdict == known.answer.verdict) } }
+    }
+
+    /// Sends the evidence to the clients' home shards.
+    func save() throws {
+        for (uid, task) in shown { try store.known.show(uid, to: lease.client, as: task) }
+        guard !evidence.isEmpty else { return }
+        let isCrowded = try store.confirmations.isCrowded(service)
+        for id in evidence.keys.sorted() {
+            guard var found = evidence[id], let compared = try store.leases.find(id) else { continue }
+            (found.granted, found.isCrowded) = (compared.granted, isCrowded)
+            try store.channels.emit(.compared(client: compared.client, found), to: compared.home)
+        }
+    }
+
+    private func counts(_ vote: Observation) -> Bool { !store.trust.quarantined.contains(vote.client) }
+
+    private func note(_ id: LeaseID, _ change: (inout Evidence) -> Void) {
+        change(&evidence[id, default: Evidence(service: service.name)])
+    }
+}
+
+extension [Observation] {
+    /// Whether some of them disagree.
+    var isDisputed: Bool { dropFirst().contains { !$0.row.agrees(with: self[0].row) } }
+}

@@ -1,0 +1,123 @@
+/// How many results were compared, and how many of them agreed.
+package struct Agreement: Hashable, Sendable {
+    package var compared: Int
+    package var agreed: Int
+
+    package init(compared: Int = 0, agreed: Int = 0) {
+        self.compared = compared
+        self.agreed = agreed
+    }
+
+    /// The share that agreed, for display; 1 until a result was compared.
+    package var share: Double { compared == 0 ? 1 : Double(agreed) / Double(compared) }
+
+    var disagreed: Int { compared - agreed }
+
+    mutating func count(agrees: Bool) { self += Agreement(compared: 1, agreed: agrees ? 1 : 0) }
+
+    static func += (sum: inout Agreement, part: Agreement) {
+        sum.compared += part.compared
+        sum.agreed += part.agreed
+    }
+}
+
+/// An agreement that belongs to one client.
+package struct ClientAgreement: Hashable, Sendable {
+    package var client: ClientID
+    package var agreement: Agreement
+
+    package init(client: ClientID, agreement: Agreement) {
+        self.client = client
+        self.agreement = agreement
+    }
+}
+
+extension [ClientAgreement] {
+    /// Adds comparisons with a partner. A full list drops the partner with the fewest comparisons.
+    mutating func add(_ agreement: Agreement, with partner: ClientID) {
+        if let index = firstIndex(where: { $0.client == partner }) { return self[index].agreement += agreement }
+        if count >= Limits.partnersPerClient,
+            let rarest = indices.min(by: { self[$0].agreement.compared < self[$1].agreement.compared })
+        {
+            remove(at: rarest)
+        }
+        append(ClientAgreement(client: partner, agreement: agreement))
+    }
+}
+
+/// What one report showed about the results of one lease. It goes to the home shard of the lease's client.
+package struct Evidence: Hashable, Sendable {
+    var service: ServiceName
+    /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
+    var granted = Timestamp(milliseconds: 0)
+    /// Whether many clients work for the service; see ``Confirmations/isCrowded(_:)``.
+    var isCrowded = false
+    /// Results that were compared with a verdict of several clients.
+    var withVerdicts = Agreement()
+    /// Results that were compared with known answers.
+    var withKnown = Agreement()
+    /// The change in the number of results that wait for a third client.
+    var disputes = 0
+    /// Comparisons with single clients, whoever was right.
+    var partners: [ClientAgreement] = []
+    /// The clients that outvoted it.
+    var accusers: [ClientID] = []
+
+    var total: Agreement {
+        var total = withVerdicts
+        total += withKnown
+        return total
+    }
+}
+
+extension [ClientID] {
+    /// Adds accusers, as long as more of them make a difference.
+    mutating func addAccusers(_ clients: some Sequence<ClientID>) {
+        for client in clients where count < Limits.accusers && !contains(client) { append(client) }
+    }
+}
+
+/// Layout: agreed, disagreed.
+extension Agreement: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        writer.count(agreed)
+        writer.count(disagreed)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        agreed = try reader.tally()
+        compared = try agreed + reader.tally()
+    }
+}
+
+extension ClientAgreement: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        client.pack(into: &writer)
+        agreement.pack(into: &writer)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(client: reader.client(), agreement: try Agreement(from: &reader))
+    }
+}
+
+extension Evidence: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        service.pack(into: &writer)
+        writer.time(granted)
+        writer.flag(isCrowded)
+        withVerdicts.pack(into: &writer)
+        withKnown.pack(into: &writer)
+        writer.signed(Int64(disputes))
+        partners.pack(into: &writer)
+        accusers.pack(into: &writer)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(
+            service: try reader.service(), granted: reader.time(), isCrowded: reader.flag(),
+            withVerdicts: try Agreement(from: &reader), withKnown: try Agreement(from: &reader),
+            disputes: Int(Int32(clamping: reader.signed())), partners: try [ClientAgreement](from: &reader),
+            accusers: try [ClientID](from: &reader))
+    }
+}

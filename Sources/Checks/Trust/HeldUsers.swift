@@ -1,0 +1,123 @@
+/// The users of one service and lane that have a result and wait for another client.
+///
+/// They wait in *held* buckets, one for each set of voters. A held bucket is never leased, because its size would
+/// reveal it. ``BucketMixer`` moves its users into ordinary leases.
+struct HeldUsers {
+    /// Users of one held bucket that a client may get.
+    struct Offer {
+        var bucket: TaskKey
+        var count: Int
+        /// Whether they should go out now, instead of waiting until there are enough for a lease.
+        var isDue: Bool
+    }
+
+    let store: TaskStore
+    let service: Service
+    let lane: Lane
+
+    private var settings: ServiceSettings { service.settings }
+    private var marking: Marking { Marking(service: service.name, lane: lane) }
+
+    /// Oldest first. The epoch of a held bucket is the time at which it was made.
+    private var entries: [ReadyBuckets.Entry] {
+        store.queues.find(marking, role: .held).flatMap { store.ready[$0]?.entries } ?? []
+    }
+
+    /// Moves the waiting users that have a result out of a bucket without a live lease. The caller saves the bucket.
+    func collect(from bucket: inout Bucket) throws {
+        guard settings.trust == .sampled, bucket.observed, bucket.waiting > 0 else { return }
+        var reader = try VoteReader(bucket, in: store)
+        var networks: [LeaseID: Source?] = [:]
+        var positions: [Voters: [Int]] = [:]
+        for position in bucket.outcomes.indices where bucket[position].isWaiting {
+            let votes = try reader.votes(at: position).votes
+            guard !votes.isEmpty else { continue }
+            let counting = votes.filter { !store.trust.quarantined.contains($0.client) }
+            guard counting.count < max(2, bucket.redundancy) + settings.maxAttempts else {
+                store.fail(&bucket, .noAgreement, positions: position..<position + 1)
+                continue
+            }
+            var voters = Voters(
+                all: try votes.map { try voter($0, &networks) },
+                isDisputed: counting.filter(\.row.isConclusive).isDisputed)
+            if bucket[position].isMismatched {
+                let uid = try store.bucketUsers(bucket).entries[position].uid
+                voters.all += try store.currentMismatches(of: uid).map { Voters.Voter(client: $0.client) }
+            }
+            bucket[position].endLease()
+            positions[voters, default: []].append(position)
+        }
+        for (voters, positions) in positions.sorted(by: { $0.value[0] < $1.value[0] }) {
+            var builder = try BucketBuilder(.held, marking, in: store)
+            try builder.move(positions, from: &bucket)
+            try store.confirmations.add(voters, of: try builder.finish().first)
+        }
+    }
+
+    private func voter(_ vote: Observation, _ networks: inout [LeaseID: Source?]) throws -> Voters.Voter {
+        guard !vote.row.isConditional else { return Voters.Voter(client: vote.client) }
+        if let network = networks[vote.lease] { return Voters.Voter(client: vote.client, network: network) }
+        let network = try store.leases.find(vote.lease).flatMap {
+            try store.confirmations.network(of: $0, in: service.name)
+        }
+        networks[vote.lease] = .some(network)
+        return Voters.Voter(client: vote.client, network: network)
+    }
+
+    /// Up to `limit` users that the client may confirm, oldest first. O(held buckets).
+    func offers(for order: GrantOrder, limit: Int) throws -> [Offer] {
+        let entries = entries
+        guard !entries.isEmpty else { return [] }
+        let isCrowded = try store.confirmations.isCrowded(service)
+        let trusted = store.trust.trusted(for: service.name)
+        // In a crowd, the results of one lease are spread over several clients.
+        let portion = isCrowded ? max(1, settings.bucketSize / Limits.confirmersPerLease) : limit
+        var offers: [Offer] = []
+        var room = limit
+        for entry in entries {
+            guard room > 0 else { break }
+            guard let voters = store.confirmations.voters[entry.first], isIndependent(order, of: voters),
+                !store.exclusions.excludes(order.client, entry.first, entry.count, at: store.now)
+            else { continue }
+            let seconds = Int(store.now.milliseconds - entry.epoch) / 1000
+            let trustedVoters = voters.all.count { trusted.contains($0.client) }
+            if needsTrustedThird(voters, after: seconds), !trusted.contains(order.client),
+                isCrowded || trusted.count > trustedVoters
+            {
+                continue
+            }
+            let count = min(entry.waiting, portion, room)
+            let isDue = voters.isDisputed || trustedVoters == 0 || seconds >= Limits.spotCheckSeconds
+            offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
+            room -= count
+        }
+        return offers
+    }
+
+    private func isIndependent(_ order: GrantOrder, of voters: Voters) -> Bool {
+        let isVoter = voters.all.contains { $0.client == order.client }
+        // After sampling was turned off, one client may finish what it began.
+        guard settings.trust == .sampled else { return !isVoter || settings.redundancy == 1 }
+        let isNeighbour = voters.all.contains {
+            $0.network == order.network && !store.trust.quarantined.contains($0.client)
+        }
+        return !isVoter && !(isNeighbour && settings.distinctNetworks)
+    }
+
+    /// A dispute is kept for trusted clients for one lease duration. Then anybody may settle it (I6).
+    private func needsTrustedThird(_ voters: Voters, after seconds: Int) -> Bool {
+        voters.isDisputed && settings.trust == .sampled
+            && seconds < min(settings.leaseSeconds, settings.maxWaitSeconds / 2)
+            && !voters.all.contains { store.trust.quarantined.contains($0.client) }
+    }
+
+    func count(into totals: inout TrustTotals.OfService) {
+        for entry in entries {
+            if store.confirmations.voters[entry.first]?.isDisputed == true {
+                totals.awaitingThird += entry.waiting
+            } else {
+                totals.awaitingSecond += entry.waiting
+            }
+        }
+    }
+}

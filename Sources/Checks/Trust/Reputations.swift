@@ -1,0 +1,131 @@
+import HashRing
+import ShardStore
+
+/// The evidence about the clients of a home shard. Every change of a client's ``TrustStatus`` is sent to all shards.
+final class Reputations {
+    fileprivate struct Reputation {
+        var reliability = Reliability()
+        var tracks: [TrackRecord] = []
+        var isQuarantined = false
+        /// Leases from before this time no longer count for or against the client.
+        var clearedAt = Timestamp(milliseconds: 0)
+
+        var status: TrustStatus { TrustStatus(isQuarantined: isQuarantined, trustedFor: reliability.trustedFor) }
+    }
+
+    static let table = """
+        CREATE TABLE reputations(
+            client INTEGER PRIMARY KEY, compared INTEGER NOT NULL, agreed INTEGER NOT NULL, record BLOB NOT NULL
+        ) STRICT;
+        """
+
+    private let context: ShardContext
+    private let channels: Channels
+    private let select: Statement
+    private let upsert: Statement
+    private let sums: Statement
+    private let lowest: Statement
+
+    init(_ context: ShardContext, channels: Channels) throws {
+        self.context = context
+        self.channels = channels
+        let connection = context.connection
+        select = try connection.prepare("SELECT record FROM reputations WHERE client = ?1")
+        upsert = try connection.prepare("INSERT OR REPLACE INTO reputations VALUES(?1, ?2, ?3, ?4)")
+        sums = try connection.prepare("SELECT sum(compared), sum(agreed) FROM reputations")
+        lowest = try connection.prepare(
+            """
+            SELECT compared, agreed, client FROM reputations WHERE compared > 0
+            ORDER BY 1.0 * agreed / compared, client LIMIT \(Limits.leastReliableClients)
+            """)
+    }
+
+    func reliability(of client: ClientID) throws -> Reliability? { try find(client)?.reliability }
+
+    /// The totals of this shard's clients. O(clients).
+    func totals() throws -> TrustTotals {
+        func agreement(_ row: Statement) -> Agreement { Agreement(compared: Int(row.int(0)), agreed: Int(row.int(1))) }
+        var totals = TrustTotals()
+        while try sums.next() { totals.agreement = agreement(sums) }
+        while try lowest.next() {
+            let client = ClientID(rawValue: UInt64(bitPattern: lowest.int(2)))
+            totals.leastReliable.append(ClientAgreement(client: client, agreement: agreement(lowest)))
+        }
+        return totals
+    }
+
+    func add(_ evidence: Evidence, about client: ClientID) throws -> TrackRecord.Finding? {
+        guard let settings = context.service(evidence.service)?.settings else { return nil }
+        var finding: TrackRecord.Finding?
+        try update(client) { reputation in
+            reputation.reliability.agreement += evidence.total
+            reputation.reliability.known += evidence.withKnown
+            for partner in evidence.partners {
+                reputation.reliability.partners.add(partner.agreement, with: partner.client)
+            }
+            guard evidence.granted >= reputation.clearedAt else { return }
+            let index = reputation.tracks.firstIndex { $0.service == evidence.service } ?? reputation.tracks.count
+            if index == reputation.tracks.count { reputation.tracks.append(TrackRecord(service: evidence.service)) }
+            finding = reputation.tracks[index].add(evidence, to: reputation.reliability, settings: settings)
+        }
+        return finding
+    }
+
+    func setInvite(_ invite: InviteID, of client: ClientID) throws {
+        if context.hasVersion3 { try update(client) { $0.reliability.invite = invite } }
+    }
+
+    /// Stops the client's results from counting, where sampling or known answers are in use.
+    func quarantine(_ client: ClientID) throws {
+        let isSampled = context.configuration.services.contains { $0.settings.trust == .sampled }
+        guard try isSampled || find(client)?.tracks.isEmpty == false else { return }
+        try update(client) { $0.isQuarantined = true }
+    }
+
+    /// Ends a quarantine. The client is then treated as new.
+    func reinstate(_ client: ClientID) throws {
+        if try find(client)?.isQuarantined == true { try clear(client) }
+    }
+
+    /// Treats the client as new. Its totals stay.
+    func clear(_ client: ClientID) throws {
+        guard try find(client) != nil else { return }
+        try update(client) { $0 = Reputation(reliability: $0.reliability, clearedAt: context.now) }
+    }
+
+    private func find(_ client: ClientID) throws -> Reputation? {
+        select.bind(1, Int64(bitPattern: client.rawValue))
+        return try select.records(of: Reputation.self).first
+    }
+
+    private func update(_ client: ClientID, _ change: (inout Reputation) -> Void) throws {
+        var reputation = try find(client) ?? Reputation()
+        let before = reputation.status
+        change(&reputation)
+        let trusted = reputation.isQuarantined ? [] : reputation.tracks.filter(\.isTrusted)
+        reputation.reliability.trustedFor = trusted.map(\.service)
+        reputation.reliability.disputes = reputation.tracks.reduce(0) { $0 + $1.disputes }
+        upsert.bind(1, Int64(bitPattern: client.rawValue))
+        upsert.bind(2, reputation.reliability.agreement.compared)
+        upsert.bind(3, reputation.reliability.agreement.agreed)
+        upsert.bind(4, record: reputation)
+        try upsert.run()
+        guard reputation.status != before else { return }
+        for shard in context.shards { try channels.emit(.trustChanged(client: client, reputation.status), to: shard) }
+    }
+}
+
+extension Reputations.Reputation: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        reliability.pack(into: &writer)
+        tracks.pack(into: &writer)
+        writer.flag(isQuarantined)
+        writer.time(clearedAt)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(
+            reliability: try Reliability(from: &reader), tracks: try [TrackRecord](from: &reader),
+            isQuarantined: reader.flag(), clearedAt: reader.time())
+    }
+}

@@ -1,0 +1,137 @@
+/// The evidence about one client in one service, and the rules that turn it into trust or quarantine.
+///
+/// The test is a cumulative sum (CUSUM): the *excess* is the largest number of disagreements beyond those that
+/// `minimumAgreement` allows, over all periods that end now. So a long honest past does not hide recent lies. The Trust
+/// article has the error rates.
+struct TrackRecord {
+    /// The comparisons of one lease. The first period also holds all older leases.
+    fileprivate struct Period {
+        var start: Timestamp
+        var agreement = Agreement()
+    }
+
+    /// What new evidence changed. `since` is when the client was last confirmed.
+    enum Finding {
+        case trusted
+        case trustLost(since: Timestamp)
+        case unreliable(since: Timestamp)
+    }
+
+    let service: ServiceName
+    private(set) var isTrusted = false
+    private var isUnreliable = false
+    /// Results that wait for a third client.
+    private(set) var disputes = 0
+    /// Results that agreed since the client was last under suspicion.
+    private var credit = 0
+    /// Since the excess was last zero: wrong known answers, and the clients that outvoted this one.
+    private var wrongKnown = 0
+    private var accusers: [ClientID] = []
+    /// Oldest first. A disagreement is settled later than the agreements of its lease, and must be weighed with them.
+    private var periods = [Period(start: Timestamp(milliseconds: 0))]
+
+    /// The excess at which trust ends.
+    private static let suspicion = 3 * ServiceSettings.wholeShare
+    /// The excess at which a client is unreliable, and the same for one that was wrong more often than right.
+    private static let proof = 6 * ServiceSettings.wholeShare
+    private static let earlyProof = 4 * ServiceSettings.wholeShare
+    /// Agreeing partners that trust needs in a crowd.
+    private static let allies = 3
+
+    init(service: ServiceName) { self.service = service }
+
+    /// - Parameter reliability: the client's totals, which already include `evidence`.
+    mutating func add(_ evidence: Evidence, to reliability: Reliability, settings: ServiceSettings) -> Finding? {
+        file(evidence.total, at: evidence.granted)
+        disputes = max(0, disputes + evidence.disputes)
+        credit += evidence.total.agreed
+        wrongKnown += evidence.withKnown.disagreed
+        accusers.addAccusers(evidence.accusers)
+        guard !isUnreliable else { return nil }
+        let (excess, start) = excess(settings)
+        if excess == 0 { (wrongKnown, accusers) = (0, []) }
+        let allies = reliability.partners.count {
+            $0.agreement.agreed > $0.agreement.disagreed && !accusers.contains($0.client)
+        }
+        guard excess >= Self.suspicion else {
+            let isVouchedFor =
+                !evidence.isCrowded || allies >= Self.allies || reliability.known.agreed >= settings.trustAfter
+            guard !isTrusted, isVouchedFor, credit - disputes >= settings.trustAfter else { return nil }
+            isTrusted = true
+            return .trusted
+        }
+        let wasTrusted = isTrusted
+        (isTrusted, credit) = (false, 0)
+        // Two liars can outvote an honest client on many users at once. That must not be enough.
+        let witnesses = evidence.isCrowded ? Limits.accusers : min(Limits.accusers, allies + 1)
+        isUnreliable =
+            excess >= (isMostlyWrong ? Self.earlyProof : Self.proof) && accusers.count + wrongKnown >= witnesses
+        let since = lastConfirmed(before: start, settings)
+        return isUnreliable ? .unreliable(since: since) : wasTrusted ? .trustLost(since: since) : nil
+    }
+
+    private var isMostlyWrong: Bool { periods.reduce(0) { $0 + $1.agreement.disagreed - $1.agreement.agreed } > 0 }
+
+    private mutating func file(_ agreement: Agreement, at start: Timestamp) {
+        guard agreement.compared > 0 else { return }
+        let index = periods.lastIndex { $0.start <= start } ?? 0
+        guard periods[index].start != start else { return periods[index].agreement += agreement }
+        periods.insert(Period(start: start, agreement: agreement), at: index + 1)
+        guard periods.count > Limits.periodsPerClient else { return }
+        let oldest = periods.remove(at: 1)
+        periods[0].agreement += oldest.agreement
+    }
+
+    /// The excess in millionths, and the period in which it begins.
+    private func excess(_ settings: ServiceSettings) -> (amount: Int, start: Int) {
+        var (amount, start) = (0, 0)
+        for (index, period) in periods.enumerated() {
+            if amount == 0 { start = index }
+            let required = period.agreement.compared * settings.minimumAgreement
+            amount = max(0, amount + required - period.agreement.agreed * ServiceSettings.wholeShare)
+        }
+        return (amount, start)
+    }
+
+    /// Lies can begin before the first one is seen. So a time counts as confirmed only if `trustAfter` results agreed
+    /// between it and the period `end`.
+    private func lastConfirmed(before end: Int, _ settings: ServiceSettings) -> Timestamp {
+        var agreed = 0
+        for period in periods[..<end].reversed() {
+            agreed += period.agreement.agreed
+            if agreed >= settings.trustAfter { return period.start }
+        }
+        return periods[0].start
+    }
+}
+
+extension TrackRecord: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        service.pack(into: &writer)
+        writer.flag(isTrusted)
+        writer.flag(isUnreliable)
+        for count in [disputes, credit, wrongKnown] { writer.count(count) }
+        accusers.pack(into: &writer)
+        periods.pack(into: &writer)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        service = try reader.service()
+        (isTrusted, isUnreliable) = (reader.flag(), reader.flag())
+        (disputes, credit, wrongKnown) = (reader.count(), reader.count(), reader.count())
+        accusers = try [ClientID](from: &reader)
+        periods = try [Period](from: &reader)
+        if periods.isEmpty { throw .malformed("track record") }
+    }
+}
+
+extension TrackRecord.Period: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        writer.time(start)
+        agreement.pack(into: &writer)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(start: reader.time(), agreement: try Agreement(from: &reader))
+    }
+}

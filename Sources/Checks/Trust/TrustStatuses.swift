@@ -1,0 +1,53 @@
+import FoundationEssentials
+import ShardStore
+
+/// What a client's results count for. Its home shard decides this.
+package struct TrustStatus: Hashable, Sendable {
+    var isQuarantined = false
+    var trustedFor: [ServiceName] = []
+}
+
+extension TrustStatus: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        writer.flag(isQuarantined)
+        trustedFor.pack(into: &writer)
+    }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) {
+        self.init(isQuarantined: reader.flag(), trustedFor: try [ServiceName](from: &reader))
+    }
+}
+
+/// A shard's copy of which clients in the cluster are trusted or quarantined. All of it is in memory.
+final class TrustStatuses {
+    static let table = "CREATE TABLE trust_statuses(client INTEGER PRIMARY KEY, status BLOB NOT NULL) STRICT;"
+
+    private(set) var quarantined: Set<ClientID> = []
+    private var trusted: [ServiceName: Set<ClientID>] = [:]
+    private let upsert: Statement
+
+    init(_ connection: Connection) throws {
+        upsert = try connection.prepare("INSERT OR REPLACE INTO trust_statuses VALUES(?1, ?2)")
+        let all = try connection.prepare("SELECT client, status FROM trust_statuses")
+        while try all.next() {
+            let client = ClientID(rawValue: UInt64(bitPattern: all.int(0)))
+            index(try TrustStatus(packed: WireBytes(all.blob(1))), of: client)
+        }
+    }
+
+    func trusted(for service: ServiceName) -> Set<ClientID> { trusted[service] ?? [] }
+
+    func set(_ status: TrustStatus, of client: ClientID) throws {
+        upsert.bind(1, Int64(bitPattern: client.rawValue))
+        upsert.bind(2, record: status)
+        try upsert.run()
+        quarantined.remove(client)
+        for service in Array(trusted.keys) { trusted[service]?.remove(client) }
+        index(status, of: client)
+    }
+
+    private func index(_ status: TrustStatus, of client: ClientID) {
+        if status.isQuarantined { quarantined.insert(client) }
+        for service in status.trustedFor { trusted[service, default: []].insert(client) }
+    }
+}
