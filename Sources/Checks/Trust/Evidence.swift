@@ -47,21 +47,23 @@ extension [ClientAgreement] {
 
 /// What one report showed about the results of one lease. It goes to the home shard of the lease's client.
 package struct Evidence: Hashable, Sendable {
-    var service: ServiceName
+    let service: ServiceName
     /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
-    var granted = Timestamp(milliseconds: 0)
+    package var granted = Timestamp(milliseconds: 0)
     /// Whether many clients work for the service; see ``Confirmations/isCrowded(_:)``.
-    var isCrowded = false
+    package var isCrowded = false
     /// Results that were compared with a verdict of several clients.
-    var withVerdicts = Agreement()
+    package var withVerdicts = Agreement()
     /// Results that were compared with known answers.
-    var withKnown = Agreement()
+    package var withKnown = Agreement()
     /// The change in the number of results that wait for a third client.
-    var disputes = 0
+    package var disputes = 0
     /// Comparisons with single clients, whoever was right.
-    var partners: [ClientAgreement] = []
+    package var partners: [ClientAgreement] = []
     /// The clients that outvoted it.
-    var accusers: [ClientID] = []
+    package var accusers: [ClientID] = []
+
+    package init(service: ServiceName) { self.service = service }
 
     var total: Agreement {
         var total = withVerdicts
@@ -114,10 +116,12 @@ extension Evidence: PackedRecord {
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            service: try reader.service(), granted: reader.time(), isCrowded: reader.flag(),
-            withVerdicts: try Agreement(from: &reader), withKnown: try Agreement(from: &reader),
-            disputes: Int(Int32(clamping: reader.signed())), partners: try [ClientAgreement](from: &reader),
-            accusers: try [ClientID](from: &reader))
+        service = try reader.service()
+        (granted, isCrowded) = (reader.time(), reader.flag())
+        withVerdicts = try Agreement(from: &reader)
+        withKnown = try Agreement(from: &reader)
+        disputes = Int(Int32(clamping: reader.signed()))
+        partners = try [ClientAgreement](from: &reader)
+        accusers = try [ClientID](from: &reader)
     }
 }

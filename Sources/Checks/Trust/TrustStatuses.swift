@@ -3,8 +3,13 @@ import ShardStore
 
 /// What a client's results count for. Its home shard decides this.
 package struct TrustStatus: Hashable, Sendable {
-    var isQuarantined = false
-    var trustedFor: [ServiceName] = []
+    let isQuarantined: Bool
+    let trustedFor: [ServiceName]
+
+    package init(isQuarantined: Bool, trustedFor: [ServiceName]) {
+        self.isQuarantined = isQuarantined
+        self.trustedFor = trustedFor
+    }
 }
 
 extension TrustStatus: PackedRecord {

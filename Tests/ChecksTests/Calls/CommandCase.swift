@@ -7,6 +7,7 @@ enum CommandCase: CallCase {
     case revert, undoRevert
     case quarantine, reinstate, keepSources
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
+    case addKnown
     case lapse, release
 
     init(_ value: Command) {
@@ -33,6 +34,7 @@ enum CommandCase: CallCase {
         case .reinstate: self = .reinstate
         case .keepSources: self = .keepSources
         case .addUsers: self = .addUsers
+        case .addKnown: self = .addKnown
         case .mark: self = .mark
         case .markUnmarked: self = .markUnmarked
         case .recheck: self = .recheck
@@ -77,6 +79,7 @@ enum CommandCase: CallCase {
         case .reinstate: [.reinstate(client)]
         case .keepSources: [.keepSources([]), .keepSources(Sample.sources)]
         case .addUsers: [.addUsers(Sample.users, mark: marking), .addUsers([], mark: nil, replacingAccounts: true)]
+        case .addKnown: [.addKnown(Sample.users.map { KnownAnswer(user: $0, verdict: .protected) }, .dmcheck)]
         case .mark: [.mark(Sample.users.map(\.screenName), marking)]
         case .markUnmarked: [.markUnmarked(marking)]
         case .recheck: [.recheck([Sample.longName], marking), .recheck([], marking)]
@@ -123,6 +126,7 @@ enum CommandCase: CallCase {
 }
 
 enum EventCase: CallCase {
+    case compared, trustChanged
     case revert
     case leaseDead, leaseEnded, resultsAccepted, faults
 
@@ -132,6 +136,8 @@ enum EventCase: CallCase {
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
         case .resultsAccepted: self = .resultsAccepted
+        case .compared: self = .compared
+        case .trustChanged: self = .trustChanged
         case .faults: self = .faults
         }
     }
@@ -139,6 +145,9 @@ enum EventCase: CallCase {
     var samples: [OutboxEvent] {
         let (client, lease, slot, moment) = (Sample.client, Sample.lease, Sample.slot, Sample.moment)
         return switch self {
+        case .compared: [.compared(client: Sample.client, Sample.evidence)]
+        case .trustChanged:
+            [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]
         case .leaseEnded:
             [OutboxEvent.Ending.done, .released].map {

@@ -4,6 +4,16 @@ import HashRing
 /// Values of every kind from which samples are put together: the extremes of each field, and every case of each small
 /// enumeration.
 enum Sample {
+    static var evidence: Evidence {
+        var evidence = Evidence(service: .dmcheck)
+        evidence.withVerdicts = Agreement(compared: 9, agreed: 7)
+        evidence.withKnown = Agreement(compared: 3, agreed: 1)
+        evidence.disputes = -2
+        evidence.partners = [ClientAgreement(client: client, agreement: evidence.withVerdicts)]
+        evidence.accusers = [client]
+        return evidence
+    }
+
     static let shard = ShardID.all(count: 1024)[1023]
     static let lease = LeaseID(shard: shard, secret: UInt128(1) << 127 | 5)
     static let client = ClientID(rawValue: 9_999_999_999_999_999_999)

@@ -15,8 +15,11 @@ func secret(_ byte: UInt8) -> SecretHash {
 struct Volunteer: Hashable {
     var id: ClientID
     var secret: SecretHash
+    /// By default, each has a network of its own.
+    var source: Source
 
     init(_ number: UInt64) {
+        source = Source(InternetAddress(ipv4: UInt32(truncatingIfNeeded: number) << 8))
         id = ClientID(rawValue: number)
         secret = ChecksTests.secret(UInt8(truncatingIfNeeded: number))
     }
@@ -113,7 +116,7 @@ extension Shards {
         GrantOrder(
             lease: ask.lease, client: volunteer.id, secret: volunteer.secret, service: service, lane: ask.lane,
             allowance: ask.allowance, home: home, slot: ask.slot, notAfter: now.adding(seconds: 30),
-            isProven: isProven)
+            isProven: isProven, network: volunteer.source.network)
     }
 
     /// Registers the volunteer and has it finish a bucket. To be called before there is other work.
