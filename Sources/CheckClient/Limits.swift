@@ -85,6 +85,15 @@ package enum Limits {
     /// Allowed multiples of the platform's rate limit. High values suit the demo checker, which needs no time.
     package static let speeds = 0.001...1_000_000
 
+    /// Users in one part of a list, and in one report of lists. With the longest names and ids that is 200 KiB.
+    package static let usersPerPart = 500
+    /// The longest line that a checker of lists may write: about a million users. Longer lists need several lines.
+    package static let listLineBytes = 64 << 20
+    /// A checker's output is not read while this many listed users wait for the cluster.
+    package static let unreportedListedUsers = 20_000
+    /// Empty pages in a row after which a list is given up. Bluesky sends one if it hides all accounts of a page.
+    package static let emptyPages = 100
+
     /// How long a platform may take to answer. Generous, since an abandoned look-up may still be charged.
     package static let platformAnswerSeconds = 30.0
     /// The pause at a rate limit whose headers give no time in the future.

@@ -8,7 +8,10 @@ package protocol Checker: Sendable {
     ///   the users it said nothing about are handed to it again.
     func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws
 
-    /// Gives back what it holds; called after the last run. A second call does nothing.
+    /// The same for the schema `users`. `say` suspends while too many results wait for the cluster.
+    func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws
+
+    /// Releases its resources; called after the last run. A second call does nothing.
     func close() async
 }
 
@@ -27,6 +30,8 @@ package struct CheckerFailure: Error, Hashable, CustomStringConvertible {
 /// One item of a checker's output.
 package enum CheckerLine: Hashable, Sendable {
     case result(CheckResult)
+    /// Progress on the one list of a platform's run.
+    case step(ListStep)
     /// A message for the person who runs the volunteer.
     case remark(String)
     /// The user cannot be judged, and asking again would not help.

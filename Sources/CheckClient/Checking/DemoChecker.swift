@@ -1,4 +1,4 @@
-/// An offline checker with deterministic verdicts.
+/// An offline checker with deterministic verdicts and lists (``DemoGraph``).
 ///
 /// The verdict is derived from the 64-bit FNV-1a hash of the lower-case name, modulo 1000.
 package struct DemoChecker: Checker {
@@ -9,6 +9,12 @@ package struct DemoChecker: Checker {
     ) async throws {
         for user in users {
             say(.result(CheckResult(screenName: user.screenName, verdict: Self.verdict(of: user.screenName))))
+        }
+    }
+
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        for user in job.users {
+            await say(.result(DemoGraph.shared.result(for: user.screenName, job.service.direction)))
         }
     }
 

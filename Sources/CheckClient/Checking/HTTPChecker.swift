@@ -12,7 +12,7 @@ package struct HTTPChecker: Checker {
     ///
     /// - Parameters:
     ///   - proxies: The proxy settings for a remote URL.
-    ///   - seconds: The timeout for one answer.
+    ///   - seconds: The timeout for one verdict.
     /// - Throws: ``ClientError/badInput(_:)`` unless it is an `http` or `https` URL.
     package init(
         url: String, proxies: ProxySettings = .none, seconds: Double = Limits.attemptSeconds
@@ -36,34 +36,51 @@ package struct HTTPChecker: Checker {
         try? await http.shutdown()
     }
 
-    /// Skips a user whose look-up fails. Throws after several failures in a row.
     package func check(
         _ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void
+    ) async throws {
+        try await ask(about: users, for: nil, say: say)
+    }
+
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        try await ask(about: job.users, for: job.service, say: say)
+    }
+
+    /// Skips a user whose look-up fails. Throws after several failures in a row.
+    private func ask(
+        about users: [UserReference], for service: ListService?, say: @Sendable (CheckerLine) async -> Void
     ) async throws {
         var failures = 0
         for user in users {
             try Task.checkCancellation()
             do {
-                say(try await ask(about: user))
+                await say(try await ask(about: user, for: service))
                 failures = 0
             } catch let failure as CheckerFailure {
                 failures += 1
                 guard failures < Limits.checkerFailures else { throw failure }
-                say(.remark(failure.description))
+                await say(.remark(failure.description))
             }
         }
     }
 
-    private func ask(about user: UserReference) async throws -> CheckerLine {
+    private func ask(about user: UserReference, for service: ListService?) async throws -> CheckerLine {
+        // A list may take several windows of a rate limit.
+        let (seconds, bytes) =
+            service == nil ? (seconds, Limits.checkerLineBytes) : (Limits.streamSeconds, Limits.listLineBytes)
         var request = HTTPClientRequest(url: url)
         request.method = .POST
         request.headers.add(name: "content-type", value: "application/json")
+        if let service {
+            request.headers.add(name: "x-dmcheck-service", value: service.name)
+            request.headers.add(name: "x-dmcheck-max-connections", value: String(service.maxConnections))
+        }
         request.body = .bytes(ByteBuffer(bytes: try JSONCoding.encode(user)))
         let answer: (status: UInt, text: String)
         do {
             answer = try await withDeadline(seconds: seconds) { [request] in
                 let response = try await http.execute(request, timeout: .milliseconds(Int64(seconds * 1000)))
-                let body = try await response.body.collect(upTo: Limits.checkerLineBytes)
+                let body = try await response.body.collect(upTo: bytes)
                 return (response.status.code, String(buffer: body))
             }
         } catch {

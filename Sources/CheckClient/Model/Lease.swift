@@ -34,10 +34,43 @@ public struct Lease: Decodable, Hashable, Sendable {
     public let users: [UserReference]
     /// The number of users still to be reported.
     public let remaining: Int
+    /// Set if the service has the schema `users`. Longer lists end as `skipped`, so they need not be read.
+    public let maxConnections: Int?
+    /// The number of the next part, by screen name, for each list that is partly reported.
+    public let nextParts: [String: Int]
+
+    private enum CodingKeys: String, CodingKey {
+        case id, service, grantedAt, deadline, state, slow, attempt, users, remaining, maxConnections
+    }
+
+    private struct Entry: Decodable {
+        let screenName: String
+        let accountID: String?
+        let nextPart: Int32?
+    }
+
+    /// Reads a lease of either schema.
+    public init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        id = try fields.decode(String.self, forKey: .id)
+        service = try fields.decode(String.self, forKey: .service)
+        grantedAt = try fields.decode(Date.self, forKey: .grantedAt)
+        deadline = try fields.decode(Date.self, forKey: .deadline)
+        state = try fields.decode(String.self, forKey: .state)
+        slow = try fields.decodeIfPresent(Bool.self, forKey: .slow)
+        attempt = try fields.decodeIfPresent(Int.self, forKey: .attempt)
+        remaining = try fields.decode(Int.self, forKey: .remaining)
+        maxConnections = try fields.decodeIfPresent(UInt32.self, forKey: .maxConnections).map { Int($0) }
+        let entries = try fields.decode([Entry].self, forKey: .users)
+        users = entries.map { UserReference(screenName: $0.screenName, accountID: $0.accountID) }
+        nextParts = entries.reduce(into: [:]) { parts, entry in
+            if let part = entry.nextPart { parts[entry.screenName] = Int(part) }
+        }
+    }
 
     package init(
         id: String, service: String, grantedAt: Date, deadline: Date, state: String = "open", slow: Bool = false,
-        users: [UserReference]
+        users: [UserReference], maxConnections: Int? = nil, nextParts: [String: Int] = [:]
     ) {
         self.id = id
         self.service = service
@@ -48,6 +81,8 @@ public struct Lease: Decodable, Hashable, Sendable {
         attempt = 1
         self.users = users
         remaining = users.count
+        self.maxConnections = maxConnections
+        self.nextParts = nextParts
     }
 }
 

@@ -3,7 +3,7 @@ import Foundation
 /// Looks accounts up at Bluesky's public API, which needs no account.
 ///
 /// One run is one `getProfiles` for up to 25 users, and one `getProfile` for each that the answer leaves out: only
-/// that call tells why.
+/// that call tells why. For lists, one run is one request.
 package actor BlueskyChecker: Checker {
     private let api: any PlatformAPI
     /// Actors of the last interrupted run that `getProfiles` has left out. The next run need not ask it again.
@@ -48,10 +48,41 @@ package actor BlueskyChecker: Checker {
         if let failure = failures.first { throw failure }
     }
 
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        guard let user = job.users.first else { return }
+        guard let actor = job.page?.accountID ?? user.actor else {
+            return await say(.skipped(screenName: user.screenName))
+        }
+        let isFollowers = job.service.direction == .followers
+        var (method, query) = ("actor.getProfile", [("actor", actor)])
+        if let page = job.page {
+            method = isFollowers ? "graph.getFollowers" : "graph.getFollows"
+            query.append(("limit", String(page.size)))
+            if let cursor = page.cursor { query.append(("cursor", cursor)) }
+        }
+        pause = nil
+        let response = try await get(method, query)
+        if let pause { await say(.pause(seconds: pause)) }
+        if response.status == 400 {
+            guard let outcome = response.decoded(as: Refusal.self)?.verdict(on: actor) else { return }
+            await say(.result(CheckResult(screenName: user.screenName, outcome: outcome)))
+        } else if job.page == nil {
+            guard let profile = response.decoded(as: ActorProfile.self) else { throw Self.unreadable }
+            let size = isFollowers ? profile.followersCount : profile.followsCount
+            await say(.step(.account(id: profile.did, size: size)))
+        } else {
+            guard let page = response.decoded(as: GraphPage.self),
+                let actors = isFollowers ? page.followers : page.follows
+            else { throw Self.unreadable }
+            let next = page.cursor == "" ? nil : page.cursor
+            await say(.step(.page(actors.compactMap(\.reference), read: actors.count, next: next)))
+        }
+    }
+
     private func profiles(of actors: [String]) async throws(PlatformFailure) -> [ActorProfile] {
         struct Answer: Decodable { let profiles: [ActorProfile] }
         guard !actors.isEmpty else { return [] }
-        let response = try await get("getProfiles", actors.map { ("actors", $0) })
+        let response = try await get("actor.getProfiles", actors.map { ("actors", $0) })
         // One malformed actor fails the whole request. Asking one by one finds it.
         if response.status == 400 { return [] }
         guard let answer = response.decoded(as: Answer.self) else { throw Self.unreadable }
@@ -60,7 +91,7 @@ package actor BlueskyChecker: Checker {
 
     /// Returns `nil` if Bluesky refuses for a reason that says nothing about the account.
     private func lookUp(_ user: UserReference, as actor: String) async throws(PlatformFailure) -> CheckResult? {
-        let response = try await get("getProfile", [("actor", actor)])
+        let response = try await get("actor.getProfile", [("actor", actor)])
         if response.status == 400 {
             let verdict = response.decoded(as: Refusal.self)?.verdict(on: actor)
             return verdict.map { CheckResult(screenName: user.screenName, verdict: $0) }
@@ -73,7 +104,7 @@ package actor BlueskyChecker: Checker {
     private func get(_ method: String, _ query: [(String, String)]) async throws(PlatformFailure) -> PlatformResponse {
         if let pause { throw .wait(seconds: pause) }
         let response = try await api.send(
-            PlatformRequest(target: "/xrpc/app.bsky.actor.\(method)?\(PlatformRequest.encode(query))"))
+            PlatformRequest(target: "/xrpc/app.bsky.\(method)?\(PlatformRequest.encode(query))"))
         pause = response.rateLimitPause(prefix: "ratelimit")
         if response.status == 429, let pause { throw .wait(seconds: pause) }
         guard [200, 400].contains(response.status) else { throw .temporary("Bluesky answers \(response.status)") }
@@ -100,13 +131,29 @@ private struct ActorProfile: Decodable {
     let did: String
     let handle: String
     let associated: Associated?
+    let followersCount: Int?
+    let followsCount: Int?
+
+    private var accountID: String? { did.utf8.count <= Limits.accountIDBytes ? did : nil }
+
+    /// The account as an entry of a list; `nil` if its handle is broken.
+    var reference: UserReference? {
+        handle.lowercased() == "handle.invalid" ? nil : UserReference(screenName: handle, accountID: accountID)
+    }
 
     /// The result has the leased name, whatever the handle is now.
     func result(for user: UserReference) -> CheckResult {
         CheckResult(
-            screenName: user.screenName, accountID: did.utf8.count <= Limits.accountIDBytes ? did : nil,
+            screenName: user.screenName, accountID: accountID,
             verdict: associated?.chat?.allowIncoming == "all" ? .dm : .nonDM)
     }
+}
+
+/// The answer to `getFollowers` or `getFollows`.
+private struct GraphPage: Decodable {
+    let followers: [ActorProfile]?
+    let follows: [ActorProfile]?
+    let cursor: String?
 }
 
 /// The body of an answer with status 400.
@@ -121,7 +168,10 @@ private struct Refusal: Decodable {
         case "InvalidRequest":
             // The last label of a handle cannot begin with a digit, so no account has such a name.
             let isImpossible = !actor.hasPrefix("did:") && actor.split(separator: ".").last?.first?.isNumber == true
-            return isImpossible || message?.lowercased().contains("profile not found") == true ? .nonexistent : nil
+            let isMissing = ["profile not found", "actor not found"].contains {
+                message?.lowercased().contains($0) == true
+            }
+            return isImpossible || isMissing ? .nonexistent : nil
         default: return nil
         }
     }

@@ -11,17 +11,19 @@ package struct PlatformTerms: Hashable, Sendable {
     package let name: String
     package let builtInService: String
     package let usersPerRequest: Int
+    /// Users on one page of a list.
+    package let usersPerPage: Int
     package let requestsPerWindow: Int
     package let windowSeconds: Int
-    /// US cents.
+    /// US cents for each user that is read, also in a list.
     package let centsPerUser: Int
 
     package static let x = PlatformTerms(
-        name: "x", builtInService: "dmcheck", usersPerRequest: 100, requestsPerWindow: 900, windowSeconds: 900,
-        centsPerUser: 1)
+        name: "x", builtInService: "dmcheck", usersPerRequest: 100, usersPerPage: 1000, requestsPerWindow: 900,
+        windowSeconds: 900, centsPerUser: 1)
     package static let bluesky = PlatformTerms(
-        name: "bluesky", builtInService: "dmcheck-bluesky", usersPerRequest: 25, requestsPerWindow: 3000,
-        windowSeconds: 300, centsPerUser: 0)
+        name: "bluesky", builtInService: "dmcheck-bluesky", usersPerRequest: 25, usersPerPage: 100,
+        requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0)
 
     /// What a volunteer on this platform registers with.
     package var capability: Capability {

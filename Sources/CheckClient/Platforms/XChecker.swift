@@ -1,6 +1,7 @@
 import Foundation
 
-/// Looks accounts up at X with the volunteer's own token. One run is one request for up to 100 names.
+/// Looks accounts up at X with the volunteer's own token. One run is one request: for up to 100 names, or for one
+/// page of a list.
 package actor XChecker: Checker {
     private let api: any PlatformAPI
     private let tokens: XTokenFile
@@ -23,18 +24,44 @@ package actor XChecker: Checker {
         let names = users.map(\.screenName.percentEncoded).joined(separator: ",")
         let response = try await get(
             "/2/users/by?usernames=\(names)&user.fields=protected,receives_your_dm,connection_status")
-        let pause = response.rateLimitPause(prefix: "x-rate-limit")
-        if let refusal = refusal(in: response) { throw PlatformFailure.permanent(refusal) }
-        if let pause {
-            if response.status == 429 { throw PlatformFailure.wait(seconds: pause) }
-            say(.pause(seconds: pause))
-        }
-        guard response.status == 200 else { throw PlatformFailure.temporary("X answers \(response.status)") }
-        guard let answer = response.decoded(as: Lookup.self) else {
-            throw PlatformFailure.temporary("the answer of X is not the expected JSON", mayBeCharged: true)
-        }
+        if let pause = try pause(after: response) { say(.pause(seconds: pause)) }
+        let answer = try Lookup(response)
         try requireField(in: answer)
         answer.lines(for: users).forEach(say)
+    }
+
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        guard let name = job.users.first?.screenName else { return }
+        let direction = job.service.direction
+        let response = try await get(
+            job.page.map { Self.target(of: $0, direction) }
+                ?? "/2/users/by?usernames=\(name.percentEncoded)&user.fields=protected,public_metrics")
+        if job.page != nil, let line = Self.refusal(ofList: name, in: response) { return await say(line) }
+        if let pause = try pause(after: response, scope: "follows.read") { await say(.pause(seconds: pause)) }
+        let answer = try Lookup(response)
+        if let line = try job.page == nil ? answer.account(name, direction) : answer.page(of: name) { await say(line) }
+    }
+
+    private static func target(of page: ListJob.Page, _ direction: ListDirection) -> String {
+        let list = direction == .followers ? "followers" : "following"
+        let token = page.cursor.map { "&pagination_token=\($0.percentEncoded)" } ?? ""
+        return "/2/users/\(page.accountID.percentEncoded)/\(list)?max_results=\(page.size)\(token)"
+    }
+
+    /// The line for an error status that concerns only this list: its account has changed, or its cursor has expired.
+    private static func refusal(ofList name: String, in response: PlatformResponse) -> CheckerLine? {
+        guard [400, 401, 403, 404].contains(response.status) else { return nil }
+        let problem = response.decoded(as: Lookup.self)?.errors?.first ?? response.decoded(as: XProblem.self)
+        if let outcome = problem?.listOutcome { return .result(CheckResult(screenName: name, outcome: outcome)) }
+        return response.status == 400 && problem?.isAboutCredit != true ? .skipped(screenName: name) : nil
+    }
+
+    /// The wait before the next request, if this one has used up the rate limit. Throws if X has refused this one.
+    private func pause(after response: PlatformResponse, scope: String = "users.read") throws -> Double? {
+        if let refusal = refusal(in: response, scope: scope) { throw PlatformFailure.permanent(refusal) }
+        let pause = response.rateLimitPause(prefix: "x-rate-limit")
+        if response.status == 429, let pause { throw PlatformFailure.wait(seconds: pause) }
+        return pause
     }
 
     /// Sends a request. Refreshes the token first if it has expired, or afterwards if X refuses it.
@@ -50,7 +77,7 @@ package actor XChecker: Checker {
     }
 
     /// The reason and the remedy, if X refuses in a way that waiting does not change.
-    private func refusal(in response: PlatformResponse) -> String? {
+    private func refusal(in response: PlatformResponse, scope: String) -> String? {
         guard (400..<500).contains(response.status) else { return nil }
         let problem = response.decoded(as: XProblem.self)
         if response.status == 402 || problem?.isAboutCredit == true {
@@ -59,7 +86,9 @@ package actor XChecker: Checker {
         let detail = (problem?.detail ?? problem?.title ?? "no reason given").prefix(200)
         switch response.status {
         case 401: return "X refuses the token in \(tokens.path): it has expired or was revoked; \(XToken.remedy)"
-        case 403: return "X does not allow look-ups with this token (\(detail)); \(XToken.remedy)"
+        case 403:
+            return
+                "X does not allow look-ups with this token (\(detail)), they need the scope \(scope); \(XToken.remedy)"
         default: return nil
         }
     }
@@ -82,10 +111,58 @@ package actor XChecker: Checker {
     }
 }
 
-/// The answer to `GET /2/users/by`.
+/// The answer to `GET /2/users/by`, or a page of a list.
 private struct Lookup: Decodable {
+    struct Meta: Decodable {
+        let next: String?
+        let count: Int?
+
+        enum CodingKeys: String, CodingKey {
+            case next = "next_token"
+            case count = "result_count"
+        }
+    }
+
     let data: [Account]?
     let errors: [XProblem]?
+    let meta: Meta?
+
+    init(_ response: PlatformResponse) throws(PlatformFailure) {
+        guard response.status == 200 else { throw .temporary("X answers \(response.status)") }
+        guard let answer = response.decoded(as: Lookup.self) else {
+            throw .temporary("the answer of X is not the expected JSON", mayBeCharged: true)
+        }
+        self = answer
+    }
+
+    /// Whether a user's list can be read. A protected list is never read, even if the volunteer may see it.
+    func account(_ name: String, _ direction: ListDirection) -> CheckerLine? {
+        guard let account = data?.first(where: { $0.username?.lowercased() == name.lowercased() }), let id = account.id
+        else { return outcome(of: name) }
+        guard account.protected != true else {
+            return .result(CheckResult(screenName: name, accountID: id, outcome: .protected))
+        }
+        let size = direction == .followers ? account.metrics?.followers : account.metrics?.followings
+        return .step(.account(id: id, size: size))
+    }
+
+    /// X omits `data` on an empty page. A failure must not be taken for one: it would end the list early.
+    func page(of name: String) throws(PlatformFailure) -> CheckerLine {
+        let accounts = data ?? []
+        let next = meta?.next.flatMap { $0.isEmpty ? nil : $0 }
+        if accounts.isEmpty {
+            if next == nil, let outcome = outcome(of: name) { return outcome }
+            guard data != nil || meta != nil, meta?.count ?? 0 == 0, (errors ?? []).allSatisfy({ $0.verdict != nil })
+            else { throw .temporary("X answers without the page of the list of \(name)") }
+        }
+        // Some very old accounts have names that are no longer valid.
+        let users = accounts.map { UserReference(screenName: $0.username ?? "", accountID: $0.id) }
+        return .step(.page(users.filter { Profile.isScreenName($0.screenName) }, read: accounts.count, next: next))
+    }
+
+    private func outcome(of name: String) -> CheckerLine? {
+        errors?.compactMap(\.listOutcome).first.map { .result(CheckResult(screenName: name, outcome: $0)) }
+    }
 
     /// A user that the answer does not explain gets no line, and is asked about again.
     func lines(for users: [UserReference]) -> [CheckerLine] {
@@ -111,16 +188,28 @@ private struct Lookup: Decodable {
 }
 
 private struct Account: Decodable {
+    struct Metrics: Decodable {
+        let followers: Int?
+        let followings: Int?
+
+        enum CodingKeys: String, CodingKey {
+            case followers = "followers_count"
+            case followings = "following_count"
+        }
+    }
+
     let id: String?
     let username: String?
     let protected: Bool?
     let receivesYourDM: Bool?
     let connections: [String]?
+    let metrics: Metrics?
 
     enum CodingKeys: String, CodingKey {
         case id, username, protected
         case receivesYourDM = "receives_your_dm"
         case connections = "connection_status"
+        case metrics = "public_metrics"
     }
 }
 
@@ -143,6 +232,8 @@ private struct XProblem: Decodable {
         if detail?.contains("has been suspended") == true { return .suspended }
         return title == "Not Found Error" || detail?.hasPrefix("Could not find user") == true ? .nonexistent : nil
     }
+
+    var listOutcome: Verdict? { type?.hasSuffix("/not-authorized-for-resource") == true ? .protected : verdict }
 
     /// A usage cap comes with status 429, like the rate limit, but does not end with the window.
     var isAboutCredit: Bool {

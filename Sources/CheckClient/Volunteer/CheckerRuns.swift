@@ -1,9 +1,12 @@
+import Synchronization
+
 /// The checker's active runs, one per lease.
 ///
 /// They are unstructured tasks, so that each can be cancelled separately. ``end()`` waits for all of them.
 struct CheckerRuns {
     private let checker: any Checker
     private let feed: AsyncStream<VolunteerInput>.Continuation
+    private let gate = Gate()
     private var runs: [String: Task<Void, Never>] = [:]
 
     init(checker: any Checker, feed: AsyncStream<VolunteerInput>.Continuation) {
@@ -12,18 +15,26 @@ struct CheckerRuns {
     }
 
     mutating func begin(_ lease: String, _ users: [UserReference]) {
-        let (checker, feed) = (checker, feed)
-        runs[lease] = Task {
+        begin(lease) { [checker, feed] in try await checker.check(users) { feed.yield($0.input(for: lease)) } }
+    }
+
+    mutating func begin(_ lease: String, _ job: ListJob) {
+        begin(lease) { [checker, feed, gate] in
+            try await checker.list(job) { line in
+                feed.yield(line.input(for: lease))
+                await gate.pass()
+            }
+        }
+    }
+
+    /// Suspends the runs for lists after their next line, or resumes them.
+    func setPaused(_ isPaused: Bool) { gate.setClosed(isPaused) }
+
+    private mutating func begin(_ lease: String, _ run: @escaping @Sendable () async throws -> Void) {
+        runs[lease] = Task { [feed] in
             var failure: String?
             do {
-                try await checker.check(users) { line in
-                    switch line {
-                    case .result(let result): feed.yield(.found(lease: lease, result))
-                    case .remark(let text): feed.yield(.remark(lease: lease, text))
-                    case .skipped(let name): feed.yield(.skipped(lease: lease, screenName: name))
-                    case .pause(let seconds): feed.yield(.rateLimited(seconds: seconds))
-                    }
-                }
+                try await run()
             } catch let failure as PlatformFailure where !Task.isCancelled {
                 feed.yield(.platformFailed(lease: lease, failure))
                 return
@@ -43,5 +54,36 @@ struct CheckerRuns {
         for run in runs.values { run.cancel() }
         for run in runs.values { await run.value }
         runs = [:]
+    }
+}
+
+/// Suspends tasks while it is closed.
+private final class Gate: Sendable {
+    /// `nil` while the gate is open.
+    private let waiters = Mutex<[AsyncStream<Void>.Continuation]?>(nil)
+
+    func setClosed(_ isClosed: Bool) {
+        guard !isClosed else { return waiters.withLock { $0 = $0 ?? [] } }
+        for waiter in waiters.withLock({ $0.take() }) ?? [] { waiter.finish() }
+    }
+
+    /// Returns when the gate is open or the task is cancelled.
+    func pass() async {
+        let (opening, waiter) = AsyncStream.makeStream(of: Void.self)
+        guard waiters.withLock({ $0?.append(waiter) != nil }) else { return }
+        for await _ in opening {}
+    }
+}
+
+extension CheckerLine {
+    /// The line as an input of the volunteer.
+    package func input(for lease: String) -> VolunteerInput {
+        switch self {
+        case .result(let result): .found(lease: lease, result)
+        case .step(let step): .step(lease: lease, step)
+        case .remark(let text): .remark(lease: lease, text)
+        case .skipped(let name): .skipped(lease: lease, screenName: name)
+        case .pause(let seconds): .rateLimited(seconds: seconds)
+        }
     }
 }

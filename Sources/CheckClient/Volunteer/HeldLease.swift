@@ -18,6 +18,8 @@ struct HeldLease: Sendable {
 
     let id: String
     let service: String
+    /// Set if the service has the schema `users`.
+    let listService: ListService?
     /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
     /// The deadline, by the volunteer's clock.
@@ -31,6 +33,10 @@ struct HeldLease: Sendable {
     var waiting: ArraySlice<UserReference>
     /// Users in the checker, by folded name.
     var beingChecked: [String: UserReference] = [:]
+    /// Unfinished lists, by the leased name.
+    var lists: [String: ListProgress]
+    /// Folded names of the lists that have ended. The checker may not know that, so its further parts are ignored.
+    var endedLists: Set<String> = []
     /// Results not reported yet.
     var rows: [Row] = []
     /// Results in the report that is being sent.
@@ -46,9 +52,13 @@ struct HeldLease: Sendable {
     var report = Retry()
     var renewal = Retry()
 
-    init(_ lease: Lease, deadline: Double, now: Double) {
+    init(_ lease: Lease, direction: ListDirection, deadline: Double, now: Double) {
         id = lease.id
         service = lease.service
+        listService = lease.maxConnections.map {
+            ListService(name: lease.service, direction: direction, maxConnections: $0)
+        }
+        lists = lease.nextParts.mapValues { ListProgress(nextPart: $0) }
         length = max(0, lease.deadline.timeIntervalSince(lease.grantedAt))
         waiting = lease.users[...]
         self.deadline = deadline
@@ -62,8 +72,13 @@ struct HeldLease: Sendable {
         renewAt = now + max(0, deadline - now) * 2 / 3
     }
 
+    var hasLists: Bool { listService != nil }
+
     /// Whether no user is waiting or being checked.
     var isChecked: Bool { waiting.isEmpty && beingChecked.isEmpty }
+
+    /// Whether to keep renewing. Sending the parts of a long list may take longer than the lease.
+    var needsRenewal: Bool { renewable && (!isChecked || (hasLists && !rows.isEmpty)) }
 
     /// The number of users that are waiting or being checked.
     var unchecked: Int { waiting.count + beingChecked.count }
@@ -74,18 +89,35 @@ struct HeldLease: Sendable {
     }
 
     /// When the run counts as hung: it gave a result and was then silent for a whole lease length. A run without
-    /// results may print them all at the end, so it has until ``endsAt``.
+    /// results may print them all at the end, so it has until ``endsAt``. So has a run for lists: one list may take
+    /// several windows of a rate limit.
     var hangsAt: Double? {
-        guard case .underWay(let silentSince, isProductive: true) = run else { return nil }
+        guard !hasLists, case .underWay(let silentSince, isProductive: true) = run else { return nil }
         return silentSince + max(length, Limits.shortestSilenceSeconds)
     }
 
     /// Results that the cluster did not confirm.
     var unreported: Int { rows.count + reporting.count }
 
+    /// Their size, counted in users.
+    var backlog: Int { hasLists ? (reporting + rows).reduce(0) { $0 + $1.result.size } : unreported }
+
+    /// How many rows fit into the next report.
+    ///
+    /// It has only one part of each list. If the cluster rejects a part, the next one must not complete the list.
+    var rowsOfNextReport: Int {
+        guard hasLists else { return min(rows.count, Limits.largestReport) }
+        var names: Set<String> = []
+        var size = 0
+        return rows.prefix { row in
+            size += row.result.size
+            return names.insert(row.result.screenName).inserted && size <= Limits.usersPerPart
+        }.count
+    }
+
     /// Whether to send a report now.
     func isReportDue(now: Double, stopping: Bool) -> Bool {
-        if stopping || isChecked || rows.count >= Limits.rowsPerReport { return true }
+        if stopping || isChecked || backlog >= Limits.rowsPerReport { return true }
         guard let first = rows.first else { return false }
         return now >= reportAt(first)
     }

@@ -5,12 +5,15 @@
 extension Volunteer {
     /// Starts the next run, if the platform and the volunteer's limits allow it.
     mutating func startPlatformRun(_ platform: PlatformTerms, now: Double) {
-        guard runs.isEmpty, now >= restUntil,
-            leases.reduce(0, { $0 + $1.unreported }) < Limits.unreportedResults,
-            let place = leases.firstIndex(where: { !$0.waiting.isEmpty && now < $0.deadline })
-        else { return }
-        let count = min(leases[place].waiting.count, platform.usersPerRequest, budget.available(now: now))
-        if count > 0 { startRun(at: place, users: count, now: now) }
+        guard runs.isEmpty, now >= restUntil, backlog < Limits.unreportedResults else { return }
+        for (place, lease) in leases.enumerated() where runs.isEmpty && !lease.waiting.isEmpty && now < lease.deadline {
+            if let service = lease.listService {
+                startListRun(at: place, of: service, platform, now: now)
+            } else {
+                let count = min(lease.waiting.count, platform.usersPerRequest, budget.available(now: now))
+                if count > 0 { startRun(at: place, users: count, now: now) }
+            }
+        }
     }
 
     /// Starts no run and takes no lease until the platform's rate limit has room again.
@@ -24,6 +27,10 @@ extension Volunteer {
 
     /// The checker cannot judge this user, and asking again would not help.
     mutating func skip(_ screenName: String, of lease: String) {
+        if let place = leases.firstIndex(where: { $0.id == lease && $0.hasLists }) {
+            leases[place].giveUpList(of: screenName)
+            return say(.listGivenBack(screenName: screenName, "the platform refuses to show it"))
+        }
         change(lease) { lease, _ in
             if lease.beingChecked.removeValue(forKey: screenName.lowercased()) != nil { lease.unanswered += 1 }
         }
@@ -39,9 +46,10 @@ extension Volunteer {
             lease.beingChecked = [:]
             lease.run = .none(notBefore: now)
         }
-        if !isPaying || failure?.mayBeCharged == false {
-            budget.refund(left.count)
-            totals.checked -= left.count
+        if let charge = pageCharge.take() {
+            if failure?.mayBeCharged != true { refund(charge) }
+        } else if !isPaying || failure?.mayBeCharged == false {
+            refund(left.count)
         }
         if case .stopping = phase { return }
         switch failure {
@@ -63,6 +71,7 @@ extension Volunteer {
         guard !users.isEmpty, let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         for user in users { leases[place].omissions[user, default: 0] += 1 }
         let again = users.filter { leases[place].omissions[$0, default: 0] < Limits.checkerFailures }
+        for user in users where !again.contains(user) { leases[place].forgetList(of: user.screenName) }
         leases[place].waiting += again
         leases[place].unanswered += users.count - again.count
         if again.count < users.count { say(.unanswered(users: users.count - again.count)) }

@@ -29,6 +29,8 @@ package struct SavedWork: Codable, Hashable, Sendable {
     package var dailyLookups: [Lookups]?
     /// Results that the cluster has not confirmed.
     package var paidResults: [PaidResult]?
+    /// Lists that are being read from a platform, by lease.
+    var lists: [String: SavedLists]?
 
     package init(leases: [String] = [], lookups: [Lookups] = []) {
         self.leases = leases
@@ -41,6 +43,7 @@ package struct SavedWork: Codable, Hashable, Sendable {
         lookups += other.lookups
         if let more = other.dailyLookups { dailyLookups = (dailyLookups ?? []) + more }
         if let more = other.paidResults { paidResults = (paidResults ?? []) + more }
+        if let more = other.lists { lists = more.merging(lists ?? [:]) { first, _ in first } }
     }
 }
 

@@ -25,6 +25,8 @@ struct ServiceRotation: Sendable {
     private(set) var names: [String]
     /// The pauses that the latest empty answers in a row asked for.
     private var pauses: [Double] = []
+    /// Services that the volunteer was told it cannot work for.
+    var leftOut: Set<String> = []
 
     init(names: [String]) { self.names = names }
 
@@ -65,20 +67,32 @@ extension Volunteer {
         serviceListing.pause(Limits.serviceListingSeconds, now: now)
         guard let platform = configuration.platform else { return }
         if case .stopping = phase { return }
-        let suitable = offered.filter { $0.platform == platform.name && $0.schema == "verdict" }.map(\.name)
-        guard let wanted = configuration.service else {
-            // If there is none, the lease request for the built-in service brings the cluster's explanation.
-            services.replace(with: suitable.isEmpty ? [platform.builtInService] : suitable)
+        if let wanted = configuration.service {
+            let reason = offered.first { $0.name == wanted }.flatMap { obstacle(to: $0, on: platform) }
+            if let reason { stop(.failed(reason), now: now) } else { services.replace(with: [wanted]) }
             return
         }
-        if let service = offered.first(where: { $0.name == wanted }), !suitable.contains(wanted) {
-            let reason =
-                "--checker \(platform.name) cannot serve \(wanted) (platform \(service.platform), schema "
-                + "\(service.schema)); leave --service out, or use another checker"
-            stop(.failed(reason), now: now)
-        } else {
-            services.replace(with: [wanted])
+        var suitable: [String] = []
+        for service in offered where service.platform == platform.name {
+            if let reason = obstacle(to: service, on: platform) {
+                if services.leftOut.insert(service.name).inserted { say(.serviceLeftOut(reason)) }
+            } else {
+                suitable.append(service.name)
+            }
         }
+        // If there is none, the lease request for the built-in service brings the cluster's explanation.
+        services.replace(with: suitable.isEmpty ? [platform.builtInService] : suitable)
+    }
+
+    /// Why a platform's checker cannot serve a service.
+    private func obstacle(to service: OfferedService, on platform: PlatformTerms) -> String? {
+        guard service.platform == platform.name, ["verdict", "users"].contains(service.schema) else {
+            return "--checker \(platform.name) cannot serve \(service.name) (platform \(service.platform), schema "
+                + "\(service.schema)); leave --service out, or use another checker"
+        }
+        guard service.schema == "users", configuration.direction(of: service.name) == nil else { return nil }
+        return "the name of the service \(service.name) does not say which list to read; to work for it, give "
+            + "--service \(service.name) with --direction followers or --direction followings"
     }
 
     mutating func serviceListingFailed(_ error: ClientError, now: Double) {

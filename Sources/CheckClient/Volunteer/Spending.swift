@@ -8,6 +8,8 @@ struct LookupBudget: Sendable {
 
     private var leftInRun: Int
     private let perDay: Int
+    /// Whether a list did not fit into the rest of the run's limit.
+    private var isRunEnding = false
     /// Oldest first.
     private(set) var recent: [SavedWork.Lookups] = []
 
@@ -16,7 +18,14 @@ struct LookupBudget: Sendable {
         self.perDay = perDay ?? .max
     }
 
-    var isRunOver: Bool { leftInRun == 0 }
+    var isRunOver: Bool { leftInRun <= 0 || isRunEnding }
+
+    /// Whether a list of `count` users can be read to its end; half a list is worthless. If the limit of the run
+    /// prevents that, the run ends after the leases that are held.
+    mutating func admit(_ count: Int, now: Double) -> Bool {
+        if count > leftInRun { isRunEnding = true }
+        return count <= available(now: now)
+    }
 
     /// Look-ups that may begin now.
     func available(now: Double) -> Int {
@@ -73,7 +82,7 @@ struct PaidResults: Sendable {
     }
 
     mutating func remove(_ results: [CheckResult]) {
-        for result in results { byName[result.screenName.lowercased()] = nil }
+        for result in results where result.list == nil { byName[result.screenName.lowercased()] = nil }
     }
 
     func result(for user: UserReference, now: Double) -> CheckResult? {
@@ -90,17 +99,28 @@ extension Volunteer {
 
     /// Whether the limits allow more look-ups than the leases held need.
     func canAffordLease(now: Double) -> Bool {
-        budget.available(now: now) > leases.reduce(0) { $0 + $1.waiting.count }
+        !budget.isRunOver && budget.available(now: now) > leases.reduce(0) { $0 + $1.waiting.count }
+    }
+
+    /// Takes back look-ups that were counted in advance and did not happen.
+    mutating func refund(_ count: Int) {
+        budget.refund(count)
+        totals.checked -= count
     }
 
     /// Once a limit is reached and the checker is idle, gives back what is left. The limit of the run also ends the
     /// volunteer, after its last report has arrived.
     mutating func enforceLimits(now: Double) {
-        guard runs.isEmpty, budget.available(now: now) == 0 else { return }
-        for place in leases.indices where !leases[place].isChecked { giveUp(at: place) }
+        guard runs.isEmpty else { return }
+        if budget.available(now: now) == 0 {
+            // A list that has begun is finished if its pages are free.
+            for place in leases.indices where !leases[place].isChecked && (isPaying || !leases[place].isPaging) {
+                giveUp(at: place)
+            }
+        }
         if budget.isRunOver {
             guard leases.isEmpty, !leasing.inFlight else { return }
-            say(.limitReached(users: totals.checked))
+            say(.limitReached(users: configuration.limit ?? totals.checked))
             finish(.stopped)
         } else if let reopening = budget.reopening(now: now) {
             say(
@@ -111,7 +131,7 @@ extension Volunteer {
 
     /// Fills a new lease with the results that were paid for before.
     func reusePaidResults(in lease: inout HeldLease, now: Double) {
-        guard isPaying else { return }
+        guard isPaying, !lease.hasLists else { return }
         lease.rows = lease.waiting.compactMap { paid.result(for: $0, now: now) }
             .map { HeldLease.Row(result: $0, since: now) }
         lease.waiting.removeAll { paid.result(for: $0, now: now) != nil }

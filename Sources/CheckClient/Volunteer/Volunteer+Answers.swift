@@ -18,7 +18,7 @@ extension Volunteer {
                 paid.remove(report.results)
                 isWorkSaved = false
             }
-            reported(lease, receipt, now: now)
+            reported(lease, report, receipt)
         case (.giveBack(let lease), .givenBack): remove(lease)
         default: assertionFailure("an answer fits its call")
         }
@@ -97,7 +97,7 @@ extension Volunteer {
     private func workMoments(now: Double) -> [Double] {
         var moments: [Double] = []
         for lease in leases {
-            if lease.renewable, !lease.isChecked, let ready = lease.renewal.readyAt {
+            if lease.needsRenewal, let ready = lease.renewal.readyAt {
                 moments.append(max(lease.renewAt, ready))
             }
             if let ready = lease.report.readyAt {

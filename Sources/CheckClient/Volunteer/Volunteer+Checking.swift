@@ -22,10 +22,10 @@ extension Volunteer {
     }
 
     /// Hands the next users of a lease to the checker.
-    mutating func startRun(at place: Int, users count: Int, now: Double) {
+    mutating func startRun(at place: Int, users count: Int, page: ListJob.Page? = nil, now: Double) {
         let lease = leases[place]
-        budget.take(count, now: now)
-        totals.checked += count
+        budget.take(pageCharge ?? count, now: now)
+        totals.checked += pageCharge ?? count
         let users = Array(lease.waiting.prefix(count))
         leases[place].waiting.removeFirst(count)
         for user in users { leases[place].beingChecked[user.screenName.lowercased()] = user }
@@ -33,7 +33,11 @@ extension Volunteer {
         runs[lease.id] = .infinity
         announcedWaits.subtract([.window, .dailyLimit])
         isWorkSaved = false
-        effects.append(.check(lease: lease.id, users))
+        if let service = lease.listService {
+            effects.append(.list(lease: lease.id, ListJob(service: service, users: users, page: page)))
+        } else {
+            effects.append(.check(lease: lease.id, users))
+        }
     }
 
     /// The most users that one run gets. A failed run may have looked up users without answering for them, so all of its users count
@@ -48,22 +52,42 @@ extension Volunteer {
     }
 
     mutating func absorb(_ result: CheckResult, of lease: String, now: Double) {
-        if isPaying { paid.add(result, at: now) }
+        if isPaying, result.list == nil { paid.add(result, at: now) }
         if case .stopping = phase, !isPaying { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }), leases[place].isInRun else { return }
-        guard let user = leases[place].beingChecked.removeValue(forKey: result.screenName.lowercased()) else {
-            remark(.notAsked(screenName: result.screenName), on: lease)
+        let folded = result.screenName.lowercased()
+        guard let user = leases[place].beingChecked[folded] else {
+            if !leases[place].endedLists.contains(folded) {
+                remark(.notAsked(screenName: result.screenName), on: lease)
+            }
             return
         }
+        guard leases[place].hasLists == (result.list != nil) else {
+            let fields =
+                leases[place].hasLists ? "related or outcome, not verdict" : "a verdict; for lists give --service"
+            return remark(.checkerRemark("a result for \(leases[place].service) needs \(fields)"), on: lease)
+        }
+        // A checker that always crashes in the middle of a list does not work.
+        if result.isFinal { checkerSucceeded() }
+        var result = result
+        result.screenName = user.screenName
+        if let service = leases[place].listService {
+            if !leases[place].addList(result, maxConnections: service.maxConnections, now: now) {
+                say(.listGivenBack(screenName: user.screenName, "the checker's parts are not numbered 0, 1, 2, ..."))
+            }
+        } else {
+            leases[place].beingChecked[folded] = nil
+            leases[place].rows.append(HeldLease.Row(result: result, since: now))
+        }
+        if leases[place].beingChecked.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
+        leases[place].run = .underWay(silentSince: now, isProductive: true)
+    }
+
+    mutating func checkerSucceeded() {
         checkerFailures = 0
         chargedFailures = 0
         answers += 1
         hasCheckerWorked = true
-        if leases[place].beingChecked.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
-        leases[place].run = .underWay(silentSince: now, isProductive: true)
-        var result = result
-        result.screenName = user.screenName
-        leases[place].rows.append(HeldLease.Row(result: result, since: now))
     }
 
     /// Shows only the first remarks per lease. A checker that logs to standard output would cause one per user.
@@ -89,6 +113,7 @@ extension Volunteer {
             return
         }
         let left = leases[place].beingChecked.values.sorted { $0.screenName < $1.screenName }
+        leases[place].lists = leases[place].lists.mapValues { ListProgress(nextPart: $0.nextPart) }
         leases[place].beingChecked = [:]
         leases[place].run = .none(notBefore: now)
         if let failure = failure ?? (isProductive || left.isEmpty ? nil : "it ended without a single result") {
@@ -125,6 +150,7 @@ extension Volunteer {
         leases[place].unanswered += leases[place].unchecked
         leases[place].beingChecked = [:]
         leases[place].waiting = []
+        for name in leases[place].lists.keys { leases[place].forgetList(of: name) }
         leases[place].run = .none(notBefore: .infinity)
         abandonRun(of: leases[place].id)
     }

@@ -4,7 +4,10 @@ extension Volunteer {
     /// Leases worth asking for: one for each worker that will soon have nothing to do.
     var wantedLeases: Int {
         guard noMoreLeases == nil else { return 0 }
-        let supplied = leases.count { !$0.waiting.isEmpty || $0.beingChecked.count > Limits.usersBeforeNextLease }
+        let supplied = leases.count {
+            // A single list may take hours.
+            !$0.waiting.isEmpty || $0.beingChecked.count > ($0.hasLists ? 0 : Limits.usersBeforeNextLease)
+        }
         return max(0, min(configuration.workers - supplied, min(cap, configuration.workers * 2) - leases.count))
     }
 
@@ -102,7 +105,7 @@ extension Volunteer {
     mutating func renewLeases(now: Double) {
         for place in leases.indices {
             let lease = leases[place]
-            guard lease.renewable, !lease.isChecked, now >= lease.renewAt, lease.renewal.isReady(now) else { continue }
+            guard lease.needsRenewal, now >= lease.renewAt, lease.renewal.isReady(now) else { continue }
             leases[place].renewal.begin()
             call(.renew(lease: lease.id))
         }

@@ -114,10 +114,15 @@ extension Volunteer {
 
     mutating func hold(_ lease: Lease, now: Double) {
         let deadline = lease.deadline.timeIntervalSince1970 - clockOffset
-        var held = HeldLease(lease, deadline: deadline, now: now)
+        // A platform's checker takes no service whose direction is unknown.
+        let direction = configuration.direction(of: lease.service) ?? .followings
+        var held = HeldLease(lease, direction: direction, deadline: deadline, now: now)
         // If all its users were deleted, the next report ends the lease.
         held.releasing = lease.users.isEmpty
         reusePaidResults(in: &held, now: now)
+        if configuration.platform != nil, let saved = configuration.saved.lists?[lease.id] {
+            held.restore(saved, now: now)
+        }
         leases.append(held)
         ownLeases.insert(lease.id)
         isWorkSaved = false

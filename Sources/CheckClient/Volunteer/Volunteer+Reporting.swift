@@ -7,25 +7,35 @@ extension Volunteer {
             if case .stopping(let until, _) = phase, isPaying, lease.isInRun, now < until - Limits.lastReportSeconds {
                 continue
             }
-            let isLast = lease.isChecked && lease.rows.count <= Limits.largestReport
-            let release =
-                (stopping && lease.rows.count <= Limits.largestReport)
-                || (isLast && (lease.releasing || lease.unanswered > 0))
+            let count = lease.rowsOfNextReport
+            let givesBack = stopping || (lease.isChecked && (lease.releasing || lease.unanswered > 0))
+            let release = givesBack && count == lease.rows.count
             if stopping, lease.rows.isEmpty {
                 leases[place].report.begin()
                 call(.giveBack(lease: lease.id))
                 continue
             }
             guard !lease.rows.isEmpty || release else { continue }
-            leases[place].reporting = Array(lease.rows.prefix(Limits.largestReport))
-            leases[place].rows.removeFirst(leases[place].reporting.count)
+            leases[place].reporting = Array(lease.rows.prefix(count))
+            leases[place].rows.removeFirst(count)
             leases[place].report.begin()
             call(.report(lease: lease.id, Report(results: leases[place].reporting.map(\.result), release: release)))
         }
     }
 
-    mutating func reported(_ lease: String, _ receipt: Receipt, now: Double) {
-        totals.accepted += receipt.accepted + receipt.replayed
+    mutating func reported(_ lease: String, _ report: Report, _ receipt: Receipt) {
+        let rejected = Set(receipt.rejected.map(\.index))
+        var unfinished = 0
+        for (index, row) in report.results.enumerated() {
+            guard let list = row.list else { continue }
+            if rejected.contains(index) {
+                change(lease) { lease, _ in lease.giveUpList(of: row.screenName) }
+            } else {
+                totals.relations += list.related.count
+                if !list.isLast { unfinished += 1 }
+            }
+        }
+        totals.accepted += max(0, receipt.accepted + receipt.replayed - unfinished)
         totals.refused += receipt.rejected.count
         for row in receipt.rejected.prefix(Limits.shownRemarks) {
             say(.rowRefused(screenName: row.screenName, reason: row.explanation))
@@ -34,7 +44,7 @@ extension Volunteer {
             say(.moreRefused(rows: receipt.rejected.count - Limits.shownRemarks))
         }
         announcedWaits.remove(.reporting)
-        say(.reported(accepted: receipt.accepted, remaining: receipt.remaining))
+        say(.reported(accepted: max(0, receipt.accepted - unfinished), remaining: receipt.remaining))
         change(lease) { lease, _ in
             lease.report.succeeded()
             lease.reporting = []
@@ -58,7 +68,9 @@ extension Volunteer {
             say(.reportRefused(rows: report.results.count, "\(error)"))
             change(lease) { lease, _ in
                 lease.report.succeeded()
-                lease.unanswered += lease.reporting.count
+                for row in report.results {
+                    if lease.hasLists { lease.giveUpList(of: row.screenName) } else { lease.unanswered += 1 }
+                }
                 lease.reporting = []
             }
         default: lose(lease, "\(error)")

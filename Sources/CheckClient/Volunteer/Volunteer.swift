@@ -20,10 +20,13 @@ package struct VolunteerConfiguration: Sendable {
     package var limit: Int?
     /// The most users to look up in any 24 hours, earlier runs included.
     package var limitPerDay: Int?
+    /// Which list ``service`` asks for; `nil`: its name tells.
+    package var direction: ListDirection?
 
     package init(
         workers: Int = 1, speed: Double = 1, service: String? = nil, keyPrefix: String, seed: UInt64,
-        saved: SavedWork = SavedWork(), platform: PlatformTerms? = nil, limit: Int? = nil, limitPerDay: Int? = nil
+        saved: SavedWork = SavedWork(), platform: PlatformTerms? = nil, limit: Int? = nil, limitPerDay: Int? = nil,
+        direction: ListDirection? = nil
     ) {
         self.workers = workers
         self.speed = speed
@@ -34,7 +37,10 @@ package struct VolunteerConfiguration: Sendable {
         self.platform = platform
         self.limit = limit
         self.limitPerDay = limitPerDay
+        self.direction = direction
     }
+
+    func direction(of service: String) -> ListDirection? { direction ?? ListDirection(service: service) }
 }
 
 /// A volunteer's state machine, without I/O. Its inputs are the time, call outcomes and checker results. Its outputs
@@ -59,6 +65,8 @@ package struct Volunteer: Sendable {
     var leases: [HeldLease] = []
     var window: LookupWindow
     var budget: LookupBudget
+    /// While a page of a list is being read: the look-ups that were counted for it in advance.
+    var pageCharge: Int?
     var paid = PaidResults()
     var services: ServiceRotation
     /// Leases on which the checker has not ended its run, those of ended leases included, and when it is ended by force.
@@ -106,6 +114,9 @@ package struct Volunteer: Sendable {
 
     package internal(set) var totals = VolunteerTotals()
 
+    /// The size of the results that the cluster has not confirmed, counted in users.
+    package var backlog: Int { leases.reduce(0) { $0 + $1.backlog } }
+
     package init(_ configuration: VolunteerConfiguration) {
         precondition((1...Limits.workers).contains(configuration.workers), "the command line checks the workers")
         self.configuration = configuration
@@ -128,6 +139,7 @@ package struct Volunteer: Sendable {
             if let nodeTime { clockOffset = nodeTime.timeIntervalSince1970 - now }
             if let call = calls.removeValue(forKey: id) { absorb(answer, to: call, now: now) }
         case .found(let lease, let result): absorb(result, of: lease, now: now)
+        case .step(let lease, let step): absorb(step, of: lease, now: now)
         case .runEnded(let lease, let failure): endRun(of: lease, failure: failure, now: now)
         case .remark(let lease, let text): remark(.checkerRemark(text), on: lease)
         case .skipped(let lease, let screenName): skip(screenName, of: lease)
@@ -159,6 +171,9 @@ package struct Volunteer: Sendable {
         // Free look-ups without a limit do not count against a later run's.
         if isPaying || configuration.limitPerDay != nil { work.dailyLookups = budget.recent }
         if isPaying { work.paidResults = paid.all }
+        var lists = (work.lists ?? [:]).filter { ownLeases.contains($0.key) }
+        for lease in leases where lease.hasLists && configuration.platform != nil { lists[lease.id] = lease.savedLists }
+        work.lists = lists.isEmpty ? nil : lists
         return work
     }
 
@@ -219,11 +234,14 @@ package struct Volunteer: Sendable {
 
 /// A volunteer's counters.
 package struct VolunteerTotals: Hashable, Sendable {
-    /// Users handed to the checker, less those that the platform certainly did not look up.
+    /// Users handed to the checker, less those that the platform certainly did not look up. Users in lists count too if
+    /// they cost money.
     package var checked = 0
-    /// Rows that the cluster accepted.
+    /// Users whose result the cluster accepted.
     package var accepted = 0
-    /// Rows that it refused.
+    /// Users in the lists that were reported.
+    package var relations = 0
+    /// Rows that the cluster refused.
     package var refused = 0
     /// Leases taken, including resumed ones.
     package var leases = 0

@@ -15,6 +15,8 @@ package enum VolunteerEffect: Hashable, Sendable {
     case call(CallID, VolunteerCall)
     /// Run the checker on users of a lease.
     case check(lease: String, [UserReference])
+    /// The same for a service of the schema `users`.
+    case list(lease: String, ListJob)
     /// Cancel the checker's run for a lease. Its further output is ignored.
     case abandon(lease: String)
     /// Save the state for the next start.

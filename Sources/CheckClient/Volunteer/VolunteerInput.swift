@@ -12,6 +12,8 @@ package enum VolunteerInput: Sendable {
     case answer(CallID, VolunteerAnswer, nodeTime: Date? = nil)
     /// The checker gave a result for a user of a lease.
     case found(lease: String, CheckResult)
+    /// A platform's checker made progress on a list.
+    case step(lease: String, ListStep)
     /// The checker's run for a lease ended. `failure` is `nil` unless it failed.
     case runEnded(lease: String, failure: String?)
     /// The checker wrote something other than a result.

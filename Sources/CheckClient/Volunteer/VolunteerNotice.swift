@@ -25,6 +25,8 @@ package enum VolunteerNotice: Hashable, Sendable {
     case leaseLost(lease: String, unreported: Int, String)
     case leaseOver(users: Int)
     case unanswered(users: Int)
+    case listGivenBack(screenName: String, String)
+    case serviceLeftOut(String)
     case checkerRemark(String)
     case notAsked(screenName: String)
     case moreRemarks
@@ -43,7 +45,8 @@ package enum VolunteerNotice: Hashable, Sendable {
             .waiting(.cluster, _), .waiting(.dailyLimit, _), .limitReached:
             false
         case .rowRefused, .moreRefused, .reportRefused, .leaseLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
-            .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved:
+            .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved,
+            .listGivenBack, .serviceLeftOut:
             true
         }
     }
@@ -72,7 +75,8 @@ extension VolunteerNotice: CustomStringConvertible {
         case .leaseOver(let users):
             "the time of a lease is over, and the checker has no answer for \(count(users, "user")), given back"
         case .unanswered(let users): "the checker gave no result for \(count(users, "user")), given back"
-        case .checkerRemark(let text): text
+        case .listGivenBack(let name, let reason): "the list of \(name) is given back: \(reason)"
+        case .checkerRemark(let text), .serviceLeftOut(let text): text
         case .notAsked(let name): "the checker reported on \(name), which it was not asked about"
         case .moreRemarks: "more of this kind is not shown; a checker writes only results to its standard output"
         case .checkerFailed(let reason): "the checker failed: \(reason)"

@@ -50,6 +50,7 @@ package struct VolunteerRun: Sendable {
                     case .call(let id, let call):
                         group.addTask { feed.yield(await answer(to: call, id)) }
                     case .check(let lease, let users): runs.begin(lease, users)
+                    case .list(let lease, let job): runs.begin(lease, job)
                     case .abandon(let lease): runs.abandon(lease)
                     case .save(let work):
                         let saves = save(work)
@@ -64,6 +65,7 @@ package struct VolunteerRun: Sendable {
                         break loop
                     }
                 }
+                runs.setPaused(volunteer.backlog >= Limits.unreportedListedUsers)
             }
             timer?.cancel()
             group.cancelAll()

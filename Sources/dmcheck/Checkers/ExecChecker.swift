@@ -25,22 +25,35 @@ package struct ExecChecker: Checker {
         return options
     }
 
-    /// Disables Python's output buffering. Otherwise a cancelled run would lose its buffered results.
-    private static var environment: Environment {
-        ProcessInfo.processInfo.environment["PYTHONUNBUFFERED"] == nil
-            ? .inherit.updating(["PYTHONUNBUFFERED": "1"]) : .inherit
+    private static func environment(for service: ListService?) -> Environment {
+        // Disables Python's output buffering. Otherwise a cancelled run would lose its buffered results.
+        .inherit.updating([
+            "PYTHONUNBUFFERED": ProcessInfo.processInfo.environment["PYTHONUNBUFFERED"] ?? "1",
+            "DMCHECK_SERVICE": service?.name, "DMCHECK_MAX_CONNECTIONS": service.map { String($0.maxConnections) },
+        ])
     }
 
     package func check(
         _ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void
     ) async throws {
+        try await execute(on: users, for: nil, say: say)
+    }
+
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        try await execute(on: job.users, for: job.service, say: say)
+    }
+
+    private func execute(
+        on users: [UserReference], for service: ListService?, say: @Sendable (CheckerLine) async -> Void
+    ) async throws {
+        let lineBytes = service == nil ? Limits.checkerLineBytes : Limits.listLineBytes
         let input = try users.flatMap { try JSONCoding.encode($0) + [UInt8(ascii: "\n")] }
         let longest = 2 * users.count + Limits.checkerLinesBeyond
         var leader: pid_t = 0
         let status: TerminationStatus
         do {
             status = try await run(
-                .name("sh"), arguments: ["-c", command], environment: Self.environment,
+                .name("sh"), arguments: ["-c", command], environment: Self.environment(for: service),
                 platformOptions: Self.platformOptions, input: .inputWriter, output: .sequence,
                 error: .currentStandardError
             ) { execution in
@@ -53,14 +66,15 @@ package struct ExecChecker: Checker {
                         try? await writer.finish()
                     }
                     var count = 0
-                    let lines = execution.standardOutput.strings(
-                        bufferingPolicy: .maxLineLength(Limits.checkerLineBytes))
-                    for try await line in lines {
-                        count += 1
+                    let lines = execution.standardOutput.strings(bufferingPolicy: .maxLineLength(lineBytes))
+                    for try await text in lines {
+                        let line = CheckerLine(text)
+                        // Parts of lists are limited by `maxConnections` instead.
+                        if service == nil || line?.continuesList != true { count += 1 }
                         guard count <= longest else {
                             throw CheckerFailure("'\(command)' writes without end: \(count) lines")
                         }
-                        if let line = CheckerLine(line) { say(line) }
+                        if let line { await say(line) }
                     }
                     // The command closed its output, so stop writing its input.
                     group.cancelAll()
@@ -85,6 +99,14 @@ package struct ExecChecker: Checker {
                 for _ in 0..<50 where kill(-group, 0) == 0 { try? await Task.sleep(for: .milliseconds(20)) }
             }
         }.value
+    }
+}
+
+extension CheckerLine {
+    /// Whether the line adds users to a list that has more parts.
+    fileprivate var continuesList: Bool {
+        guard case .result(let result) = self, let list = result.list else { return false }
+        return !list.isLast && !list.related.isEmpty
     }
 }
 

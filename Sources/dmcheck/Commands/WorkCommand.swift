@@ -34,6 +34,10 @@ struct WorkCommand: AsyncParsableCommand {
 
             Verdicts: dm, non_dm, unknown, nonexistent, protected, suspended. x and bluesky follow the platform's \
             rate limit. Other checkers get at most 180 users in any 15 minutes, times --speed, shared by all --processes.
+
+            Lists: for a service such as followers or followings, a result is {"screenName": "...", "related": \
+            [{"screenName": "..."}, ...]}, or has an "outcome": skipped, protected, suspended, nonexistent or unknown. \
+            Long lists are split for you. X charges for every user in a list, so there they count toward the limits.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -64,7 +68,11 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "The service to work for (x and bluesky: all of their platform; else dmcheck).")
     var service: String?
 
+    @Option(help: "The list that --service asks for, if its name does not say so.")
+    var direction: ListDirection?
+
     func validate() throws {
+        if direction != nil, service == nil { throw ValidationError("--direction needs --service.") }
         try volunteer.validate(with: node)
         if checker == .x, checkerTokenFile == nil {
             throw ValidationError("--checker x needs --checker-token-file; 'dmcheck login x' writes one.")
@@ -112,7 +120,7 @@ struct WorkCommand: AsyncParsableCommand {
             workers: processes, speed: speed, service: service,
             keyPrefix: String(UInt64.random(in: .min ... .max, using: &generator), radix: 36),
             seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
-            platform: platform, limit: limit, limitPerDay: limitPerDay)
+            platform: platform, limit: limit, limitPerDay: limitPerDay, direction: direction)
         let run = VolunteerRun(
             client: client, profile: access.profile, invite: access.invite, checker: checker,
             configuration: configuration,
@@ -146,3 +154,5 @@ struct WorkCommand: AsyncParsableCommand {
         }
     }
 }
+
+extension ListDirection: ExpressibleByArgument {}

@@ -26,7 +26,7 @@ final class WorkJournal: Sendable {
                 "notice": .string("\(notice)"), "warning": .bool(notice.isWarning),
                 "leases": .integer(Int64(totals.leases)), "checked": .integer(Int64(totals.checked)),
                 "accepted": .integer(Int64(totals.accepted)), "refused": .integer(Int64(totals.refused)),
-                "costUSD": .number(cost(of: totals)),
+                "costUSD": .number(cost(of: totals)), "relations": .integer(Int64(totals.relations)),
             ])
             if let text = try? line.line { output(text) }
             return
@@ -44,7 +44,8 @@ final class WorkJournal: Sendable {
     private func cost(of totals: VolunteerTotals) -> Double { Double(totals.checked * centsPerUser) / 100 }
 
     private func progress(_ totals: VolunteerTotals) -> String {
-        let line = "\(totals.leases) leases, \(totals.checked) users checked, \(totals.accepted) reported"
+        var line = "\(totals.leases) leases, \(totals.checked) users checked, \(totals.accepted) reported"
+        if totals.relations > 0 { line += ", \(totals.relations) relations" }
         return centsPerUser == 0 ? line : line + String(format: ", cost up to %.2f USD", cost(of: totals))
     }
 
@@ -60,7 +61,7 @@ final class WorkJournal: Sendable {
     /// Shows what a paid run has cost. Ends the program as the fault of its output demands, if there was one.
     func end() {
         Terminal.endProgress()
-        if !json, centsPerUser > 0, let totals = latest.withLock({ $0 }), totals.accepted > 0 {
+        if !json, centsPerUser > 0, let totals = latest.withLock({ $0 }), totals.accepted + totals.relations > 0 {
             Terminal.printError("dmcheck: \(progress(totals))")
         }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }

@@ -1,0 +1,99 @@
+/// How far one user's list has been read. It turns what a checker finds into numbered parts.
+struct ListProgress: Codable, Hashable, Sendable {
+    /// Where the platform's next page begins.
+    struct Position: Codable, Hashable, Sendable {
+        let accountID: String
+        /// The list's length according to the account's profile.
+        let size: Int
+        var cursor: String?
+        /// Empty pages in a row.
+        var emptyPages = 0
+    }
+
+    /// Set once a platform's checker has found the account.
+    var position: Position?
+    /// Users read so far.
+    private(set) var count = 0
+    private var partsRead = 0
+    private(set) var nextPart: Int
+
+    /// - Parameter nextPart: More than 0 if the list is read again after a crash. The cluster ignores repeated names.
+    init(nextPart: Int = 0) { self.nextPart = nextPart }
+
+    /// Users that are probably still to be read.
+    var remaining: Int { max(0, (position?.size ?? 0) - count) }
+
+    /// The rows to report for the checker's next row; `nil` if that row is out of order.
+    mutating func rows(for result: CheckResult, maxConnections: Int) -> [CheckResult]? {
+        guard let list = result.list, result.verdict == .listed else { return [result] }
+        guard list.number ?? partsRead == partsRead else { return nil }
+        partsRead += 1
+        count += list.related.count
+        guard count <= maxConnections else {
+            return [CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .skipped)]
+        }
+        let parts = list.split(from: nextPart)
+        nextPart += parts.count
+        return parts.map {
+            CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .listed, list: $0)
+        }
+    }
+}
+
+/// What a restart needs to continue the lists of a lease without reading a page twice.
+struct SavedLists: Codable, Hashable, Sendable {
+    let progress: [String: ListProgress]
+    /// Rows that the cluster has not confirmed. They are saved before they are sent, so a repetition is identical.
+    let rows: [CheckResult]
+}
+
+extension HeldLease {
+    /// Whether the pages of a list are being read from a platform.
+    var isPaging: Bool { lists.values.contains { $0.position != nil } }
+
+    var savedLists: SavedLists { SavedLists(progress: lists, rows: (reporting + rows).map(\.result)) }
+
+    mutating func restore(_ saved: SavedLists, now: Double) {
+        let names = Set(waiting.map(\.screenName))
+        let finished = Set(saved.rows.filter(\.isFinal).map(\.screenName))
+        lists.merge(saved.progress.filter { names.contains($0.key) }) { _, saved in saved }
+        for name in finished { lists[name] = nil }
+        rows = saved.rows.filter { names.contains($0.screenName) }.map { Row(result: $0, since: now) }
+        waiting.removeAll { finished.contains($0.screenName) }
+    }
+
+    /// Queues the parts for a checker's row. Returns `false`, and gives the list up, if the row is out of order.
+    mutating func addList(_ result: CheckResult, maxConnections: Int, now: Double) -> Bool {
+        let name = result.screenName
+        guard let parts = lists[name, default: ListProgress()].rows(for: result, maxConnections: maxConnections) else {
+            giveUpList(of: name)
+            return false
+        }
+        if let last = parts.last, last.isFinal {
+            if last.verdict != .listed { forgetList(of: name) }
+            endList(of: name)
+        }
+        rows += parts.map { Row(result: $0, since: now) }
+        return true
+    }
+
+    /// Stops work on a list. The user is given back at the end of the lease.
+    mutating func giveUpList(of name: String) {
+        forgetList(of: name)
+        endList(of: name)
+        waiting.removeAll { $0.screenName == name }
+        unanswered += 1
+    }
+
+    /// Drops a list's progress and its unsent parts.
+    mutating func forgetList(of name: String) {
+        lists[name] = nil
+        rows.removeAll { $0.result.screenName == name }
+    }
+
+    private mutating func endList(of name: String) {
+        lists[name] = nil
+        beingChecked[name.lowercased()] = nil
+        endedLists.insert(name.lowercased())
+    }
+}
