@@ -6,6 +6,8 @@ package enum Limits {
     package static let attemptSeconds = 15.0
     /// How long one streamed call may take: ten million rows at a tenth of the import's goal are 17 minutes.
     package static let streamSeconds = 3600.0
+    /// Extra time for a call that counts a client's work in all shards; the node's own limit.
+    package static let countingSeconds = 60
     /// How long a connection may take to be made; a node on the same continent needs less than one.
     package static let connectSeconds = 5.0
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.

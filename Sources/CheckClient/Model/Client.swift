@@ -62,6 +62,10 @@ public struct Client: Decodable, Hashable, Sendable {
     public let capability: Capability
     /// Its work statistics.
     public let statistics: ClientStatistics
+    /// Shown to operators once one of its results was compared.
+    public let reliability: Reliability?
+    /// The id of the invite that it registered with; shown to operators.
+    public let invite: String?
 }
 
 /// What a client did; always `bucketsAssigned = bucketsDone + bucketsReleased + bucketsHeld`.

@@ -8,8 +8,8 @@ public struct Service: Decodable, Hashable, Sendable {
     public let platform: String
     /// `active`, `paused` or `revoked`.
     public let state: String
-    /// The numeric settings, by name.
-    public let settings: [String: Int]
+    /// The settings, by name.
+    public let settings: [String: JSONValue]
 
     private struct Name: CodingKey {
         let stringValue: String
@@ -18,18 +18,15 @@ public struct Service: Decodable, Hashable, Sendable {
         init?(intValue: Int) { nil }
     }
 
-    /// Reads the four words; every whole number beside them is a setting.
+    /// Reads the four fixed fields. Every other field is a setting.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: Name.self)
         name = try container.decode(String.self, forKey: Name(stringValue: "name"))
         schema = try container.decode(String.self, forKey: Name(stringValue: "schema"))
         platform = try container.decodeIfPresent(String.self, forKey: Name(stringValue: "platform")) ?? "x"
         state = try container.decode(String.self, forKey: Name(stringValue: "state"))
-        var settings: [String: Int] = [:]
-        for key in container.allKeys {
-            if let value = try? container.decode(Int.self, forKey: key) { settings[key.stringValue] = value }
-        }
-        self.settings = settings
+        let words = ["name", "schema", "platform", "state"]
+        settings = try [String: JSONValue](from: decoder).filter { !words.contains($0.key) }
     }
 }
 

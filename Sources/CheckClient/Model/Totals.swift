@@ -16,6 +16,8 @@ public struct Counts: Decodable, Hashable, Sendable {
     public let deleted: Int
     /// Users under whose name a client found another account; `nil` from older nodes.
     public let possiblyRenamed: Int?
+    /// What discovery has added and left out, if lists are in use.
+    public let discovery: DiscoveryCounts?
     /// Current verdicts.
     public let byVerdict: [String: Int]
     /// The age of the oldest waiting task; 0 or `nil` if there is none.

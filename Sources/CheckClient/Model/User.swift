@@ -126,6 +126,10 @@ public struct UserRecord: Decodable, Hashable, Sendable {
     public let tasks: [Task]
     /// Current and past verdicts, oldest first.
     public let verdicts: [VerdictPeriod]
+    /// The newest 100 relations.
+    public let relations: [Relation]?
+    /// The distance from an imported user, if discovery added this one.
+    public let depth: Int?
 }
 
 /// A log entry: a time, a kind, and fields that depend on the kind.

@@ -4,11 +4,11 @@ public struct ServiceChange: Encodable, Hashable, Sendable {
     public var schema: String?
     /// `x` or `bluesky`; said when the service is made.
     public var platform: String?
-    /// Numbers by their names in the interface.
-    public var settings: [String: Int]
+    /// Values by their names in the interface.
+    public var settings: [String: JSONValue]
 
     /// A change.
-    public init(schema: String? = nil, platform: String? = nil, settings: [String: Int] = [:]) {
+    public init(schema: String? = nil, platform: String? = nil, settings: [String: JSONValue] = [:]) {
         self.schema = schema
         self.platform = platform
         self.settings = settings
@@ -16,7 +16,7 @@ public struct ServiceChange: Encodable, Hashable, Sendable {
 
     /// Writes one flat object.
     public func encode(to encoder: any Encoder) throws {
-        var fields = settings.mapValues { JSONValue.integer(Int64($0)) }
+        var fields = settings
         if let schema { fields["schema"] = .string(schema) }
         if let platform { fields["platform"] = .string(platform) }
         try fields.encode(to: encoder)

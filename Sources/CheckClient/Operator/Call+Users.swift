@@ -40,8 +40,13 @@ extension Call where Answer == Page<Event> {
 }
 
 extension Call where Answer == Done {
-    /// Deletes a user and what is known of it.
-    public static func deleteUser(_ screenName: String) -> Call { Call(.DELETE, "v1", "users", screenName) }
+    /// Deletes a user and what is known of it. With `block`, later imports and discoveries leave the name out.
+    public static func deleteUser(_ screenName: String, block: Bool = false) -> Call {
+        Call(.DELETE, "v1", "users", screenName).asking("block", block ? true : nil)
+    }
+
+    /// Allows a blocked name to be imported again.
+    public static func unblockUser(_ screenName: String) -> Call { Call(.DELETE, "v1", "blocks", screenName) }
 }
 
 extension Call where Answer == MarkOutcome {

@@ -13,6 +13,24 @@ public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
     package var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
 }
 
+/// The format of an export.
+public enum ExportFormat: String, Hashable, Sendable, CaseIterable {
+    /// One JSON object a line.
+    case ndjson
+    /// Comma-separated values with a header.
+    case csv
+    /// A graph for Gephi or networkx; for relations only.
+    case graphml
+}
+
+/// What an export contains.
+public enum ExportContent: String, Hashable, Sendable, CaseIterable {
+    /// Every user with its verdict.
+    case users
+    /// Every relation as an edge with its times.
+    case relations
+}
+
 extension ClusterClient {
     /// Uploads a stream of users of any length, in bounded memory.
     ///
@@ -41,13 +59,15 @@ extension ClusterClient {
         }
     }
 
-    /// Streams all users with their verdicts for a service, in bounded memory.
+    /// Streams a service's users or relations, in bounded memory.
     ///
+    /// - Parameter asOf: Only the relations that were valid at this time (RFC 3339).
     /// - Throws: ``ClientError`` before the first piece. The sequence throws if the stream breaks off.
-    public func export(service: String? = nil, format: StreamFormat) async throws(ClientError)
-        -> some AsyncSequence<[UInt8], any Error> & Sendable
-    {
+    public func export(
+        _ what: ExportContent? = nil, service: String? = nil, format: ExportFormat, asOf: String? = nil
+    ) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error> & Sendable {
         let call = Call<Done>(.GET, "v1", "export").asking("service", service).asking("format", format.rawValue)
+            .asking("what", what?.rawValue).asking("asOf", asOf)
         let response = try await failingOver { (node) async throws(AttemptError) in
             let response: HTTPClientResponse
             do {

@@ -6,7 +6,8 @@ struct ClientCommand: AsyncParsableCommand {
         commandName: "client", abstract: "The volunteers.",
         subcommands: [
             ClientRegisterCommand.self, ClientUnregisterCommand.self, List.self, Show.self, Activity.self,
-            Quarantine.self, Reinstate.self, Reset.self,
+            ObservationsCommand.self, Groups.self, Quarantine.self, Reinstate.self, Reset.self, RevertCommand.self,
+            UnrevertCommand.self, RevertsCommand.self,
         ])
 
     struct List: AsyncParsableCommand {
@@ -16,13 +17,13 @@ struct ClientCommand: AsyncParsableCommand {
 
         func run() async throws {
             let table = TextTable(
-                "ID", "NAME", "STATE", "LAST ACCESS", "ASSIGNED", "DONE", "DEAD", "RELEASED", "HELD")
+                "ID", "NAME", "STATE", "LAST ACCESS", "ASSIGNED", "DONE", "DEAD", "RELEASED", "HELD", "RELIABILITY")
             try await cluster.list(.clients, table) { client in
                 let statistics = client.statistics
                 return [
                     client.id, client.screenName, client.state, Wording.time(client.lastAccessAt),
                     "\(statistics.bucketsAssigned)", "\(statistics.bucketsDone)", "\(statistics.bucketsDead)",
-                    "\(statistics.bucketsReleased)", "\(statistics.bucketsHeld)",
+                    "\(statistics.bucketsReleased)", "\(statistics.bucketsHeld)", client.reliability?.summary ?? "-",
                 ]
             }
         }
@@ -45,17 +46,33 @@ struct ClientCommand: AsyncParsableCommand {
         @Argument(help: "The client's id.")
         var id: String
 
-        @Option(help: ArgumentHelp("From then on (RFC 3339).", valueName: "time"))
-        var from: String?
+        @OptionGroup var period: PeriodOptions
+        @OptionGroup var cluster: ClusterOptions
 
-        @Option(help: ArgumentHelp("Before then (RFC 3339).", valueName: "time"))
-        var to: String?
+        func run() async throws {
+            let call = Call<Page<Event>>.clientActivity(id, from: period.from?.text, to: period.to?.text)
+            try await cluster.list(call, TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
+        }
+    }
+
+    struct Groups: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List groups of clients that agree with each other and not with others.",
+            discussion: "Such clients may belong to one person, or share a faulty checker.")
 
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let call = Call<Page<Event>>.clientActivity(id, from: from, to: to)
-            try await cluster.list(call, TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
+            let table = TextTable("SIZE", "QUARANTINED", "AGREED INSIDE", "AGREED OUTSIDE", "INVITES", "CLIENTS")
+            try await cluster.list(.clientGroups, table) { group in
+                let invites = group.invites.map { "\($0.invite) (\($0.clients))" }.joined(separator: ", ")
+                return [
+                    "\(group.clients.count)", "\(group.quarantined)",
+                    "\(group.inside.agreed) of \(group.inside.compared)",
+                    "\(group.outside.agreed) of \(group.outside.compared)", invites.isEmpty ? "-" : invites,
+                    group.clients.joined(separator: " "),
+                ]
+            }
         }
     }
 
@@ -120,7 +137,19 @@ extension Client {
             ),
             (name: "faults", value: statistics.faults.isEmpty ? "-" : Wording.tally(statistics.faults)),
         ]
+        if let invite { facts.append(("invite", invite)) }
         if let rate = statistics.agreementRate { facts.append(("agreement", Wording.number(rate * 100) + " %")) }
-        return TextTable.facts(facts)
+        return TextTable.facts(facts + (reliability?.facts ?? [("reliability", "not compared yet")]))
+    }
+}
+
+extension Reliability {
+    fileprivate var summary: String { "\(Wording.number(score * 100)) % (\(agreed) of \(compared) agreed)" }
+
+    fileprivate var facts: [(name: String, value: String)] {
+        var facts = [(name: "reliability", value: summary)]
+        if knownCompared > 0 { facts.append(("  known answers", "\(knownAgreed) of \(knownCompared)")) }
+        facts += partners.map { ("  with \($0.client)", "\($0.agreed) of \($0.compared)") }
+        return facts + [("trusted for", trustedFor.isEmpty ? "-" : trustedFor.joined(separator: ", "))]
     }
 }

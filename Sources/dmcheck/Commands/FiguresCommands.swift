@@ -19,6 +19,11 @@ struct CountsCommand: AsyncParsableCommand {
                 (name: "deleted", value: "\(counts.deleted)"),
             ]
             facts += counts.byVerdict.sorted { $0.key < $1.key }.map { ("  \($0.key)", "\($0.value)") }
+            if let discovery = counts.discovery {
+                facts.append(("discovered", "\(discovery.discovered)"))
+                if discovery.underWay > 0 { facts.append(("  under way", "\(discovery.underWay)")) }
+                facts.append(("  left out", Wording.tally(discovery.leftOut)))
+            }
             if let renamed = counts.possiblyRenamed, renamed > 0 {
                 facts.append(("possibly renamed", "\(renamed); see users list --possibly-renamed"))
             }
@@ -75,13 +80,20 @@ struct StatsCommand: AsyncParsableCommand {
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Write every user with its verdict, as NDJSON or CSV.")
+        commandName: "export", abstract: "Write all users with their verdicts, or all relations.",
+        discussion: "For Gephi or networkx: dmcheck export --service followings --format graphml > graph.graphml")
 
-    @Option(help: "The service (dmcheck).")
+    @Option(help: "The service (dmcheck; for relations: all).")
     var service: String?
 
-    @Option(help: "ndjson or csv.", completion: .list(["ndjson", "csv"]))
-    var format = StreamFormat.ndjson
+    @Option(help: "What to write (users; relations for graphml).")
+    var what: ExportContent?
+
+    @Option(help: "The output format.")
+    var format = ExportFormat.ndjson
+
+    @Option(help: PointInTime.help("Only the relations that were valid at this time"))
+    var asOf: PointInTime?
 
     @OptionGroup var cluster: ClusterOptions
 
@@ -89,13 +101,21 @@ struct ExportCommand: AsyncParsableCommand {
         guard !cluster.json || format == .ndjson else {
             throw ValidationError("--json writes NDJSON; leave --format out.")
         }
+        if format == .graphml, what == .users { throw ValidationError("--format graphml is for --what relations.") }
+        if asOf != nil, format != .graphml, what != .relations {
+            throw ValidationError("--as-of is for --what relations.")
+        }
     }
 
     func run() async throws {
         try await cluster.connected { client in
-            for try await piece in try await client.export(service: service, format: format) {
+            for try await piece in try await client.export(what, service: service, format: format, asOf: asOf?.text) {
                 Terminal.export(piece)
             }
         }
     }
 }
+
+extension ExportFormat: ExpressibleByArgument {}
+
+extension ExportContent: ExpressibleByArgument {}

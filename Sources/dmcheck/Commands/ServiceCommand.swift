@@ -32,18 +32,25 @@ struct ServiceCommand: AsyncParsableCommand {
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a service, or change the settings that are named.",
-            discussion: "For example: dmcheck service set dmcheck leaseSeconds=600 redundancy=2")
+            discussion: """
+                dmcheck service set dmcheck leaseSeconds=600 redundancy=2
+                dmcheck service set dmcheck trust=sampled spotCheckShare=0.1
+                dmcheck service set followings maxDepth=3 discoverFor=followings,dmcheck
+                dmcheck service set followers-bluesky --schema users --platform bluesky
+
+                "discoverFor=" turns discovery off. "dmcheck service show" lists all settings.
+                """)
 
         @Argument(help: "The service's name.")
         var name: String
 
-        @Argument(help: ArgumentHelp("Settings, whole numbers.", valueName: "setting=number"))
+        @Argument(help: ArgumentHelp("The settings to change.", valueName: "setting=value"))
         var settings: [Assignment] = []
 
-        @Option(help: "What a result says; only when the service is made.", completion: .list(["verdict"]))
+        @Option(help: "verdict or users; only for a new service.", completion: .list(["verdict", "users"]))
         var schema: String?
 
-        @Option(help: "x or bluesky; only when the service is made.", completion: .list(["x", "bluesky"]))
+        @Option(help: "x or bluesky; only for a new service.", completion: .list(["x", "bluesky"]))
         var platform: String?
 
         @OptionGroup var cluster: ClusterOptions
@@ -58,14 +65,16 @@ struct ServiceCommand: AsyncParsableCommand {
         private func change() throws -> ServiceChange {
             var change = ServiceChange(schema: schema, platform: platform)
             for setting in settings {
-                if setting.path == ["platform"] {
-                    change.platform = setting.value.text
-                    continue
+                let name = setting.path.joined(separator: ".")
+                switch (name, setting.value) {
+                case ("discoverFor", let value):
+                    let names = value.text.split { !$0.isLetter && !$0.isNumber && !"-_.".contains($0) }
+                    change.settings[name] = .array(names.map { .string(String($0)) })
+                case ("schema", let value), ("platform", let value), ("trust", let value): change.settings[name] = value
+                case ("distinctNetworks", .string): throw ValidationError("\(name) takes true or false.")
+                case (_, .string): throw ValidationError("\(name) takes a number.")
+                case (_, let value): change.settings[name] = value
                 }
-                guard case .integer(let value) = setting.value, let number = Int(exactly: value) else {
-                    throw ValidationError("\(setting.path.joined(separator: ".")) takes a whole number.")
-                }
-                change.settings[setting.path.joined(separator: ".")] = number
             }
             return change
         }
@@ -113,6 +122,8 @@ extension Service {
                 (name: "name", value: name), (name: "schema", value: schema), (name: "platform", value: platform),
                 (name: "state", value: state),
             ]
-                + settings.sorted { $0.key < $1.key }.map { (name: $0.key, value: "\($0.value)") })
+                + settings.sorted { $0.key < $1.key }.map {
+                    (name: $0.key, value: $0.value == .array([]) ? "-" : $0.value.text)
+                })
     }
 }

@@ -10,6 +10,9 @@ struct UsersAddCommand: AsyncParsableCommand {
             spellings and other columns do no harm), a plain list of names, NDJSON, or what "dmcheck export" wrote. \
             Separator and encoding are found out. - is standard input. \
             Nothing is marked unless --mark, --service or --priority is given.
+
+            Known users are mixed into buckets to measure the clients. "--known dm" gives all users of the list that \
+            verdict. "--known verdict" reads each user's verdict from the column or field named verdict.
             """)
 
     @Argument(help: "A CSV or NDJSON file; - for standard input.", completion: .file())
@@ -27,6 +30,9 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Flag(help: "Correct stored account ids that differ from the list's, and have those users checked again.")
     var replaceIds = false
 
+    @Option(help: ArgumentHelp("Add known answers instead of users to check.", valueName: "verdict"))
+    var known: KnownImport.Source?
+
     @OptionGroup var lane: UsersCommand.Lane
     @OptionGroup var cluster: ClusterOptions
 
@@ -34,9 +40,20 @@ struct UsersAddCommand: AsyncParsableCommand {
         guard (file == nil) != user.isEmpty else {
             throw ValidationError("Say which users: a FILE, or --user NAME, not both.")
         }
+        if known != nil, mark || replaceIds || lane.priority != nil {
+            throw ValidationError("--known cannot be combined with --mark, --priority or --replace-ids.")
+        }
+        if known == .column, file == nil { throw ValidationError("With --user, give the verdict itself: --known dm.") }
     }
 
     func run() async throws {
+        if let known {
+            let list =
+                if let file { try await KnownImport(file: file, format: format, known) } else {
+                    KnownImport(names: user, known)
+                }
+            return try await list.send(service: lane.service, cluster)
+        }
         let marks = mark || lane.service != nil || lane.priority != nil
         let marking = marks ? Mark(service: lane.service ?? "dmcheck", priority: lane.priority) : nil
         let outcome = try await cluster.connected { (client) -> Verbatim<ImportOutcome> in

@@ -5,7 +5,9 @@ struct UsersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "users", abstract: "The users to be checked.",
         subcommands: [
-            UsersAddCommand.self, Mark.self, List.self, UsersShowCommand.self, Delete.self, Recheck.self,
+            UsersAddCommand.self, Mark.self, List.self, UsersShowCommand.self, RelationsCommand.self,
+            OriginCommand.self,
+            Delete.self, Unblock.self, Recheck.self,
         ])
 
     /// The `--service` and `--priority` options.
@@ -91,22 +93,16 @@ struct UsersCommand: AsyncParsableCommand {
         @Flag(help: "Only those under whose name a client found another account.")
         var possiblyRenamed = false
 
-        @Option(help: "At most so many.")
-        var limit: Int?
-
+        @OptionGroup var rows: RowLimit
         @OptionGroup var lane: Lane
         @OptionGroup var cluster: ClusterOptions
-
-        func validate() throws {
-            guard (limit ?? 1) > 0 else { throw ValidationError("--limit is at least 1.") }
-        }
 
         func run() async throws {
             let call = Call.users(
                 service: lane.service, state: state, priority: lane.priority, prefix: prefix,
                 possiblyRenamed: possiblyRenamed)
             let table = TextTable("NAME", "ACCOUNT", "STATE", "PRIORITY", "ATTEMPT", "REASON")
-            try await cluster.list(call, limit: limit, table) { user in
+            try await cluster.list(call, limit: rows.limit, table) { user in
                 [
                     user.screenName, user.accountID ?? "-", user.state, user.priority ?? "-",
                     user.attempt.map(String.init) ?? "-", user.reason ?? "-",
@@ -121,10 +117,24 @@ struct UsersCommand: AsyncParsableCommand {
         @Argument(help: "The screen name or handle.")
         var name: String
 
+        @Flag(help: "Keep the name out of later imports and discoveries.")
+        var block = false
+
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await cluster.perform(.deleteUser(name), "deleted \(name)")
+            try await cluster.perform(.deleteUser(name, block: block), "deleted \(block ? "and blocked " : "")\(name)")
         }
+    }
+
+    struct Unblock: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Allow a blocked name to be imported again.")
+
+        @Argument(help: "The screen name or handle.")
+        var name: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws { try await cluster.perform(.unblockUser(name), "\(name) may be added again") }
     }
 }

@@ -3,13 +3,13 @@ import CheckClient
 
 struct UsersShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show what is known of a user, and whose word it is.")
+        commandName: "show", abstract: "Show a user's tasks, verdicts and newest relations.")
 
     @Argument(help: "The screen name.")
     var name: String
 
-    @Option(help: ArgumentHelp("What was believed then (RFC 3339).", valueName: "time"))
-    var asOf: String?
+    @Option(help: PointInTime.help("Show the state at this time"))
+    var asOf: PointInTime?
 
     @Flag(help: "Everything that happened to the user, in order.")
     var events = false
@@ -24,7 +24,7 @@ struct UsersShowCommand: AsyncParsableCommand {
         if events {
             try await cluster.list(.userEvents(name), TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
         } else {
-            try await cluster.show(.user(name, asOf: asOf), Self.text)
+            try await cluster.show(.user(name, asOf: asOf?.text), Self.text)
         }
     }
 
@@ -32,6 +32,7 @@ struct UsersShowCommand: AsyncParsableCommand {
         var facts = [
             ("name", user.screenName), ("account", user.accountID ?? "-"), ("added", Wording.time(user.addedAt)),
         ]
+        if let depth = user.depth { facts.append(("discovered", "at depth \(depth)")) }
         for mismatch in user.accountMismatches ?? [] {
             facts.append(
                 (
@@ -55,7 +56,60 @@ struct UsersShowCommand: AsyncParsableCommand {
                         + "by \(verdict.clients.joined(separator: " "))"
                 ))
         }
-        return TextTable.facts(facts.map { (name: $0.0, value: $0.1) })
+        var lines = [TextTable.facts(facts.map { (name: $0.0, value: $0.1) })]
+        if let relations = user.relations, !relations.isEmpty {
+            var table = Relation.table
+            lines += [""] + table.lines(relations.map(\.cells))
+            if relations.count >= 100 {
+                lines.append("these are the newest; for all: dmcheck users relations \(user.screenName)")
+            }
+        }
+        return lines.joined(separator: "\n")
+    }
+}
+
+struct RelationsCommand: AsyncParsableCommand {
+    enum Direction: String, ExpressibleByArgument, CaseIterable {
+        case out
+        case `in`
+    }
+
+    static let configuration = CommandConfiguration(
+        commandName: "relations", abstract: "List a user's relations.",
+        discussion: "Closed relations are included. For the current ones only, give --as-of now.")
+
+    @Argument(help: "The screen name or handle.")
+    var name: String
+
+    @Option(help: "Only the relations of this service.")
+    var service: String?
+
+    @Option(help: "out: the users in this user's lists; in: the users whose lists have this user.")
+    var direction: Direction?
+
+    @Option(help: PointInTime.help("Only those that were valid at this time"))
+    var asOf: PointInTime?
+
+    @OptionGroup var rows: RowLimit
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let call = Call.relations(of: name, service: service, direction: direction?.rawValue, asOf: asOf?.text)
+        try await cluster.list(call, limit: rows.limit, Relation.table, \.cells)
+    }
+}
+
+extension Relation {
+    fileprivate static let table = TextTable("RELATION", "NAME", "SERVICE", "FROM", "TO", "CLIENT")
+
+    fileprivate var cells: [String] {
+        [verb, screenName, service, Wording.time(validFrom), validTo.map(Wording.time) ?? "now", client]
+    }
+
+    private var verb: String {
+        let isOwnList = direction == "out"
+        guard let list = ListDirection(service: service) else { return isOwnList ? "lists" : "listed by" }
+        return isOwnList == (list == .followings) ? "follows" : "followed by"
     }
 }
 

@@ -91,6 +91,16 @@ struct ClusterOptions: ParsableArguments {
     }
 }
 
+/// The `--limit` option of a listing.
+struct RowLimit: ParsableArguments {
+    @Option(help: "The maximum number of rows.")
+    var limit: Int?
+
+    func validate() throws {
+        guard (limit ?? 1) > 0 else { throw ValidationError("--limit is at least 1.") }
+    }
+}
+
 extension NodeAddress {
     /// Parses base URLs from the command line. An invalid URL is a usage error.
     static func given(_ urls: [String]) throws -> [NodeAddress] {

@@ -42,6 +42,13 @@ extension ClusterClient {
     ///
     /// - Throws: ``CommandFailure`` with the remaining work, on timeout.
     func cluster(within timeout: LengthOfTime, until remaining: (Cluster) -> String?) async throws -> Cluster {
+        try await poll(.cluster(), within: timeout, statusCommand: "dmcheck shard list", until: remaining)
+    }
+
+    /// Repeats a call and shows progress until `remaining` returns `nil`. Returns the last answer.
+    func poll<Answer>(
+        _ call: Call<Answer>, within timeout: LengthOfTime, statusCommand: String, until remaining: (Answer) -> String?
+    ) async throws -> Answer {
         let clock = ContinuousClock()
         let deadline = clock.now + .seconds(timeout.seconds)
         var last = (left: "", since: clock.now, isSaid: false)
@@ -49,7 +56,7 @@ extension ClusterClient {
         while true {
             let left: String
             do throws(ClientError) {
-                let answer = try await send(.cluster())
+                let answer = try await send(call)
                 guard let rest = remaining(answer) else { return answer }
                 left = rest
             } catch {
@@ -65,8 +72,8 @@ extension ClusterClient {
             }
             guard clock.now < deadline else {
                 throw CommandFailure(
-                    "not done after \(Wording.duration(seconds: Double(timeout.seconds))): \(left); it goes on by "
-                        + "itself, see dmcheck shard list")
+                    "not done after \(Wording.duration(seconds: Double(timeout.seconds))): \(left); it continues in "
+                        + "the background, see \(statusCommand)")
             }
             try await clock.sleep(for: Self.interval)
         }

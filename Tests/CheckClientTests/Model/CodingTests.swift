@@ -99,6 +99,6 @@ struct CodingTests {
     func service() throws {
         let text = #"{"name":"dmcheck","schema":"verdict","state":"active","bucketSize":180,"leaseSeconds":1200}"#
         let service = try JSONCoding.decode(Service.self, from: text.utf8)
-        #expect(service.settings == ["bucketSize": 180, "leaseSeconds": 1200])
+        #expect(service.settings == ["bucketSize": .integer(180), "leaseSeconds": .integer(1200)])
     }
 }

@@ -1,0 +1,125 @@
+import ArgumentParser
+import CheckClient
+
+struct RevertCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "revert", abstract: "Take back what a client reported.",
+        discussion: """
+            Its observations in the period (by default all) no longer count. Earlier verdicts and relations come back, \
+            and the users are checked again. The client can still take leases: quarantine it first. The cluster \
+            finishes the job even if you interrupt this command. "dmcheck client unrevert" undoes it.
+            """)
+
+    @Argument(help: "The client's id.")
+    var id: String
+
+    @OptionGroup var period: PeriodOptions
+
+    @Flag(help: "Only count what would be taken back.")
+    var dryRun = false
+
+    @OptionGroup var progress: RevertProgress
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let (from, to) = (period.from?.text, period.to?.text)
+        guard dryRun else { return try await progress.follow(.revert(client: id, from: from, to: to), cluster) }
+        try await cluster.show(.revertDryRun(client: id, from: from, to: to)) { counts in
+            TextTable.facts([
+                ("observations", "\(counts.observations)"), ("users", "\(counts.users)"),
+                ("current verdicts", counts.verdictsText), ("dry run", "nothing was changed"),
+            ])
+        }
+    }
+}
+
+struct UnrevertCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "unrevert", abstract: "Undo a revert, so that the client's observations count again.")
+
+    @Argument(help: "A revert's id; or a client's id, for its latest revert that is not undone.")
+    var id: String
+
+    @OptionGroup var progress: RevertProgress
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let revert = try await cluster.connected { try await findRevert(with: $0) }
+        try await progress.follow(.undoRevert(revert), cluster)
+    }
+
+    private func findRevert(with client: ClusterClient) async throws -> String {
+        var reverts: [Revert] = []
+        do {
+            for try await revert in client.items(of: .reverts(of: id)) { reverts.append(revert) }
+        } catch let error as ClientError where error.slug == "not-found" {
+            return id
+        }
+        // If all are undone, undoing the last one again changes nothing and shows its state.
+        guard let revert = reverts.last(where: { $0.undoneAt == nil }) ?? reverts.last else {
+            throw CommandFailure("the client \(id) has no revert to undo")
+        }
+        return revert.id
+    }
+}
+
+struct RevertsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "reverts", abstract: "List the reverts of a client.")
+
+    @Argument(help: "The client's id.")
+    var id: String
+
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let table = TextTable("REVERT", "STARTED", "STATE", "OBSERVATIONS", "USERS", "PERIOD")
+        try await cluster.list(.reverts(of: id), table) {
+            [$0.id, Wording.time($0.startedAt), $0.status, "\($0.observations)", "\($0.users)", $0.period]
+        }
+    }
+}
+
+/// The options for waiting until a revert is done.
+struct RevertProgress: ParsableArguments {
+    @Flag(inversion: .prefixedNo, help: "Wait until the job is done.")
+    var wait = true
+
+    @Option(help: ArgumentHelp("The longest time to wait.", valueName: "duration"))
+    var timeout = LengthOfTime.hour
+
+    /// Starts a job, waits for it, and shows its state.
+    fileprivate func follow(_ start: Call<Revert>, _ cluster: ClusterOptions) async throws {
+        let answer = try await cluster.connected { client -> Verbatim<Revert> in
+            let started = try await client.send(start.verbatim)
+            guard wait else { return started }
+            return try await client.poll(
+                Call.revertStatus(started.value.id).verbatim, within: timeout,
+                statusCommand: "dmcheck client reverts \(started.value.client)"
+            ) { answer in
+                let revert = answer.value
+                return revert.state == "done" ? nil : "\(revert.status), \(revert.observations) observations"
+            }
+        }
+        Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+    }
+}
+
+extension Revert {
+    fileprivate var status: String {
+        if state == "done" { return undoneAt == nil ? "done" : "undone" }
+        return "\(undoneAt == nil ? "running" : "undoing"), \(shardsDone) of \(shards) shards"
+    }
+
+    fileprivate var period: String {
+        "\(from.map(Wording.time) ?? "the beginning") to \(Wording.time(to ?? startedAt))"
+    }
+
+    fileprivate var text: String {
+        var facts: [(name: String, value: String)] = [
+            ("revert", id), ("client", client), ("period", period), ("state", status),
+            ("observations", "\(observations)"), ("users", "\(users)"),
+        ]
+        if undoneAt == nil { facts.append(("to undo it", "dmcheck client unrevert \(id)")) }
+        return TextTable.facts(facts)
+    }
+}
