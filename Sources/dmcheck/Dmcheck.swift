@@ -5,9 +5,9 @@ import ArgumentParser
 struct Dmcheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmcheck",
-        abstract: "Hands out lists of users to volunteers and keeps what they find out.",
+        abstract: "Hands out lists of users to volunteers and stores their results.",
         discussion: """
-            To begin: "dmcheck start" runs a node, "dmcheck users add FILE --mark" has a list of users checked, and "dmcheck \
+            To begin: "dmcheck start" runs a node, "dmcheck users add FILE --mark" imports users to check, and "dmcheck \
             work" checks them as a volunteer.
 
             Operator commands find the cluster by --url, --ca and --token-file, by DMCHECK_URL, DMCHECK_CA and \

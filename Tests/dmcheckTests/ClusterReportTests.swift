@@ -86,7 +86,7 @@ struct ClusterReportTests {
         let all = ["n1", "n3", "n4"]
         let arriving = ClusterReport(
             try cluster(members, [shard(1, leader: "n1", on: ["n1", "n3"], target: all, move: adding)]))
-        #expect(arriving.arrivals(at: "n4") == "n4 is still to have shard 1; shard 1 to n4: adding")
+        #expect(arriving.arrivals(at: "n4") == "n4 is waiting for shard 1; shard 1 to n4: adding")
         let settled = ClusterReport(
             try cluster(
                 members,
@@ -104,7 +104,7 @@ struct ClusterReportTests {
     @Test("a clock that is off is told")
     func clock() throws {
         let cluster = try cluster([member("n1"), member("n2", clock: -0.8)], [])
-        #expect(ClusterReport(cluster).summary.first == "n2's clock is -0.8 s off: it leads nothing")
+        #expect(ClusterReport(cluster).summary.first == "n2's clock is -0.8 s off: it cannot lead")
     }
 
     @Test("a node that holds nothing has nothing left to be given up")

@@ -46,7 +46,7 @@ package enum CheckerLine: Hashable, Sendable {
             self = .result(try JSONCoding.decode(CheckResult.self, from: line.utf8))
         } catch {
             let reason = (error as? DecodingError)?.fault ?? "it cannot be read"
-            self = .remark("the checker wrote what is no result (\(reason)): \(line.prefix(200))")
+            self = .remark("the checker wrote an invalid result (\(reason)): \(line.prefix(200))")
         }
     }
 }
@@ -57,10 +57,10 @@ extension DecodingError {
         switch self {
         case .keyNotFound(let key, _): return "\(key.stringValue) is missing"
         case .typeMismatch(let type, let context):
-            return context.field.isEmpty ? "it is no JSON object" : "\(context.field) must be a \(type)"
+            return context.field.isEmpty ? "it is not a JSON object" : "\(context.field) must be a \(type)"
         case .valueNotFound(_, let context): return "\(context.field) is null"
         case .dataCorrupted(let context):
-            return context.field.isEmpty ? "it is no JSON" : "\(context.field): \(context.debugDescription)"
+            return context.field.isEmpty ? "it is not JSON" : "\(context.field): \(context.debugDescription)"
         @unknown default: return "it cannot be read"
         }
     }

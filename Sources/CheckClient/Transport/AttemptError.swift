@@ -30,7 +30,7 @@ package struct AttemptError: Error {
                 failure: .unreachable,
                 error: .unreachable("\(reason); if the node speaks TLS, write \(node.inOtherScheme)"))
         } else if error is NIOTooManyBytesError {
-            self.init(failure: nil, error: .malformedAnswer("\(node) sends more than any answer has"))
+            self.init(failure: nil, error: .malformedAnswer("\(node) sent an answer that is too large"))
         } else if error is NIOSSLError || error is NIOSSLExtraError {
             self.init(failure: .untrusted, error: .untrusted(reason))
         } else {
@@ -63,15 +63,15 @@ package struct AttemptError: Error {
     /// A short description of a network error.
     package static func reason(_ error: any Error) -> String {
         let text = String(describing: error)
-        if text.contains("CERTIFICATE_VERIFY_FAILED") { return "its authority is another one" }
-        if text.contains("CERTIFICATE_REQUIRED") { return "that is the port of the nodes among themselves (--peer)" }
-        if text.contains("failedToValidateHostname") { return "it is made out to another host" }
+        if text.contains("CERTIFICATE_VERIFY_FAILED") { return "it is signed by another authority" }
+        if text.contains("CERTIFICATE_REQUIRED") { return "that is the node's peer port (--peer), not its HTTP port" }
+        if text.contains("failedToValidateHostname") { return "it is issued for another host" }
         if text.contains("Connection refused") { return "connection refused" }
         if error is DeadlineExceeded || text.contains("deadlineExceeded") || text.contains("Timeout") {
             return "no answer in time"
         }
         if text.contains("proxyAuthenticationRequired") {
-            return "the proxy wants a user and a password; write them as http://USER:PASSWORD@HOST:PORT"
+            return "the proxy requires a user and a password; write them as http://USER:PASSWORD@HOST:PORT"
         }
         if text.contains("invalidProxyResponse") { return "the proxy refuses to connect" }
         if text.contains("remoteConnectionClosed") { return closed }

@@ -31,7 +31,7 @@ extension ClientError: CustomStringConvertible {
         case .untrusted(let reason):
             "the node's certificate is not trusted: \(reason); give the cluster's certs/ca.pem with --ca"
         case .malformedAnswer(let reason):
-            "the answer is not one of dmcheck's: \(reason); check that --url names a node"
+            "the answer does not match dmcheck's API: \(reason); check that --url names a node"
         case .badInput(let reason): reason
         case .cancelled: "stopped before the answer came; repeating the call is safe"
         }
@@ -65,7 +65,7 @@ extension Problem {
         case "rate-limited", "unavailable":
             retryAfterSeconds.map { "try again in \(Int($0.rounded(.up))) s" } ?? "try again later"
         case "timeout": "repeating the call is safe"
-        case "internal": "the node's log says more"
+        case "internal": "see the node's log"
         default: nil
         }
     }

@@ -34,7 +34,8 @@ package enum JSONCoding {
             guard let moment = moment(text) else {
                 throw DecodingError.dataCorruptedError(
                     in: container,
-                    debugDescription: "'\(text)' is no RFC 3339 time with a time zone, as 2026-11-24T02:08:11Z")
+                    debugDescription: "'\(text)' is not an RFC 3339 time with a time zone, such as 2026-11-24T02:08:11Z"
+                )
             }
             return moment
         }

@@ -52,7 +52,7 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
         }
         guard !addresses.isEmpty else { throw .badInput("no URL of a node is given; write --url https://HOST:PORT") }
         guard addresses.count <= Limits.nodes else {
-            throw .badInput("\(addresses.count) URLs are too many; \(Limits.nodes) will do")
+            throw .badInput("\(addresses.count) URLs are too many; the maximum is \(Limits.nodes)")
         }
         return addresses
     }

@@ -80,7 +80,7 @@ package struct ProxySettings: Sendable {
         let parts = URLComponents(string: text.contains("://") ? text : "http://" + text)
         let remedy = "write http://HOST:PORT, or name the cluster in no_proxy"
         guard let parts, let host = parts.host, !host.isEmpty else {
-            throw .badInput("\(name) of the environment is no proxy's address; \(remedy)")
+            throw .badInput("\(name) in the environment is not a proxy address; \(remedy)")
         }
         let address = host.trimmingCharacters(in: CharacterSet(charactersIn: "[]"))
         switch parts.scheme?.lowercased() {
@@ -90,7 +90,7 @@ package struct ProxySettings: Sendable {
         case "socks", "socks5", "socks5h":
             return ProxyServer(kind: .socks, host: address, port: parts.port ?? 1080)
         default:
-            throw .badInput("\(name) of the environment names a proxy of a kind that is not supported; \(remedy)")
+            throw .badInput("\(name) in the environment names an unsupported kind of proxy; \(remedy)")
         }
     }
 }

@@ -22,7 +22,7 @@ extension Volunteer {
         guard seconds >= Limits.shownWaitSeconds else { return }
         say(
             waitingFor: .window,
-            "the platform's rate limit is used up; going on in \(VolunteerNotice.duration(seconds))")
+            "the platform's rate limit is used up; continuing in \(VolunteerNotice.duration(seconds))")
     }
 
     /// The checker cannot judge this user, and asking again would not help.

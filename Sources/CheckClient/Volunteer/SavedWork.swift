@@ -87,7 +87,7 @@ package final class SavedWorkFile: Sendable {
         }
         guard let own = descriptors.first else {
             throw .badInput(
-                "cannot write \(profile).state (\(String(cString: strerror(errno)))): started again, this volunteer "
+                "cannot write \(profile).state (\(String(cString: strerror(errno)))): after a restart, this volunteer "
                     + "will not know its leases and how much of the platform's limit is used up")
         }
         self.found = found

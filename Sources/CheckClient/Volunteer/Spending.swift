@@ -125,7 +125,7 @@ extension Volunteer {
         } else if let reopening = budget.reopening(now: now) {
             say(
                 waitingFor: .dailyLimit,
-                "the limit per day is reached; going on in \(VolunteerNotice.duration(reopening - now))")
+                "the limit per day is reached; continuing in \(VolunteerNotice.duration(reopening - now))")
         }
     }
 

@@ -58,11 +58,13 @@ extension Volunteer {
         } else if grant.outstanding >= grant.cap {
             say(
                 waitingFor: .others,
-                "this client holds all \(grant.cap) leases that it may; waiting for the other processes with its profile"
+                "this client holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
             )
         } else {
             let checker = configuration.platform.map { " by --checker \($0.name)" } ?? ""
-            say(waitingFor: .work, "nothing to do: no users wait to be checked\(checker); going on when there are some")
+            say(
+                waitingFor: .work,
+                "nothing to do: no users wait to be checked\(checker); continuing when there are some")
         }
     }
 
@@ -73,7 +75,7 @@ extension Volunteer {
         let length = VolunteerNotice.duration(window.seconds)
         say(
             waitingFor: .window,
-            "the platform's limit of \(window.capacity) users in \(length) is used up; going on in "
+            "the platform's limit of \(window.capacity) users in \(length) is used up; continuing in "
                 + VolunteerNotice.duration(pause))
     }
 

@@ -100,8 +100,8 @@ extension Volunteer {
         if !left.isEmpty {
             say(
                 waitingFor: .others,
-                "\(left.count) of this client's leases are another process's with the same profile, or an earlier one's; "
-                    + "they are taken up when nobody renews them any more")
+                "\(left.count) of this client's leases belong to another process with the same profile; "
+                    + "this process takes them over if they are not renewed")
         }
     }
 

@@ -60,7 +60,7 @@ extension Volunteer {
                 lease.takeBackRows()
                 lease.report.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
             }
-            say(waitingFor: .reporting, "a report waits: \(error)")
+            say(waitingFor: .reporting, "cannot report yet: \(error)")
             return
         }
         switch error {

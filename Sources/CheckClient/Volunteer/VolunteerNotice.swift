@@ -63,7 +63,7 @@ extension VolunteerNotice: CustomStringConvertible {
         switch self {
         case .registered: "registered"
         case .resumed(let leases, let users):
-            "going on with \(count(leases, "lease")), \(count(users, "user")) left"
+            "resuming \(count(leases, "lease")), \(count(users, "user")) left"
         case .granted(let leases, let users): "took \(count(leases, "lease")), \(count(users, "user"))"
         case .reported(let accepted, let remaining):
             "reported \(count(accepted, "user")), \(remaining) left of the lease"
@@ -73,23 +73,23 @@ extension VolunteerNotice: CustomStringConvertible {
         case .leaseLost(_, let unreported, let reason):
             "a lease is gone with \(count(unreported, "result")) not reported: \(reason)"
         case .leaseOver(let users):
-            "the time of a lease is over, and the checker has no answer for \(count(users, "user")), given back"
+            "a lease has ended with no answer from the checker for \(count(users, "user")); given back"
         case .unanswered(let users): "the checker gave no result for \(count(users, "user")), given back"
         case .listGivenBack(let name, let reason): "the list of \(name) is given back: \(reason)"
         case .checkerRemark(let text), .serviceLeftOut(let text): text
         case .notAsked(let name): "the checker reported on \(name), which it was not asked about"
-        case .moreRemarks: "more of this kind is not shown; a checker writes only results to its standard output"
+        case .moreRemarks: "further messages are not shown; a checker must write only results to its standard output"
         case .checkerFailed(let reason): "the checker failed: \(reason)"
         case .checkerHangs(let users):
-            "the checker does not answer any more and is ended; \(count(users, "user")) are given back"
+            "the checker does not answer any more and was stopped; \(count(users, "user")) are given back"
         case .resting(let failures, let seconds):
-            "the checker failed \(failures) times in a row: what it left is given back, and it is tried again in "
+            "the checker failed \(failures) times in a row: its remaining users are given back; trying again in "
                 + Self.duration(seconds)
         case .waiting(_, let reason): reason
         case .registeringAgain: "the cluster does not know this client; registering again"
         case .limitReached(let users): "the limit of \(count(users, "user")) is reached"
         case .notSaved:
-            "cannot save beside the profile which leases are held and how much of the limit is used up; is the disk full?"
+            "cannot save the leases and the used limit next to the profile; is the disk full?"
         }
     }
 

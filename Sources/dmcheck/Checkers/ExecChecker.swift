@@ -72,7 +72,7 @@ package struct ExecChecker: Checker {
                         // Parts of lists are limited by `maxConnections` instead.
                         if service == nil || line?.continuesList != true { count += 1 }
                         guard count <= longest else {
-                            throw CheckerFailure("'\(command)' writes without end: \(count) lines")
+                            throw CheckerFailure("'\(command)' writes too much: \(count) lines")
                         }
                         if let line { await say(line) }
                     }

@@ -4,12 +4,13 @@ import Node
 
 struct BackupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Write everything the cluster holds into one file, while it serves.",
+        commandName: "backup", abstract: "Back up a running cluster into one file.",
         discussion: """
-            Each shard is in it as of one moment, with everything that was acknowledged before. One node's \
-            address will do: it gets from the others what it does not have. The file is read back before it gets its name. It is private \
-            (0600): whoever has it has all users, what is known of them, and the keys that place and hide their names; the \
-            cluster's authority and operators' tokens are not in it.
+            Each shard is copied at one point in time, with every write acknowledged before. The address of one node \
+            is enough. The file is verified before it gets its final name.
+
+            Keep it private (it has mode 0600): it contains all users, their results and the cluster's hash keys. It \
+            does not contain the cluster's authority or operator tokens.
             """)
 
     @Option(help: ArgumentHelp("The file; it must not exist.", valueName: "file"), completion: .file())

@@ -3,7 +3,7 @@ import CheckClient
 
 struct ClientCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "client", abstract: "The volunteers.",
+        commandName: "client", abstract: "Manage the volunteers.",
         subcommands: [
             ClientRegisterCommand.self, ClientUnregisterCommand.self, List.self, Show.self, Activity.self,
             ObservationsCommand.self, Groups.self, Quarantine.self, Reinstate.self, Reset.self, RevertCommand.self,
@@ -30,7 +30,7 @@ struct ClientCommand: AsyncParsableCommand {
     }
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show a client and what it did.")
+        static let configuration = CommandConfiguration(abstract: "Show a client's statistics and reliability.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -41,7 +41,7 @@ struct ClientCommand: AsyncParsableCommand {
     }
 
     struct Activity: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show a client's log.")
+        static let configuration = CommandConfiguration(abstract: "Show a client's activity log.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -77,12 +77,12 @@ struct ClientCommand: AsyncParsableCommand {
     }
 
     struct Quarantine: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Let a client take no more leases.")
+        static let configuration = CommandConfiguration(abstract: "Stop granting leases to a client.")
 
         @Argument(help: "The client's id.")
         var id: String
 
-        @Option(help: "Why; the client is told.")
+        @Option(help: "The reason. It is shown to the client.")
         var reason: String
 
         @OptionGroup var cluster: ClusterOptions
@@ -112,7 +112,7 @@ struct ClientCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.reset(id), "\(id) may register anew") }
+        func run() async throws { try await cluster.perform(.reset(id), "\(id) may register again") }
     }
 }
 

@@ -4,7 +4,7 @@ import Foundation
 
 struct ClientRegisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "register", abstract: "Register the client of a profile, which is made if it is new.")
+        commandName: "register", abstract: "Register a client. Creates the profile if it does not exist.")
 
     @Option(help: ArgumentHelp("The profile file.", valueName: "file"), completion: .file())
     var profile: String
@@ -12,7 +12,7 @@ struct ClientRegisterCommand: AsyncParsableCommand {
     @Option(help: "Users that it can check in a window.")
     var usersPerWindow: Int?
 
-    @Option(help: "The window's length.")
+    @Option(help: "The window's length in seconds.")
     var windowSeconds: Int?
 
     @Option(help: "Leases that it wants to hold at once.")
@@ -43,9 +43,9 @@ struct ClientRegisterCommand: AsyncParsableCommand {
 
 struct ClientUnregisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "unregister", abstract: "Unregister a client; what it holds goes back.")
+        commandName: "unregister", abstract: "Unregister a client and release its leases.")
 
-    @Argument(help: "The client's id (as its operator).")
+    @Argument(help: "The client's id. Needs an operator's token.")
     var id: String?
 
     @Option(help: ArgumentHelp("The client's own profile.", valueName: "file"), completion: .file())
@@ -55,7 +55,7 @@ struct ClientUnregisterCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (id == nil) != (profile == nil) else {
-            throw ValidationError("Say which client: its ID, or --profile FILE, not both.")
+            throw ValidationError("Give either a client's ID or --profile FILE.")
         }
     }
 

@@ -3,7 +3,7 @@ import CheckClient
 
 struct CountsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "counts", abstract: "How many users stand where, and what was found.")
+        commandName: "counts", abstract: "Count a service's users by state and by verdict.")
 
     @Option(help: "The service (dmcheck).")
     var service: String?
@@ -28,7 +28,7 @@ struct CountsCommand: AsyncParsableCommand {
                 facts.append(("possibly renamed", "\(renamed); see users list --possibly-renamed"))
             }
             if let oldest = counts.oldestWaitingSeconds {
-                facts.append(("oldest waits", Wording.duration(seconds: oldest)))
+                facts.append(("longest wait", Wording.duration(seconds: oldest)))
             }
             return TextTable.facts(facts)
         }
@@ -37,7 +37,7 @@ struct CountsCommand: AsyncParsableCommand {
 
 struct LimitsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "limits", abstract: "The limits that the cluster advertises, and where they come from.")
+        commandName: "limits", abstract: "List the cluster's limits and their sources.")
 
     @OptionGroup var cluster: ClusterOptions
 
@@ -49,7 +49,7 @@ struct LimitsCommand: AsyncParsableCommand {
 }
 
 struct StatsCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "stats", abstract: "The cluster's figures.")
+    static let configuration = CommandConfiguration(commandName: "stats", abstract: "Show the cluster's statistics.")
 
     @OptionGroup var cluster: ClusterOptions
 
@@ -71,7 +71,7 @@ struct StatsCommand: AsyncParsableCommand {
                 if let value { facts.append((name, Wording.number(value))) }
             }
             if let oldest = stats.oldestWaitingSeconds {
-                facts.append(("oldest waits", Wording.duration(seconds: oldest)))
+                facts.append(("longest wait", Wording.duration(seconds: oldest)))
             }
             return TextTable.facts(facts)
         }

@@ -3,18 +3,17 @@ import CheckClient
 
 struct JoinTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "join-token", abstract: "Tokens with which new nodes join.", subcommands: [Create.self])
+        commandName: "join-token", abstract: "Manage the tokens that let new nodes join.", subcommands: [Create.self])
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a token: all that a new node needs besides an address.",
+            abstract: "Create a token that lets a new node join the cluster.",
             discussion: """
-                It carries the fingerprint of the cluster's authority, so that the new node knows whom to believe, and \
-                a secret that is good for as many nodes as --uses says. It is shown once: put it into a file that only \
-                the new node's user can read, and give that with --join-token-file.
+                The token contains the fingerprint of the cluster's authority and a secret. It is shown once. Save \
+                it in a private file on the new node, and pass that to dmcheck start with --join-token-file.
                 """)
 
-        @Option(help: "Nodes that may use it.")
+        @Option(help: "The number of nodes that may use it.")
         var uses = 1
 
         @Option(help: ArgumentHelp("How long it lasts, as in 30m or 1h.", valueName: "age"))

@@ -28,7 +28,7 @@ struct XLoginCommand: AsyncParsableCommand {
     @Option(help: "The port in the app's callback address.")
     var port = 7489
 
-    @Flag(help: "Answer in JSON.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     func validate() throws {

@@ -3,16 +3,16 @@ import CheckClient
 
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "node", abstract: "The cluster's nodes.",
+        commandName: "node", abstract: "Manage the cluster's nodes.",
         subcommands: [List.self, Wait.self, Drain.self, Remove.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show every node and how it is.",
+            abstract: "List the nodes with their state and health.",
             discussion: """
-                STATE is what the cluster has decided (joining, active, draining, lost), HEALTH what the nodes see of \
-                each other (alive, suspect, dead). ARRIVING are shards on their way to the node, LEAVING those that it \
-                holds and is not wanted to.
+                STATE is the membership state: joining, active, draining or lost. HEALTH comes from the failure \
+                detector: alive, suspect or dead. ARRIVING and LEAVING count the shards that are moving to and from \
+                the node.
                 """)
 
         @OptionGroup var cluster: ClusterOptions
@@ -24,14 +24,14 @@ struct NodeCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Wait until a node has its share of the shards.",
             discussion: """
-                Returns when everything that can move to the node now has moved, and says what waits for a node that does \
-                not answer: that goes on by itself when the node is back, or replaced.
+                Returns when all possible moves to the node are done. It lists the moves that are blocked by an \
+                unreachable node. They continue when that node is back or replaced.
                 """)
 
         @Argument(help: "The node's name.")
         var name: String
 
-        @Option(help: ArgumentHelp("For so long at most.", valueName: "age"))
+        @Option(help: ArgumentHelp("The longest time to wait.", valueName: "duration"))
         var timeout = LengthOfTime.hour
 
         @OptionGroup var cluster: ClusterOptions
@@ -43,13 +43,13 @@ struct NodeCommand: AsyncParsableCommand {
             let waiting = ClusterReport(answer).waiting
             Terminal.output(
                 cluster.json
-                    ? "{}" : (["\(name) has everything that can move to it now"] + waiting).joined(separator: "\n"))
+                    ? "{}" : (["\(name) has received all shards that can move now"] + waiting).joined(separator: "\n"))
         }
     }
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move everything away from a node; it stays a member that holds nothing.",
+            abstract: "Move all replicas away from a node. It stays a member.",
             discussion: "For example before its machine is replaced. Refused when data would be lost.")
 
         @Argument(help: "The node's name.")
@@ -60,29 +60,29 @@ struct NodeCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await waiting.perform(
-                .drainNode(name), cluster, begun: "\(name) is being drained; dmcheck node list says how far it is",
-                done: "\(name) holds nothing any more"
+                .drainNode(name), cluster, begun: "\(name) is being drained; dmcheck node list shows the progress",
+                done: "\(name) is drained"
             ) { [name] in ClusterReport($0).holdings(of: name) }
         }
     }
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move everything away from a node, also a dead one, and take it out of the cluster.",
+            abstract: "Drain a node and remove it from the cluster. Also works for a dead node.",
             discussion: """
-                Its identity is refused from then on: to come back it starts with an empty folder and a new token. With \
-                the founding node goes the operator whose token is in its folder. Refused when data would be lost, or when \
-                no operator would be left.
+                A removed node can only join again with an empty folder and a new token. Removing the founding node \
+                also revokes the operator whose token is in its folder. The command is refused if data would be lost \
+                or no operator would be left.
 
-                The cluster gets a new authority. Clients that know the old certs/ca.pem believe the nodes for one more \
-                day: hand out the new one. With --compromised they stop at once, for whoever has the removed disk could \
-                pass for a node toward them.
+                The cluster gets a new authority. The old certs/ca.pem works for one more day, so hand out the new \
+                one. With --compromised it stops working at once, because the removed disk could be used to \
+                impersonate a node.
                 """)
 
         @Argument(help: "The node's name.")
         var name: String
 
-        @Flag(help: "Others may have its disk: clients stop believing the present authority at once.")
+        @Flag(help: "Others may have its disk: replace the authority without a grace period.")
         var compromised = false
 
         @OptionGroup var waiting: WaitOptions
@@ -91,7 +91,7 @@ struct NodeCommand: AsyncParsableCommand {
         func run() async throws {
             try await waiting.perform(
                 .removeNode(name, isCompromised: compromised), cluster,
-                begun: "\(name) is being removed; dmcheck node list says how far it is",
+                begun: "\(name) is being removed; dmcheck node list shows the progress",
                 done: "\(name) is removed",
                 endsCaller: { [name] client in
                     for try await found in client.items(of: Call<Page<Operator>>.operators) where found.node == name {

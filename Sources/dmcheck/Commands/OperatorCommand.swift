@@ -5,11 +5,11 @@ import Node
 
 struct OperatorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "operator", abstract: "Who may run the cluster.",
+        commandName: "operator", abstract: "Manage operators and their tokens.",
         discussion: """
-            Every operator has a token of its own, and may do everything. On a machine with a member of the cluster no token is \
-            needed: the user that runs the node names its data folder with --data. While the node is stopped, what is asked for is \
-            kept in the folder and committed after its next start.
+            Each operator has its own token and full access. On a member's machine no token is needed: run the \
+            command as the node's user, with --data. If the node is stopped, the change is saved in its folder and \
+            committed after its next start.
             """,
         subcommands: [Create.self, List.self, Revoke.self])
 
@@ -18,10 +18,10 @@ struct OperatorCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make an operator and print its token.",
+            abstract: "Create an operator and print its token.",
             discussion: """
-                The token is shown once: put it into a file that only its owner can read, and give that with --token-file. Did \
-                the answer get lost, make the operator again: within ten minutes, and before its first call, that is another \
+                The token is shown once. Save it in a private file, and pass that with --token-file. If the answer \
+                was lost, repeat the command: within ten minutes, and before the token's first use, it prints a new \
                 token.
                 """)
 
@@ -48,8 +48,8 @@ struct OperatorCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the operators.",
             discussion: """
-                LAST USED is up to an hour too early. GOES WITH names the founding node, whose folder holds that operator's \
-                token: the two are removed together. Of a stopped node: what it knows.
+                LAST USED may be up to an hour out of date. GOES WITH names the founding node: removing that node \
+                revokes this operator. A stopped node shows its local state.
                 """)
 
         @OptionGroup var cluster: ClusterOptions
@@ -78,10 +78,10 @@ struct OperatorCommand: AsyncParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Revoke an operator: its token is worth nothing any more.",
+            abstract: "Revoke an operator and invalidate its token.",
             discussion: """
-                What it has begun goes on. A node that is cut off from the others learns of it when it is back. The last \
-                operator cannot be revoked.
+                Operations that it has started continue. A disconnected node learns of the revocation when it \
+                reconnects. The last operator cannot be revoked.
                 """)
 
         @Argument(help: "Its name, without op-.")

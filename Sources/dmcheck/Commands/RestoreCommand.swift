@@ -5,20 +5,20 @@ import Node
 
 struct RestoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Make a backup the data folder of a new cluster of one node.",
+        commandName: "restore", abstract: "Restore a backup as a new cluster of one node.",
         discussion: """
-            The folder must be empty. The new cluster has an authority, certificates and an operator's token of its own; \
-            users, what is known of them, services, settings, clients and live leases are those of the backup. Start it \
-            with dmcheck start --data DIR, and add nodes as to any other.
+            The folder must be empty. Users, results, services, settings, clients and live leases come from the \
+            backup. The authority, the certificates and the operator token are new. Start the node with dmcheck \
+            start --data DIR, then add nodes as usual.
             """)
 
-    @Argument(help: ArgumentHelp("What dmcheck backup has written.", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("A file written by dmcheck backup.", valueName: "file"), completion: .file())
     var file: String
 
-    @Option(help: ArgumentHelp("The folder.", valueName: "dir"), completion: .directory)
+    @Option(help: ArgumentHelp("The new data folder.", valueName: "dir"), completion: .directory)
     var data: String
 
-    @Flag(help: "Answer in JSON.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     func run() throws {

@@ -3,7 +3,7 @@ import CheckClient
 
 struct ServiceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "service", abstract: "The kinds of check.",
+        commandName: "service", abstract: "Manage services, the kinds of check.",
         subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self])
 
     struct List: AsyncParsableCommand {
@@ -31,7 +31,7 @@ struct ServiceCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a service, or change the settings that are named.",
+            abstract: "Create a service, or change the given settings.",
             discussion: """
                 dmcheck service set dmcheck leaseSeconds=600 redundancy=2
                 dmcheck service set dmcheck trust=sampled spotCheckShare=0.1
@@ -81,7 +81,7 @@ struct ServiceCommand: AsyncParsableCommand {
     }
 
     struct Pause: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Grant no leases of a service for now.")
+        static let configuration = CommandConfiguration(abstract: "Stop granting leases until the service is resumed.")
 
         @Argument(help: "The service's name.")
         var name: String
@@ -103,7 +103,7 @@ struct ServiceCommand: AsyncParsableCommand {
     }
 
     struct Revoke: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "End a service; its past stays.")
+        static let configuration = CommandConfiguration(abstract: "End a service permanently. Its results are kept.")
 
         @Argument(help: "The service's name.")
         var name: String

@@ -3,7 +3,7 @@ import CheckClient
 
 struct SettingsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "settings", abstract: "The settings of the whole cluster.", subcommands: [Show.self, Set.self])
+        commandName: "settings", abstract: "Show or change the cluster's settings.", subcommands: [Show.self, Set.self])
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Show the settings.")
@@ -15,10 +15,10 @@ struct SettingsCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Change the settings that are named.",
+            abstract: "Change the given settings.",
             discussion: "For example: dmcheck settings set enrollment=invite malfunction.deadShare=0.4")
 
-        @Argument(help: ArgumentHelp("Settings; a dot goes into an object.", valueName: "setting=value"))
+        @Argument(help: ArgumentHelp("Settings; a dot selects a nested field.", valueName: "setting=value"))
         var settings: [Assignment]
 
         @OptionGroup var cluster: ClusterOptions
@@ -44,12 +44,13 @@ extension JSONValue {
 
 struct InviteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "invite", abstract: "Invitations to register.", subcommands: [Create.self])
+        commandName: "invite", abstract: "Invite volunteers.", subcommands: [Create.self])
 
     struct Create: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make an invite link, for dmcheck work or a browser.")
+        static let configuration = CommandConfiguration(
+            abstract: "Create an invite link, for dmcheck work or a browser.")
 
-        @Option(help: "Registrations that it is good for.")
+        @Option(help: "The number of registrations that it allows.")
         var uses = 1
 
         @Option(help: ArgumentHelp("How long it lasts, as in 12h or 7d.", valueName: "age"))

@@ -3,15 +3,15 @@ import CheckClient
 
 struct ShardCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "shard", abstract: "The shards of the key space.",
+        commandName: "shard", abstract: "Manage the shards.",
         subcommands: [List.self, Move.self, ShardRecoverCommand.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show every shard, its leader, its replicas and what moves.",
+            abstract: "List the shards with their leaders, replicas and moves.",
             discussion: """
-                A replica is NODE:ROLE@INDEX: the last entry of the shard's log that it has applied. MOVE is the stage \
-                of a change: adding, copying (with how far), joint, leading, removing; or what it waits for.
+                A replica is shown as NODE:ROLE@INDEX, where INDEX is the last log entry that it has applied. MOVE \
+                is the stage of a change (adding, copying, joint, leading, removing), or the node that blocks it.
                 """)
 
         @OptionGroup var cluster: ClusterOptions
@@ -26,12 +26,12 @@ struct ShardCommand: AsyncParsableCommand {
 
     struct Move: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Have a node lead a shard, with a replica there first if it must.")
+            abstract: "Make a node the leader of a shard. Adds a replica there if necessary.")
 
         @Argument(help: "The shard's id.")
         var id: String
 
-        @Option(help: ArgumentHelp("The node that is to lead it.", valueName: "name"))
+        @Option(help: ArgumentHelp("The new leader.", valueName: "name"))
         var to: String
 
         @OptionGroup var waiting: WaitOptions
@@ -39,7 +39,7 @@ struct ShardCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await waiting.perform(
-                .moveShard(id, to: to), cluster, begun: "shard \(id) is on its way to \(to)",
+                .moveShard(id, to: to), cluster, begun: "shard \(id) is moving to \(to)",
                 done: "\(to) leads shard \(id)"
             ) { [id, to] answer in
                 guard let shard = answer.shards.first(where: { $0.id == id }) else { return "there is no shard \(id)" }

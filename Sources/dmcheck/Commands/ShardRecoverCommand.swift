@@ -5,31 +5,31 @@ import Node
 
 struct ShardRecoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Go on with this folder's replicas where a majority is gone for good.",
+        commandName: "recover", abstract: "Recover from this node's replicas after the permanent loss of a majority.",
         discussion: """
-            For a node that does not run. Its replicas become the only voters of every group of which no majority is left; \
-            what the others acknowledged and this node does not have is lost. All other members are taken for gone, or \
-            those of --gone. None of them may ever be started again with its folder.
+            Stop the node first. Its replicas become the only voters of each group that has lost its majority. \
+            Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
+            Never start a lost member with its old folder again.
             """)
 
-    @Flag(help: "What this node does not have is given up.")
+    @Flag(help: "Confirm that writes missing on this node are lost.")
     var acceptDataLoss = false
 
-    @Option(help: ArgumentHelp("The folder of the node that goes on.", valueName: "dir"), completion: .directory)
+    @Option(help: ArgumentHelp("The data folder of the surviving node.", valueName: "dir"), completion: .directory)
     var data: String
 
     @Option(
         help: ArgumentHelp(
-            "A member that is gone for good; may be repeated. All others if not given.", valueName: "name"))
+            "A permanently lost member; may be repeated (all other members).", valueName: "name"))
     var gone: [String] = []
 
-    @Flag(help: "Answer in JSON.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     func validate() throws {
         guard acceptDataLoss else {
             throw ValidationError(
-                "This gives up what the others have and this node has not; say --accept-data-loss, when they are gone for good."
+                "Recovery loses the writes that this node lacks. Confirm that with --accept-data-loss."
             )
         }
     }
@@ -48,7 +48,7 @@ struct ShardRecoverCommand: ParsableCommand {
         var table = TextTable("GROUP", "OUTCOME", "WHAT MAY BE LOST")
         let rows = report.groups.map { group in
             guard group.outcome == .recovered else {
-                return [group.name, "left alone", "nothing: it has its majority, or another node is nearer to it"]
+                return [group.name, "left alone", "nothing: it has a majority, or another node should recover it"]
             }
             let kept = group.lastEntry - group.committedEntry
             return [

@@ -6,10 +6,9 @@ struct UsersAddCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add users from a file of any length, or by name.",
         discussion: """
-            FILE is a list as people have it: a CSV whose header names the columns screenName and accountID (other \
-            spellings and other columns do no harm), a plain list of names, NDJSON, or what "dmcheck export" wrote. \
-            Separator and encoding are found out. - is standard input. \
-            Nothing is marked unless --mark, --service or --priority is given.
+            FILE is a CSV with the columns screenName and accountID, a plain list of names, NDJSON, or the output of \
+            "dmcheck export". Common other headings are recognized, and other columns are ignored. Separator and \
+            encoding are detected. Users are marked only with --mark, --service or --priority.
 
             Known users are mixed into buckets to measure the clients. "--known dm" gives all users of the list that \
             verdict. "--known verdict" reads each user's verdict from the column or field named verdict.
@@ -21,13 +20,13 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A user by name; may be repeated.", valueName: "name"))
     var user: [String] = []
 
-    @Option(help: "csv or ndjson, if it is not to be found out.", completion: .list(["csv", "ndjson"]))
+    @Option(help: "csv or ndjson (detected from the contents).", completion: .list(["csv", "ndjson"]))
     var format: StreamFormat?
 
-    @Flag(help: "Have them checked.")
+    @Flag(help: "Mark the users for a check.")
     var mark = false
 
-    @Flag(help: "Correct stored account ids that differ from the list's, and have those users checked again.")
+    @Flag(help: "Correct stored account ids that differ from the list's, and recheck those users.")
     var replaceIds = false
 
     @Option(help: ArgumentHelp("Add known answers instead of users to check.", valueName: "verdict"))
@@ -38,7 +37,7 @@ struct UsersAddCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (file == nil) != user.isEmpty else {
-            throw ValidationError("Say which users: a FILE, or --user NAME, not both.")
+            throw ValidationError("Give either a FILE or --user NAME.")
         }
         if known != nil, mark || replaceIds || lane.priority != nil {
             throw ValidationError("--known cannot be combined with --mark, --priority or --replace-ids.")
@@ -87,7 +86,7 @@ struct UsersAddCommand: AsyncParsableCommand {
             (name: "marked", value: "\(outcome.marked)"), (name: "invalid", value: "\(outcome.invalidCount)"),
         ]
         if !isMarking, outcome.added > 0 {
-            facts.append(("", "nobody checks users before they are marked: dmcheck users mark --unmarked"))
+            facts.append(("", "only marked users are checked: dmcheck users mark --unmarked"))
         }
         if let count = outcome.unsuitableCount, count > 0 {
             facts.append(("unsuitable", "\(count) of another platform than the service's: stored, but not marked"))

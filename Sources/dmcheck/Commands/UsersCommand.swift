@@ -3,7 +3,7 @@ import CheckClient
 
 struct UsersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "users", abstract: "The users to be checked.",
+        commandName: "users", abstract: "Manage the users to be checked.",
         subcommands: [
             UsersAddCommand.self, Mark.self, List.self, UsersShowCommand.self, RelationsCommand.self,
             OriginCommand.self,
@@ -20,7 +20,7 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Mark: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Have users checked.")
+        static let configuration = CommandConfiguration(abstract: "Mark users for a check.")
 
         @Argument(help: "Screen names or handles.")
         var names: [String] = []
@@ -33,7 +33,7 @@ struct UsersCommand: AsyncParsableCommand {
 
         func validate() throws {
             guard unmarked != !names.isEmpty else {
-                throw ValidationError("Say which users: screen names, or --unmarked, not both.")
+                throw ValidationError("Give either screen names or --unmarked.")
             }
         }
 
@@ -50,7 +50,7 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Recheck: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Have users checked again.")
+        static let configuration = CommandConfiguration(abstract: "Mark users for another check.")
 
         @Argument(help: "Screen names or handles.")
         var names: [String] = []
@@ -63,7 +63,7 @@ struct UsersCommand: AsyncParsableCommand {
 
         func validate() throws {
             guard (olderThan != nil) != !names.isEmpty else {
-                throw ValidationError("Say which users: screen names, or --older-than AGE, not both.")
+                throw ValidationError("Give either screen names or --older-than AGE.")
             }
         }
 
@@ -80,14 +80,14 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List users, by state if asked.")
+        static let configuration = CommandConfiguration(abstract: "List users.")
 
         @Option(
             help: "unmarked, pending, bucketed, leased, done or failed.",
             completion: .list(["unmarked", "pending", "bucketed", "leased", "done", "failed"]))
         var state: String?
 
-        @Option(help: "Only names that begin so.")
+        @Option(help: "Only names with this prefix.")
         var prefix: String?
 
         @Flag(help: "Only those under whose name a client found another account.")
@@ -112,7 +112,7 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Delete: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Delete a user and all that is known of it.")
+        static let configuration = CommandConfiguration(abstract: "Delete a user with its results and relations.")
 
         @Argument(help: "The screen name or handle.")
         var name: String

@@ -9,9 +9,9 @@ struct WorkCommand: AsyncParsableCommand {
             dmcheck work LINK
             dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json --checker 'exec:python3 check.py'
 
-            The profile is the volunteer's identity; it is made when the file does not exist. Stopped with SIGTERM or \
-            SIGINT, or when its terminal is closed, a volunteer reports what it found and gives the rest back; killed \
-            and started again, it goes on with the leases it held.
+            The profile is the volunteer's identity. It is created if the file does not exist. On SIGTERM or SIGINT, \
+            or when its terminal closes, the volunteer reports its results and gives the rest back. After a crash it \
+            resumes its leases.
 
             Checkers:
               bluesky       asks Bluesky. Free, and needs no account.
@@ -45,7 +45,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Who checks: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo for nodes on loopback).",
+            "The checker: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo for nodes on loopback).",
             valueName: "checker"),
         completion: .list(["x", "bluesky", "builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
@@ -53,16 +53,16 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The token for --checker x.", valueName: "file"), completion: .file())
     var checkerTokenFile: String?
 
-    @Option(help: ArgumentHelp("Look up at most so many users, then end.", valueName: "n"))
+    @Option(help: ArgumentHelp("Look up at most this many users, then end.", valueName: "n"))
     var limit: Int?
 
-    @Option(help: ArgumentHelp("Look up at most so many users in any 24 hours, across restarts.", valueName: "n"))
+    @Option(help: ArgumentHelp("Look up at most this many users in any 24 hours, across restarts.", valueName: "n"))
     var limitPerDay: Int?
 
-    @Option(help: "Leases that are worked on at once, under the one identity.")
+    @Option(help: "The number of leases to work on at the same time.")
     var processes = 1
 
-    @Option(help: "How many times as fast as 180 users in 15 minutes; no effect on x and bluesky.")
+    @Option(help: "A multiplier for the limit of 180 users in 15 minutes; no effect on x and bluesky.")
     var speed = 1.0
 
     @Option(help: "The service to work for (x and bluesky: all of their platform; else dmcheck).")

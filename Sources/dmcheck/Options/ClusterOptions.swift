@@ -18,7 +18,7 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The local data folder.", valueName: "dir"), completion: .directory)
     var data: String?
 
-    @Flag(help: "Answer in JSON.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     /// Runs `body` with an operator's client. With `socket`, connects as the owner of that data folder instead.

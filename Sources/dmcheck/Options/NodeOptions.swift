@@ -12,7 +12,7 @@ struct NodeOptions: ParsableArguments {
         completion: .file())
     var ca: String?
 
-    @Flag(help: "Answer in JSON.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     static var proxies: ProxySettings {

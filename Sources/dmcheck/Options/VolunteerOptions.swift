@@ -9,7 +9,7 @@ struct VolunteerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The volunteer's profile; made if it is new (one per cluster in ~/.local/state/dmcheck).",
+            "The volunteer's profile; created if missing (one per cluster in ~/.local/state/dmcheck).",
             valueName: "file"),
         completion: .file())
     var profile: String?
@@ -17,7 +17,7 @@ struct VolunteerOptions: ParsableArguments {
     @Option(help: "The public name of a new profile: 1-15 letters, digits and _.")
     var name: String?
 
-    @Option(help: "An invitation, where the cluster asks for one.")
+    @Option(help: "An invite, if the cluster requires one.")
     var invite: String?
 
     /// The options with the files that they name.

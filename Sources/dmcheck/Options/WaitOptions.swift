@@ -3,10 +3,10 @@ import CheckClient
 
 /// Options to wait until a background operation is complete.
 struct WaitOptions: ParsableArguments {
-    @Flag(help: "Return when it is done, not when it has begun.")
+    @Flag(help: "Wait until the operation is complete.")
     var wait = false
 
-    @Option(help: ArgumentHelp("With --wait: for so long at most.", valueName: "age"))
+    @Option(help: ArgumentHelp("With --wait: the longest time to wait.", valueName: "duration"))
     var timeout = LengthOfTime.hour
 
     /// Makes a call. With `--wait`, polls the cluster and shows progress until `remaining` returns `nil`.

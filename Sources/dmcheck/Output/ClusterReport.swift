@@ -60,7 +60,7 @@ package struct ClusterReport: Sendable {
         }
         for member in members {
             if let offset = member.clockOffsetSeconds, abs(offset) > Self.safeClockOffsetSeconds {
-                lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it leads nothing")
+                lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it cannot lead")
             }
         }
         if cluster.underReplicated > 0 {
@@ -99,7 +99,7 @@ package struct ClusterReport: Sendable {
         let coming = cluster.shards.filter { isComing($0, to: node) }
         guard let first = coming.first else { return nil }
         let shards = Wording.shards(coming.map(\.id))
-        return "\(node) is still to have \(shards)" + (move(of: first).map { "; shard \(first.id) \($0)" } ?? "")
+        return "\(node) is waiting for \(shards)" + (move(of: first).map { "; shard \(first.id) \($0)" } ?? "")
     }
 
     private func isComing(_ shard: Cluster.Shard, to node: String) -> Bool {

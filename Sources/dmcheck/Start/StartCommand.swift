@@ -7,10 +7,10 @@ struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Run a node.",
         discussion: """
-            With an empty data folder it founds a new cluster: makes the cluster's authority, its own certificate, the \
-            keys and the operator's token; with --join it becomes a member of the cluster that the token is of. Started \
-            again, it carries on from its folder. It needs --join then only if all other members have moved \
-            meanwhile, and a token only if they have been replaced.
+            With an empty data folder the node founds a new cluster: it creates the authority, its certificate, the \
+            keys and an operator token. With --join and a join token it joins an existing cluster instead. After a \
+            restart it continues from its folder. It then needs --join only if all other members have new addresses, \
+            and a token only if all were replaced.
 
             Every option can also be given in the environment (DMCHECK_HTTP for --http, and so on) or in the JSON file \
             of --config ({"http": "...", "insecureHTTP": true}); the command line comes first, then the environment.
@@ -37,7 +37,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Where other nodes reach it (127.0.0.1:7481).", valueName: "host:port"))
     var peer: String?
 
-    @Option(help: ArgumentHelp("The host that others are told (127.0.0.1).", valueName: "host"))
+    @Option(help: ArgumentHelp("The host name that other nodes and clients use (127.0.0.1).", valueName: "host"))
     var advertise: String?
 
     @Option(help: "Replicas of a shard go to different zones.")
@@ -60,7 +60,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("trusted-proxy"),
         help: ArgumentHelp(
-            "A proxy that says for whom it asks, by the PROXY protocol or X-Forwarded-For; may be repeated.",
+            "A proxy trusted to pass on client addresses by the PROXY protocol or X-Forwarded-For; may be repeated.",
             valueName: "cidr"))
     var trustedProxies: [String] = []
 

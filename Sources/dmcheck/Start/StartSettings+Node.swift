@@ -66,7 +66,7 @@ extension StartSettings {
         guard !join.isEmpty else {
             guard joinTokenFile == nil else {
                 throw CommandFailure(
-                    "there is a join token, but nobody to join; name a member's peer address with --join, or leave "
+                    "there is a join token, but no address to join; name a member's peer address with --join, or leave "
                         + "--join-token-file out to found a new cluster")
             }
             return nil

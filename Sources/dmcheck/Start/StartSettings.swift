@@ -79,11 +79,12 @@ package struct StartSettings: Hashable, Sendable {
             throw CommandFailure("cannot read the configuration \(file); give a JSON object with --config")
         }
         guard let object = try? JSONDecoder().decode([String: JSONValue].self, from: contents) else {
-            throw CommandFailure("the configuration \(file) is no JSON object; correct it")
+            throw CommandFailure("the configuration \(file) is not a JSON object; correct it")
         }
         if let unknown = object.keys.sorted().first(where: { !keys.contains($0) }) {
             let known = keys.sorted().joined(separator: ", ")
-            throw CommandFailure("the configuration \(file) has '\(unknown)', which is no setting; there are \(known)")
+            throw CommandFailure(
+                "the configuration \(file) has '\(unknown)', which is not a setting; the settings are \(known)")
         }
         let place: [AbsoluteConfigKey: ConfigValue] = [["filePath"]: ConfigValue(.string(file), isSecret: false)]
         do {
@@ -128,7 +129,7 @@ private struct SettingsReader {
         do {
             return try await reader.fetchStringArray(forKey: ConfigKey([key]))
         } catch {
-            throw unreadable(key, "a list of texts")
+            throw unreadable(key, "a list of strings")
         }
     }
 
