@@ -181,4 +181,15 @@ struct OptionsTests {
             try await StartSettings(flags: [:], environment: [:], file: "/nowhere/dmcheck.json", hostName: "host")
         }
     }
+
+    @Test("a time is RFC 3339, a day, an age or now")
+    func pointsInTime() {
+        func text(_ argument: String) -> String? {
+            PointInTime(argument, now: Date(timeIntervalSince1970: 86400))?.text
+        }
+        #expect(text("now") == "1970-01-02T00:00:00.000Z" && text("2h") == "1970-01-01T22:00:00.000Z")
+        #expect(text("2026-01-31") == "2026-01-31T00:00:00Z")
+        #expect(text("2026-01-31T10:00:00.123456+02:00") == "2026-01-31T10:00:00.123456+02:00")
+        #expect(["2026", "yesterday", "2026-01-31T10:00:00", ""].compactMap(text) == [])
+    }
 }

@@ -1,7 +1,7 @@
 /// The demo's social graph: the accounts `demo_0` to `demo_1999`, the same on every machine.
 ///
-/// Both degrees follow a power law. About 3/k of the accounts follow k or more others. They choose by preferential
-/// attachment: an account that has many followers is likely to get more (Price, 1976).
+/// Both degrees follow a power law. About 3/k of the accounts follow k or more others. They prefer low numbers: the
+/// chance of account n falls as n^(-2/3), which gives the numbers of followers the exponent 2.5.
 package struct DemoGraph: Sendable {
     package static let shared = DemoGraph()
     package static let size = 2000
@@ -14,13 +14,11 @@ package struct DemoGraph: Sendable {
     private init() {
         var generator = SplitMix64(seed: 1)
         func draw(below bound: Int) -> Int { Int(generator.next() % UInt64(bound)) }
-        // Each account is in here once for each follower.
-        var followed = Array(0..<Self.founders)
         for account in 0..<Self.size {
             var chosen = Set(0..<(account < Self.founders ? Self.founders : 0))
             for _ in 0..<1200 / (1 + draw(below: 400)) {
-                let other = draw(below: 5) == 0 ? draw(below: Self.size) : followed[draw(below: followed.count)]
-                if chosen.insert(other).inserted { followed.append(other) }
+                let root = draw(below: 10_000)
+                chosen.insert(root * root * root * Self.size / 1_000_000_000_000)
             }
             chosen.remove(account)
             followings[account] = chosen.sorted()

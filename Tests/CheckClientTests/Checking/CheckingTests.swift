@@ -30,7 +30,7 @@ struct CheckingTests {
                 == .result(CheckResult(screenName: "a", verdict: .dm)))
         #expect(CheckerLine("  ") == nil)
         for (line, fault) in [
-            ("oops", "no JSON"), (#"{"screenName":"a","verdict":"maybe"}"#, "verdict"),
+            ("oops", "not JSON"), (#"{"screenName":"a","verdict":"maybe"}"#, "verdict"),
             (#"{"screenName":"a"}"#, "verdict is missing"),
             (#"{"screenName":"a","verdict":"dm","accountID":7}"#, "accountID"),
             (#"{"screenName":"a","verdict":"dm","checkedAt":"2026-11-24T02:08:11.042"}"#, "with a time zone"),

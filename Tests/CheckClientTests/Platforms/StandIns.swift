@@ -7,11 +7,13 @@ enum PlatformTime {
     static let header = "Tue, 14 Nov 2023 22:13:20 GMT"
 }
 
-/// X's user look-up and token endpoint, after its OpenAPI document (2.167) and RFC 6749.
+/// X's user look-up, lists and token endpoint, after its OpenAPI document (2.167) and RFC 6749.
 ///
-/// The beginning of a name says what kind of account it is.
+/// The beginning of a name says what kind of account it is. `listN` has the id N, N followers and N + 1 followings.
 actor XStandIn: PlatformAPI {
     private(set) var lookups = 0
+    /// Users on the pages that were served.
+    private(set) var listed = 0
     /// Tokens issued so far. Only `access-N` and `refresh-N` of the latest are valid, and the app's token `app`.
     private(set) var generation = 0
     private var isExpired = false
@@ -24,6 +26,10 @@ actor XStandIn: PlatformAPI {
         self.remaining = remaining
         self.faults = faults
     }
+
+    func openWindow(requests: Int) { remaining = requests }
+
+    func fail(with response: PlatformResponse) { faults.append(response) }
 
     func expireToken() { isExpired = true }
 
@@ -46,6 +52,9 @@ actor XStandIn: PlatformAPI {
         guard remaining > 0 else { return answer(429, #"{"title":"Too Many Requests","status":429}"#) }
         remaining -= 1
         let query = queryFields(request.target).mapValues { $0.joined().components(separatedBy: ",") }
+        if let path = request.target.prefixMatch(of: #//2/users/(\d+)/(followers|following)\?/#), let id = Int(path.1) {
+            return page(of: path.2 == "followers" ? id : id + 1, query.compactMapValues(\.first))
+        }
         guard request.target.hasPrefix("/2/users/by?"), let names = query["usernames"], names.count <= 100 else {
             return answer(400, #"{"title":"Invalid Request"}"#)
         }
@@ -57,13 +66,28 @@ actor XStandIn: PlatformAPI {
         return answer(200, "{\(members.joined(separator: ","))}")
     }
 
+    private func page(of total: Int, _ query: [String: String]) -> PlatformResponse {
+        let start = Int(query["pagination_token"]?.dropFirst(16) ?? "0")
+        guard let start, let size = Int(query["max_results"] ?? "100"), (1...1000).contains(size) else {
+            return answer(400, #"{"title":"Invalid Request"}"#)
+        }
+        let end = min(total, start + size)
+        listed += end - start
+        let users = (start..<end).map { #"{"id":"\#($0 + 1)","name":"N","username":"u\#($0)"}"# }
+        let data = users.isEmpty ? "" : #""data":[\#(users.joined(separator: ","))],"#
+        let next = end < total ? #","next_token":"ABCDEFGHIJKLMNOP\#(end)""# : ""
+        return answer(200, #"{\#(data)"meta":{"result_count":\#(users.count)\#(next)}}"#)
+    }
+
     private func account(_ name: String, fields: [String]) -> String {
         var values = ["protected": "\(name.contains("locked"))"]
         if !name.hasPrefix("blank") { values["receives_your_dm"] = "\(name.hasPrefix("open"))" }
         if name.contains("fan") { values["connection_status"] = #"["followed_by"]"# }
         if name.contains("idol") { values["connection_status"] = #"["following"]"# }
+        let size = Int(name.trimmingPrefix("list"))
+        values["public_metrics"] = size.map { #"{"followers_count":\#($0),"following_count":\#($0 + 1)}"# }
         let extra = values.filter { fields.contains($0.key) }.map { ",\"\($0.key)\":\($0.value)" }.joined()
-        return #"{"id":"9007199254740993","name":"N","username":"\#(name.uppercased())"\#(extra)}"#
+        return #"{"id":"\#(size ?? 9_007_199_254_740_993)","name":"N","username":"\#(name.uppercased())"\#(extra)}"#
     }
 
     private func error(_ name: String) -> String? {
@@ -104,9 +128,10 @@ actor XStandIn: PlatformAPI {
     }
 }
 
-/// Bluesky's `getProfiles` and `getProfile`, after their lexicons.
+/// Bluesky's profiles and lists, after their lexicons.
 ///
-/// The account `NAME.example` has the DID `did:plc:NAME`, and its name says what kind of account it is.
+/// The account `NAME.example` has the DID `did:plc:NAME`, and its name says what kind of account it is. Each has 350
+/// followers and follows 2. The first entry of a list has a broken handle, and the second hundred is hidden.
 actor BlueskyStandIn: PlatformAPI {
     private(set) var requests = 0
     private let faults: [Int: PlatformResponse]
@@ -129,6 +154,10 @@ actor BlueskyStandIn: PlatformAPI {
             let profiles = actors.reversed().compactMap(profile).joined(separator: ",")
             return PlatformResponse(status: 200, body: #"{"profiles":[\#(profiles)]}"#)
         }
+        for (list, total) in [("Followers", 350), ("Follows", 2)]
+        where request.target.hasPrefix("/xrpc/app.bsky.graph.get\(list)?") {
+            return page(list.lowercased(), of: total, query.compactMapValues(\.first))
+        }
         guard request.target.hasPrefix("/xrpc/app.bsky.actor.getProfile?"), let actor = query["actor"]?.first else {
             return refusal("InvalidRequest", "Error: invalid parameters")
         }
@@ -140,6 +169,20 @@ actor BlueskyStandIn: PlatformAPI {
         }
     }
 
+    private func page(_ list: String, of total: Int, _ query: [String: String]) -> PlatformResponse {
+        guard let subject = query["actor"].flatMap(profile), let size = Int(query["limit"] ?? "50"), size <= 100,
+            let start = Int(query["cursor"]?.trimmingPrefix("a&b=") ?? "0")
+        else { return refusal("InvalidRequest", "Error: invalid parameters") }
+        let end = min(total, start + size)
+        let actors = (start..<end).filter { !(100..<200).contains($0) }.map { number in
+            #"{"did":"did:plc:u\#(number)","handle":"\#(number == 0 ? "handle.invalid" : "u\(number).example")"}"#
+        }
+        // The end shows only in an empty page without a cursor.
+        let cursor = start < total ? #","cursor":"a&b=\#(end)""# : ""
+        return PlatformResponse(
+            status: 200, body: #"{"subject":\#(subject),"\#(list)":[\#(actors.joined(separator: ","))]\#(cursor)}"#)
+    }
+
     private func name(_ actor: String) -> String {
         actor.lowercased().replacing("did:plc:", with: "").replacing(".example", with: "")
     }
@@ -149,7 +192,7 @@ actor BlueskyStandIn: PlatformAPI {
         guard ["all", "none", "following", "plain", "broken"].contains(name) else { return nil }
         let (handle, allowed) = name == "broken" ? ("handle.invalid", "all") : ("\(name).example", name)
         let chat = name == "plain" ? "" : #","associated":{"chat":{"allowIncoming":"\#(allowed)"}}"#
-        return #"{"did":"did:plc:\#(name)","handle":"\#(handle)"\#(chat)}"#
+        return #"{"did":"did:plc:\#(name)","handle":"\#(handle)","followersCount":350,"followsCount":2\#(chat)}"#
     }
 
     private func refusal(_ error: String, _ message: String) -> PlatformResponse {

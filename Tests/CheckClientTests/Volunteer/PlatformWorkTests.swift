@@ -18,6 +18,7 @@ extension VolunteerWorld {
             .services([
                 OfferedService(name: "dmcheck", platform: "x"), OfferedService(name: "sky", platform: "bluesky"),
                 OfferedService(name: "follows", schema: "users", platform: "bluesky"),
+                OfferedService(name: "graph", schema: "users", platform: "bluesky"),
                 OfferedService(name: "press", platform: "bluesky"),
             ]))
         if world.outcome == nil { world.answer(.leases(leases)) }
@@ -164,7 +165,7 @@ struct PlatformWorkTests {
     @Test("it asks the services of its platform in turn, and drops one that is revoked")
     func services() {
         var world = VolunteerWorld.on(.bluesky)
-        for service in ["sky", "press"] {
+        for service in ["sky", "follows", "press"] {
             #expect(world.askedServices == [service])
             world.answer(world.grant(retryAfter: service == "sky" ? 5 : 1))
         }
@@ -172,7 +173,14 @@ struct PlatformWorkTests {
         #expect(world.askedServices.isEmpty)
         world.pass(1)
         world.answer(VolunteerWorld.refusal("conflict", 409), to: .lease)
-        #expect(world.askedServices == ["press"] && world.outcome == nil)
+        #expect(world.askedServices == ["follows"] && world.outcome == nil)
+    }
+
+    @Test("a service whose name has no direction is left out with a notice, and refused if it is asked for")
+    func unknownDirection() {
+        let hints = VolunteerWorld.on(.bluesky).notices.filter { "\($0)".contains("--service graph with --direction") }
+        #expect(hints.count == 1)
+        #expect(VolunteerWorld.on(.bluesky, service: "graph").outcome == hints.first.map { .failed("\($0)") })
     }
 
     @Test("it leaves the services and the leases of another platform alone")

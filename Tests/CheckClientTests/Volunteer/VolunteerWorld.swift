@@ -10,6 +10,8 @@ struct VolunteerWorld {
     var calls: [(id: CallID, call: VolunteerCall)] = []
     /// Users handed to the checker that it did not answer yet, by lease.
     var inChecker: [String: [UserReference]] = [:]
+    /// The same for the schema `users`.
+    var listJobs: [String: ListJob] = [:]
     /// Leases in the order in which runs of the checker began, and those of runs that have not ended.
     var begun: [String] = []
     var running: Set<String> = []
@@ -42,6 +44,9 @@ struct VolunteerWorld {
                 begun.append(lease)
                 running.insert(lease)
                 inChecker[lease] = users
+            case .list(let lease, let job):
+                running.insert(lease)
+                listJobs[lease] = job
             case .abandon(let lease): abandoned.append(lease)
             case .save(let work): saved = work
             case .wake(let moment): wakeAt = moment

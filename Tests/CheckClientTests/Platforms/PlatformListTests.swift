@@ -1,0 +1,135 @@
+import CheckClient
+import Foundation
+import Testing
+
+@Suite("Lists from X and Bluesky")
+final class PlatformListTests: Sendable {
+    private let tokenFile = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).token"
+    private let x = XStandIn()
+    private var checker: XChecker { XChecker(api: x, tokens: XTokenFile(path: tokenFile)) }
+
+    init() throws { try "access-0".write(toFile: tokenFile, atomically: false, encoding: .utf8) }
+
+    deinit { try? FileManager.default.removeItem(atPath: tokenFile) }
+
+    @Test("a list is read across windows of the rate limit, and each user is paid for once")
+    func windows() async throws {
+        var lists = ListWorld("list3200", on: .x, service: "followings")
+        for requests in [2, 0, 2] {
+            await x.openWindow(requests: requests)
+            try await lists.work(checker)
+            lists.pass(minutes: 11)
+        }
+        await x.openWindow(requests: 5)
+        try await lists.work(checker)
+        #expect(lists.related == ListWorld.names(0..<3201) && lists.parts == Array(0..<7))
+        #expect(lists.outcomes == [.listed] && lists.world.volunteer.totals.checked == 3202)
+        #expect(await x.listed == 3201)
+    }
+
+    @Test("no page is paid for if the account is protected, gone, too large, or not the leased one")
+    func noPages() async throws {
+        var lists = ListWorld("locked", "gone", "banned", "list11", "list0", on: .x, maxConnections: 10)
+        try await lists.work(checker)
+        #expect(lists.outcomes == [.protected, .nonexistent, .suspended, .skipped, .listed])
+        var renamed = ListWorld("list5", on: .x, accountID: "6")
+        try await renamed.work(checker)
+        #expect(renamed.rows.map(\.accountID) == ["5"])
+        #expect(await x.listed == 0)
+    }
+
+    @Test("without a count in the profile, reading stops one user beyond maxConnections")
+    func unknownSize() async throws {
+        var lists = ListWorld("endless", on: .x, maxConnections: 1000)
+        try await lists.work(checker)
+        #expect(lists.outcomes == [.skipped])
+        #expect(await x.listed == 1001)
+    }
+
+    @Test("without the cluster it reads one page, and a restart goes on from there", arguments: [900, 2100])
+    func restart(size: Int) async throws {
+        var before = ListWorld("list\(size)", on: .x)
+        try await before.work(checker, delivering: false)
+        #expect(await x.listed == min(size, 1000))
+        let saved = try JSONCoding.decode(SavedWork.self, from: JSONCoding.encode(before.world.saved))
+        var after = ListWorld("list\(size)", on: .x, nextParts: ["list\(size)": 1], saved: saved)
+        try await after.work(checker)
+        #expect(after.reports.first == before.world.reports.first?.report)
+        #expect(after.related == ListWorld.names(0..<size) && after.parts == Array(0...size / 500))
+        #expect(await x.listed == size)
+    }
+
+    @Test("a list that exceeds the rest of --limit is not begun, and the run ends")
+    func limit() async throws {
+        var lists = ListWorld("list60", "list50", "list10", on: .x, limit: 100)
+        try await lists.work(checker)
+        #expect(lists.rows.map(\.screenName) == ["list60", "list10"] && lists.isReleased)
+        #expect(lists.world.outcome == .stopped && lists.world.volunteer.totals.checked == 73)
+    }
+
+    @Test(
+        "a broken page is read again, and never ends the list",
+        arguments: [
+            (503, ""), (200, "{}"), (200, #"{"data":["#), (200, #"{"meta":{"result_count":5}}"#),
+            (200, #"{"errors":[{"title":"Internal Error"}],"meta":{"result_count":0}}"#),
+        ])
+    func brokenPage(status: Int, body: String) async throws {
+        var lists = try await failSecondPage(status, body)
+        #expect(lists.outcomes.isEmpty)
+        lists.pass(minutes: 1)
+        try await lists.work(checker)
+        #expect(lists.related == ListWorld.names(0..<1001) && lists.outcomes == [.listed])
+    }
+
+    @Test("an account may become protected while its list is read", arguments: [200, 403])
+    func becomesProtected(status: Int) async throws {
+        let body = #"{"errors":[{"type":"https://api.x.com/2/problems/not-authorized-for-resource"}]}"#
+        #expect(try await failSecondPage(status, body).outcomes == [.protected])
+    }
+
+    @Test(
+        "a cursor that has expired or does not advance gives the user back",
+        arguments: [(400, "{}"), (200, #"{"meta":{"next_token":"ABCDEFGHIJKLMNOP1000"}}"#)])
+    func badCursor(status: Int, body: String) async throws {
+        let lists = try await failSecondPage(status, body)
+        #expect(lists.outcomes.isEmpty && lists.isReleased)
+    }
+
+    @Test("a token without the scope ends the volunteer and names the scope")
+    func scope() async throws {
+        var lists = try await failSecondPage(403, #"{"title":"Forbidden"}"#)
+        lists.world.answer(.givenBack)
+        #expect(String(describing: lists.world.outcome).contains("follows.read"))
+    }
+
+    private func failSecondPage(_ status: Int, _ body: String) async throws -> ListWorld {
+        var lists = ListWorld("list1001", on: .x)
+        try await lists.work(checker, runs: 2)
+        await x.fail(with: PlatformResponse(status: status, body: body))
+        try await lists.work(checker)
+        return lists
+    }
+
+    @Test("Bluesky: empty pages and a 429 do not end a list, broken handles are left out, and pages are free")
+    func bluesky() async throws {
+        let checker = BlueskyChecker(api: BlueskyStandIn(faults: [4: PlatformResponse(status: 429, body: "")]))
+        var lists = ListWorld("old.example", on: .bluesky, accountID: "did:plc:all", limit: 1)
+        try await lists.work(checker)
+        lists.pass(minutes: 1)
+        try await lists.work(checker)
+        #expect(lists.related == (ListWorld.names(1..<100) + ListWorld.names(200..<350)).map { $0 + ".example" })
+        #expect(lists.outcomes == [.listed] && lists.rows.last?.screenName == "old.example")
+        #expect(lists.world.outcome == .stopped)
+    }
+
+    @Test("Bluesky: --direction chooses the list and the count", arguments: ListDirection.allCases)
+    func blueskyOutcomes(direction: ListDirection) async throws {
+        let bluesky = BlueskyStandIn()
+        var lists = ListWorld(
+            "banned.example", "left.example", "all.example", on: .bluesky, service: "graph", direction: direction,
+            maxConnections: 10)
+        try await lists.work(BlueskyChecker(api: bluesky))
+        #expect(lists.outcomes == [.suspended, .nonexistent, direction == .followers ? .skipped : .listed])
+        #expect(await bluesky.requests == (direction == .followers ? 3 : 5))
+    }
+}
