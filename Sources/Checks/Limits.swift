@@ -85,4 +85,33 @@ package enum Limits {
 
     /// Slots that one reservation may open. Well above the default cap, for services that allow more.
     package static let slotsPerReserve = 100
+
+    // MARK: Lists
+
+    /// Related users in one log entry; a page of X's API. Longer parts are cut into several entries.
+    package static let relatedPerEntry = 1000
+    /// Bytes of rows with lists in one log entry, which may have 256 KiB.
+    static let reportBytesPerEntry = 200 * 1024
+    /// Incomplete parts in one log entry: half of the rows that a leader admits for one user at a time.
+    static let partsPerEntry = 8
+    /// Parts of one list: a million names in pages of 100. Each leaves a checksum in the list's row.
+    package static let partsPerList = 10_000
+    /// Parts that a list may have beyond `maxConnections`, and names beyond four times that. Then it is skipped at once.
+    static let surplusParts = 100
+    static let surplusNames = 20_000
+    /// Two lists agree if they share this much of their union.
+    static let listAgreementPercent = 95
+    /// The earlier lists of a user with which a new one is compared, besides as many as `redundancy`.
+    static let comparedLists = 32
+    /// Names in one row of text: about 300 bytes, so pages fill well and erasing one name rewrites little.
+    static let namesPerChunk = 32
+    /// The chunks of an owner that are searched for its newest relations.
+    static let newestChunks = 128
+    /// Rows read for one page of relations before a partial page is returned, and what the history of one list counts.
+    static let relationsPerScan = 2000
+    static let rowsPerListHistory = 7
+    /// Names that one shard's discovery has under way. It bounds the outboxes, their cache and the candidates.
+    package static let discoveryWindow = 2000
+    /// With this many waiting tasks in a shard, clients do not run out of work while discovery waits for a second.
+    static let amplePendingTasks = 64
 }

@@ -22,11 +22,11 @@ struct UserChecker {
                 findings.report("I2: \(counts.added - new.count) users that had been added were not there")
             }
             present.formUnion(new)
-        case (.deleteUser(let name), .done):
+        case (.deleteUser(let name), .done), (.deleteUser(let name), .nameDeleted):
             if present.remove(name) == nil {
                 findings.report("I5: \(name) was there when it was deleted, and nobody had added it")
             }
-        case (.deleteUser(let name), .refused(.unknownUser)):
+        case (.deleteUser(let name), .refused(.unknownUser)), (.deleteUser(let name), .refused(.possiblyListed)):
             if present.contains(name) { findings.report("I2: \(name) was added, and is not there to be deleted") }
         default: break
         }

@@ -59,7 +59,8 @@ struct LeaseChecker {
             leases[lease]?.deadline = deadline
         case (.giveBack(let lease, let client, let secret), .done) where !entry.emitted.isEmpty:
             checkHolder(client, secret, of: lease, "the return by")
-        case (.deleteUser(let name), .done): for lease in live { free(name, of: lease) }
+        case (.deleteUser(let name), .done), (.deleteUser(let name), .nameDeleted):
+            for lease in live { free(name, of: lease) }
         default: break
         }
         for case .leaseEnded(_, _, let lease, let ending, _, _) in entry.emitted {

@@ -97,6 +97,12 @@ package enum Limits {
     static let purgeInterval = Duration.seconds(1)
     /// Queries for one page of a listing before a partial page is returned.
     static let queriesPerPage = 256
+    /// The relations that the record of a user shows, as the interface promises.
+    static let relationsInUser = 100
+    /// How long counts wait for discovery. A list of a few hundred names takes five commits, and a round takes one.
+    static let countsPatience = (rounds: 24, time: Duration.milliseconds(300))
+    /// The same if the counts would wrongly show that no work is left.
+    static let finalCountsPatience = (rounds: 2000, time: Duration.seconds(5))
     /// How long a request that started a job waits for the job's end before it answers.
     static let jobWait = Duration.seconds(8)
 

@@ -79,6 +79,7 @@ package enum Command: Hashable, Sendable {
     /// A durable job: rechecks every user whose current verdict is older.
     case recheckOlder(than: Timestamp, Marking)
     case deleteUser(ScreenName)
+    case graph(GraphCommand)
     /// Grants a bucket under `lease`, idempotent by the id; refuses ids that were fenced, cancelled or answered `none`.
     case grant(GrantOrder)
     /// Refuses `lease` permanently unless it was granted. Never ends a granted lease.
@@ -247,6 +248,9 @@ package struct Marking: Hashable, Sendable {
 package enum OutboxEvent: Hashable, Sendable {
     /// How a lease ended.
     package enum Ending: UInt8, Hashable, Sendable { case done = 1, released = 2 }
+
+    /// Concerns lists, and goes to the task store.
+    case graph(GraphEvent)
 
     case revert(RevertEvent)
     /// A lease passed its deadline; counted dead once.

@@ -22,6 +22,8 @@ package enum Outcome: Hashable, Sendable {
     case added(UserTally)
     case marked(MarkTally)
     case rechecked(RecheckTally)
+    /// A name was deleted that the lists of any shard may contain.
+    case nameDeleted(NameState)
     /// The job's number in this shard.
     case jobStarted(UInt64)
     case granted(LeaseRecord)
@@ -51,6 +53,10 @@ package enum CheckRefusal: Error, Hashable, Sendable {
     case unknownService
     case revokedService
     case unknownUser
+    /// No user has the name, but a list in any shard may.
+    case possiblyListed
+    /// No row of the report is of the schema of the lease's service.
+    case wrongSchema
     case unknownClient
     case unknownRevert
     /// The shard has not yet adopted the state version that the command needs.
@@ -142,6 +148,8 @@ package struct UserTally: Hashable, Sendable {
     package var unsuitable = 0
     /// Positions (in the command) of rows whose account id differs from the stored one; nothing of them was taken.
     package var accountMismatches: [Int] = []
+    /// Positions of rows whose name is blocked.
+    package var blocked: [Int] = []
     package init() {}
 }
 

@@ -8,7 +8,7 @@ extension CheckRefusal: PackedRecord {
         case .throttled(let seconds): writer.count(seconds)
         case .unauthenticated, .notYours, .leaseGone, .inviteRequired, .serviceNotInCapability, .unknownService,
             .revokedService, .unknownUser, .unknownClient, .renewalTooEarly, .idempotencyMismatch, .confirmSlots,
-            .notFinished, .registeredAgain, .givenBack, .unknownRevert, .notConfigured:
+            .notFinished, .registeredAgain, .givenBack, .unknownRevert, .notConfigured, .possiblyListed, .wrongSchema:
             break
         }
     }
@@ -26,6 +26,8 @@ extension CheckRefusal: PackedRecord {
         case 9: self = .unknownService
         case 10: self = .revokedService
         case 11: self = .unknownUser
+        case 60: self = .possiblyListed
+        case 61: self = .wrongSchema
         case 12: self = .unknownClient
         case 13: self = .renewalTooEarly
         case 14: self = .idempotencyMismatch
@@ -52,6 +54,8 @@ extension CheckRefusal: PackedRecord {
         case .unknownService: 9
         case .revokedService: 10
         case .unknownUser: 11
+        case .possiblyListed: 60
+        case .wrongSchema: 61
         case .unknownClient: 12
         case .renewalTooEarly: 13
         case .idempotencyMismatch: 14

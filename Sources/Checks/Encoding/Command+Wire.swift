@@ -46,6 +46,7 @@ extension Command {
                     $0.mark = marking.wire
                 })
         case .deleteUser(let name): .deleteUser(.with { $0.name = name.folded })
+        case .graph(let command): .graph(command.packed)
         case .grant(let order): .grant(order.wire)
         case .fence(let lease, let client): .fence(.of(lease, client))
         case .cancel(let lease, let client): .cancel(.of(lease, client))
@@ -90,6 +91,7 @@ extension Command {
         case .recheckOlder(let message):
             self = .recheckOlder(than: Timestamp(milliseconds: message.than), try Marking(wire: message.mark))
         case .deleteUser(let message): self = .deleteUser(try WireField.screenName(message.name))
+        case .graph(let bytes): self = .graph(try GraphCommand(packed: bytes))
         case .grant(let message): self = .grant(try GrantOrder(wire: message))
         case .fence(let message):
             self = .fence(try WireField.lease(message.lease), client: ClientID(rawValue: message.client))

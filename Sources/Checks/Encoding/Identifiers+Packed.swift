@@ -27,3 +27,10 @@ extension Timestamp: PackedRecord {
     func pack(into writer: inout PackedWriter) { writer.time(self) }
     init(from reader: inout PackedReader) throws(CommandDecodingError) { self = reader.time() }
 }
+
+/// A count, as a varint.
+extension Int: PackedRecord {
+    func pack(into writer: inout PackedWriter) { writer.count(self) }
+
+    init(from reader: inout PackedReader) throws(CommandDecodingError) { self = try reader.tally() }
+}

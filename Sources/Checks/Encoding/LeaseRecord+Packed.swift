@@ -1,4 +1,5 @@
-/// Layout: id, service, grant time, deadline as an offset from it, attempt, reported flag, users.
+/// Layout: id, service, grant time, deadline as an offset from it, attempt, flags (1: reported, 2: list
+/// terms follow), users, list terms.
 extension LeaseRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.lease(id)
@@ -6,18 +7,21 @@ extension LeaseRecord: PackedRecord {
         writer.time(grantedAt)
         writer.signed(deadline.milliseconds &- grantedAt.milliseconds)
         writer.count(attempt)
-        writer.flag(reported)
+        writer.byte((reported ? 1 : 0) | (lists == nil ? 0 : 2))
         users.pack(into: &writer)
+        lists?.pack(into: &writer)
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         let id = try reader.heldLease()
         let service = try reader.service()
         let grantedAt = reader.time()
+        let deadline = Timestamp(milliseconds: grantedAt.milliseconds &+ reader.signed())
+        let (attempt, flags) = (try reader.tally(), reader.byte())
         self.init(
-            id: id, service: service, grantedAt: grantedAt,
-            deadline: Timestamp(milliseconds: grantedAt.milliseconds &+ reader.signed()), attempt: try reader.tally(),
-            reported: reader.flag(), users: try [UserReference](from: &reader))
+            id: id, service: service, grantedAt: grantedAt, deadline: deadline, attempt: attempt,
+            reported: flags & 1 != 0, users: try [UserReference](from: &reader))
+        if flags & 2 != 0 { lists = try ListTerms(from: &reader) }
     }
 }
 

@@ -4,6 +4,9 @@ extension OutboxEvent {
     package func packed() -> [UInt8] {
         var writer = PackedWriter(capacity: 48)
         switch self {
+        case .graph(let event):
+            writer.byte(60)
+            event.pack(into: &writer)
         case .revert(let event):
             writer.byte(80)
             event.pack(into: &writer)
@@ -89,6 +92,9 @@ extension OutboxEvent {
             guard let fault = ClientFault(rawValue: reader.byte()) else { return nil }
             guard let count = try? reader.tally(), let lease = reader.lease() else { return nil }
             self = .faults(client: client, fault: fault, count: count, lease: lease, at: reader.time())
+        case 60:
+            guard let event = try? GraphEvent(from: &reader) else { return nil }
+            self = .graph(event)
         case 70:
             let client = reader.client()
             guard let evidence = try? Evidence(from: &reader) else { return nil }

@@ -6,10 +6,12 @@
 /// - A *name*: its length as a varint, then the name.
 /// - A *result*: the same first byte with 0x20 for `checkedAt` and 0x40 for a note; the verdict's byte with 0x80 for
 ///   `followsChecker`; the name; what the bits announce, in this order: account id, moment, note.
+///   With 0x80 in the first byte, a ``ListPart`` comes last.
 enum PackedRows {
     fileprivate static let hasAccount: UInt8 = 0x10
     private static let hasMoment: UInt8 = 0x20
     private static let hasNote: UInt8 = 0x40
+    private static let hasList: UInt8 = 0x80
     private static let follows: UInt8 = 0x80
 
     fileprivate static func lengthBits(_ length: Int) -> UInt8 { length <= 0xF ? UInt8(length) : 0 }
@@ -51,12 +53,14 @@ enum PackedRows {
             if row.accountID != nil { head |= hasAccount }
             if row.checkedAt != nil { head |= hasMoment }
             if row.note != nil { head |= hasNote }
+            if row.list != nil { head |= hasList }
             writer.byte(head)
             writer.byte(row.verdict.rawValue | (row.followsChecker ? follows : 0))
             writer.rowName(name)
             if let account = row.accountID { writer.text(account.text) }
             if let moment = row.checkedAt { writer.time(moment) }
             if let note = row.note { writer.text(note) }
+            row.list?.pack(into: &writer)
         }
         return writer.bytes
     }
@@ -75,7 +79,8 @@ enum PackedRows {
                     screenName: name, accountID: head & hasAccount == 0 ? nil : try reader.account(),
                     verdict: verdict, followsChecker: said & follows != 0,
                     checkedAt: head & hasMoment == 0 ? nil : reader.time(),
-                    note: head & hasNote == 0 ? nil : reader.text()))
+                    note: head & hasNote == 0 ? nil : reader.text(),
+                    list: head & hasList == 0 ? nil : try ListPart(from: &reader)))
         }
         if reader.failed { throw .malformed("results") }
         return results

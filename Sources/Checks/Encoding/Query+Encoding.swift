@@ -62,6 +62,7 @@ extension Query {
                     $0.name = name.folded
                     $0.page = page.wire
                 })
+        case .relations(let query): .relations(query.packed)
         case .counts(let service): .counts(service.text)
         case .export(let service, let page):
             .export(
@@ -126,6 +127,7 @@ extension Query {
                 asOf: message.hasAsOf ? Timestamp(milliseconds: message.asOf) : nil)
         case .events(let message):
             self = .events(try WireField.screenName(message.name), Page(wire: message.page))
+        case .relations(let bytes): self = .relations(try RelationQuery(packed: bytes))
         case .counts(let service): self = .counts(try WireField.service(service))
         case .export(let message): self = .export(try WireField.service(message.service), Page(wire: message.page))
         case .outbox(let message):

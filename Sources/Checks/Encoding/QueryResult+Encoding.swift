@@ -31,6 +31,7 @@ extension QueryResult {
         case .users(let listing): .users(listing.packed)
         case .user(let user): .user(user.packed)
         case .events(let listing): .events(listing.packed)
+        case .relations(let page): .relations(page.packed)
         case .counts(let counts): .counts(counts.packed)
         case .export(let listing): .export(listing.packed)
         case .outbox(let first, let events):
@@ -62,6 +63,7 @@ extension QueryResult {
         case .users(let bytes): self = .users(try Listing(packed: bytes))
         case .user(let bytes): self = .user(try UserRecord(packed: bytes))
         case .events(let bytes): self = .events(try Listing(packed: bytes))
+        case .relations(let bytes): self = .relations(try RelationPage(packed: bytes))
         case .counts(let bytes): self = .counts(try ShardCounts(packed: bytes))
         case .export(let bytes): self = .export(try Listing(packed: bytes))
         case .outbox(let message):

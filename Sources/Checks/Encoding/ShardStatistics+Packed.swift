@@ -1,11 +1,14 @@
-/// Layout: tasks by state, deleted users, possibly renamed users, verdicts, `oldestWaiting`.
+/// Layout: tasks by state, deleted users, possibly renamed users, verdicts, flags, and what they announce:
+/// `oldestWaiting` (1) and `discovery` (2).
 extension ShardCounts: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         for count in [unmarked, pending, bucketed, leased, done, failed, deleted, possiblyRenamed] {
             writer.count(count)
         }
         byVerdict.pack(into: &writer)
-        writer.optionalTime(oldestWaiting)
+        writer.byte((oldestWaiting == nil ? 0 : 1) | (discovery == nil ? 0 : 2))
+        oldestWaiting?.pack(into: &writer)
+        discovery?.pack(into: &writer)
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -19,7 +22,9 @@ extension ShardCounts: PackedRecord {
         deleted = try reader.tally()
         possiblyRenamed = try reader.tally()
         byVerdict = try [VerdictCount](from: &reader)
-        oldestWaiting = reader.optionalTime()
+        let flags = reader.byte()
+        if flags & 1 != 0 { oldestWaiting = reader.time() }
+        if flags & 2 != 0 { discovery = try DiscoveryCounts(from: &reader) }
     }
 }
 

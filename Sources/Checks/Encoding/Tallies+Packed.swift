@@ -5,7 +5,8 @@ extension UserTally: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         for count in [added, existing, marked, accountMismatches.count] { writer.count(count) }
         for row in accountMismatches { writer.count(row) }
-        if unsuitable > 0 { writer.count(unsuitable) }
+        if unsuitable > 0 || !blocked.isEmpty { writer.count(unsuitable) }
+        if !blocked.isEmpty { blocked.pack(into: &writer) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
@@ -18,6 +19,7 @@ extension UserTally: PackedRecord {
             accountMismatches.append(try reader.tally())
         }
         if !reader.atEnd { unsuitable = try reader.tally() }
+        if !reader.atEnd { blocked = try [Int](from: &reader) }
     }
 }
 

@@ -1,19 +1,25 @@
-/// Layout: user, time added, tasks, verdicts, `possiblyRenamed`, account mismatches.
+/// Layout: user, time added, tasks, verdicts, flags (1: `possiblyRenamed`, 2: `mayHaveRelations`), account mismatches,
+/// and with the second flag the optional depth.
 extension UserRecord: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         user.pack(into: &writer)
         writer.time(addedAt)
         tasks.pack(into: &writer)
         verdicts.pack(into: &writer)
-        writer.flag(possiblyRenamed)
+        writer.byte((possiblyRenamed ? 1 : 0) | (mayHaveRelations ? 2 : 0))
         accountMismatches.pack(into: &writer)
+        if mayHaveRelations { depth.pack(into: &writer) }
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         self.init(
             user: try UserReference(from: &reader), addedAt: reader.time(), tasks: try [TaskRecord](from: &reader),
-            verdicts: try [VerdictRecord](from: &reader), possiblyRenamed: reader.flag(),
-            accountMismatches: try [AccountMismatch](from: &reader))
+            verdicts: try [VerdictRecord](from: &reader), possiblyRenamed: false)
+        let flags = reader.byte()
+        possiblyRenamed = flags & 1 != 0
+        mayHaveRelations = flags & 2 != 0
+        accountMismatches = try [AccountMismatch](from: &reader)
+        if mayHaveRelations { depth = try Int?(from: &reader) }
     }
 }
 

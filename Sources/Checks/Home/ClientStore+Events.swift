@@ -2,7 +2,7 @@
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .trustChanged, .revert: break
+        case .trustChanged, .graph, .revert: break
         case .leaseDead(_, let slot, let lease, _): try leaseDied(slot, lease)
         case .leaseEnded(_, let slot, let lease, let ending, let users, _):
             try leaseEnded(slot, lease, ending, users: users)

@@ -22,7 +22,7 @@ extension ClientStore {
             return .activity(try activity.list(id, from: from, to: to, page: page))
         case .slots(let id): return .slots(slots.open(of: id).map(\.ask))
         case .openWork, .lease, .mayRenew, .mayReport, .leaseAsGranted, .leases, .users, .user, .events, .counts,
-            .export, .outbox, .statistics, .digest, .audit:
+            .export, .relations, .outbox, .statistics, .digest, .audit:
             return nil
         }
     }

@@ -67,8 +67,8 @@ final class ClientStore {
         case .reinstate(let id): try reinstate(id)
         case .keepSources(let records): try keep(records)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .addUsers, .addKnown, .mark,
-            .markUnmarked, .recheck,
-            .recheckOlder, .deleteUser, .grant, .fence, .cancel, .report, .renew, .giveBack, .lapse, .release:
+            .markUnmarked, .recheck, .recheckOlder, .deleteUser, .graph, .grant, .fence, .cancel, .report, .renew,
+            .giveBack, .lapse, .release:
             nil
         }
     }

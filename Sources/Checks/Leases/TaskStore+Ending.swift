@@ -48,6 +48,7 @@ extension TaskStore {
         lease.ended = now
         try leases.save(lease)
         context.note(.leaseEnded(lease.id))
+        try graph.leaseEnded(lease)
         if bucket.state == .closed { remembered.forget(bucket.first) }
         let ending: OutboxEvent.Ending = how == .done ? .done : .released
         try channels.emit(

@@ -29,7 +29,9 @@ extension TaskStore {
         if !asGranted { return try record(lease, bucket: bucket) }
         let granted = try users(of: lease, bucket).entries.enumerated().filter { lease.holds($0.offset) }.compactMap(
             \.element.user)
-        return record(lease, users: granted)
+        var record = record(lease, users: granted)
+        record.lists = graph.terms(of: record.service, users: granted.count)
+        return record
     }
 
     /// The record of a live lease, with the users still to be reported.
@@ -40,7 +42,13 @@ extension TaskStore {
         for position in 0..<bucket.count where bucket[position].isOpen {
             if let user = all.entries[position].user { open.append(user) }
         }
-        return record(lease, users: open)
+        var record = record(lease, users: open)
+        record.lists = graph.terms(of: record.service, users: open.count)
+        if record.lists != nil, lease.reported {
+            let entries = all.entries.enumerated().filter { bucket[$0.offset].isOpen && $0.element.user != nil }
+            record.lists?.nextParts = try graph.nextParts(of: entries.map(\.element.uid), under: lease)
+        }
+        return record
     }
 
     private func record(_ lease: Lease, users: [UserReference]) -> LeaseRecord {

@@ -12,6 +12,7 @@ extension ShardMachine {
         case .jobStep:
             // A step of each kind, so that a long revert does not hold up the other jobs.
             try users.jobStep()
+            try users.graph.step(in: users)
             try revertJobs.step()
             return .jobStep(more: hasJobs)
         case .purge:
@@ -30,6 +31,7 @@ extension ShardMachine {
         case .recheck(let names, let marking): return try users.recheck(names, marking)
         case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
         case .deleteUser(let name): return try users.delete(name)
+        case .graph(let command): return try Erasure(users).apply(command)
         case .grant(let order): return try users.grant(order)
         case .fence(let lease, let client): return try users.fence(lease, client: client)
         case .cancel(let lease, let client): return try users.cancel(lease, client: client)
@@ -63,6 +65,7 @@ extension ShardMachine {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
         case .trustChanged(let client, let status): try users.trust.set(status, of: client)
+        case .graph(let event): try users.graph.take(event, from: source, in: users)
         case .revert(.order(let order)): try revertJobs.start(order)
         case .revert(.distrust(let work)): try revertJobs.distrust(work)
         case .revert(.progress(let order, let counts, let isDone)):

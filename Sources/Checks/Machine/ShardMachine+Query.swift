@@ -23,11 +23,12 @@ extension ShardMachine {
         case .users(let filter, let page): return try users.list(filter, page)
         case .user(let name, let asOf): return try users.show(name, asOf: asOf)
         case .events(let name, let page): return try users.trace(name, page)
+        case .relations(let query): return .relations(try RelationReader(query, in: users).page())
         case .counts(let service): return .counts(try users.counts(service))
         case .export(let service, let page): return try users.export(service, page)
         case .outbox(let target, let after, let limit):
             let found = try channels.events(target, after: after, limit: limit)
-            return .outbox(first: found.first, events: found.events)
+            return .outbox(first: found.first, events: found.events.fittingOneEntry)
         case .audit(let query): return try answer(query)
         case .statistics:
             var statistics = try users.statistics()

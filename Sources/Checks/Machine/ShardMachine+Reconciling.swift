@@ -17,20 +17,25 @@ extension ShardMachine {
     ///   the events in between are lost. They carry client statistics and the ends of leases.
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
+    /// - They also carry deletions and discovered users. ``Graph`` repeats those.
     /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
         for home in machines.keys.sorted() {
             guard let machine = machines[home] else { continue }
             try machine.closeSlots(by: machines)
         }
+        var losesEvents = false
         for source in machines.keys.sorted() {
             for target in machines.keys.sorted() {
                 guard let from = machines[source], let to = machines[target] else { continue }
                 try from.file.openTransaction()
+                let (sent, taken) = (from.channels.sent(to: target), to.channels.taken(source))
+                losesEvents = losesEvents || taken < sent.delivered || taken > sent.last
                 try from.channels.skip(to: to.channels.taken(source), toward: target)
                 to.channels.take(source, through: from.channels.sent(to: target).delivered)
             }
         }
+        if losesEvents { try Graph.reconcile(machines.sorted { $0.key < $1.key }.map(\.value.users)) }
         let orders = try machines.keys.sorted().flatMap { try machines[$0]?.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {
             guard let machine = machines[shard] else { continue }

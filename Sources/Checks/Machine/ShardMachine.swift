@@ -55,7 +55,7 @@ package final class ShardMachine {
     }
 
     /// Whether a durable job waits.
-    var hasJobs: Bool { users.jobs.count > 0 || revertJobs.hasWork }
+    var hasJobs: Bool { users.jobs.count > 0 || users.graph.hasWork || revertJobs.hasWork }
 
     /// Statements run on the shard's file since it was opened (N7).
     package var statements: UInt64 { file.connection.statements }
@@ -79,6 +79,7 @@ package final class ShardMachine {
                     let envelope = try CommandEnvelope(encoded: bytes)
                     context.begin(stamp: envelope.stamp, seed: envelope.seed)
                     let outcome = try apply(envelope.command)
+                    try users.graph.finishEntry(in: users)
                     try users.formDue()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))
                     leases += users.takeLeaseChanges()

@@ -18,6 +18,7 @@ enum ShardSchema {
 
     private static let version3: [String] = [
         // Relations
+        Graph.tables,
 
         // Trust
         Reputations.table, TrustStatuses.table, Confirmations.tables, KnownAnswers.tables,

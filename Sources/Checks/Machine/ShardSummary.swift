@@ -138,5 +138,7 @@ package enum CredentialChange: Hashable, Sendable {
     case openedNothing(ClientID)
     /// This client holds the lease on `users` users under this secret.
     case granted(LeaseID, ClientID, SecretHash, users: Int)
+    /// A row added a part to a list, so its user needs another row.
+    case partStored(LeaseID)
     case leaseEnded(LeaseID)
 }

@@ -27,7 +27,7 @@ extension TaskStore {
     func nextPurge() throws -> Timestamp? {
         [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
-            exclusions.nextEnd.map(Timestamp.init(milliseconds:)), nextGivingUp,
+            exclusions.nextEnd.map(Timestamp.init(milliseconds:)), nextGivingUp, graph.ledger.nextWakeUp,
         ].compactMap { $0 }.min()
     }
 

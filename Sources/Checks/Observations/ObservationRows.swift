@@ -6,6 +6,7 @@
 ///   0x40 for the fourth bit of the verdict.
 /// - If 0x80 is set, a second byte: `needed` minus one in the high four bits.
 /// - If present, `checkedAt` as an offset from the report's time, then the note.
+/// - For the verdict `listed`: its ``ListSummary``.
 struct ObservationRows {
     struct Row: Equatable {
         var position: Int
@@ -16,6 +17,8 @@ struct ObservationRows {
         /// The agreeing observations, this one included, with which it makes a verdict. The bucket's redundancy applies
         /// if it is higher.
         var needed = 1
+        /// Set if the verdict is `listed`.
+        var list: ListSummary?
 
         static let mostNeeded = 16
 
@@ -23,7 +26,10 @@ struct ObservationRows {
         var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
 
         /// Whether two clients found the same.
-        func agrees(with other: Row) -> Bool { verdict == other.verdict }
+        func agrees(with other: Row) -> Bool {
+            guard let list, let otherList = other.list else { return verdict == other.verdict }
+            return list.agrees(with: otherList)
+        }
 
         /// Whether `result` has the same verdict and `followsChecker`.
         func agrees(with result: ReportedResult) -> Bool {
@@ -46,6 +52,7 @@ struct ObservationRows {
             if more != 0 { writer.byte(more) }
             if let moment = row.checkedAt { writer.signed(at.milliseconds &- moment.milliseconds) }
             if let note = row.note { writer.text(note) }
+            if row.verdict == .listed { row.list.pack(into: &writer) }
         }
         return writer.bytes
     }
@@ -66,7 +73,8 @@ struct ObservationRows {
             rows.append(
                 Row(
                     position: position, verdict: verdict, followsChecker: byte & 0x08 != 0, checkedAt: moment,
-                    note: note, needed: Int(more >> 4) + 1))
+                    note: note, needed: Int(more >> 4) + 1,
+                    list: verdict == .listed ? try? ListSummary?(from: &reader) : nil))
         }
         return rows
     }

@@ -20,11 +20,14 @@ struct ReportInProgress {
     var bucket: Bucket
     let users: BucketUsers
     let service: ServiceName
+    let intake: any ResultIntake
     /// The accepted rows, in report order.
     var rows: [ObservationRows.Row] = []
     var receipt = ReportReceipt()
     /// By position, the last row of the report that changes anything.
     var changes: [Int: Int] = [:]
+    /// The rows that were stored without completing a result.
+    var partialRows: [Int] = []
     var accounts: [FoundAccount] = []
     /// Tasks that fail because enough clients reported the same differing account id.
     var failed = 0
@@ -40,7 +43,8 @@ struct ReportInProgress {
     var reader: VoteReader?
     var comparison: Comparison?
 
-    init(lease: Lease, bucket: Bucket, users: BucketUsers, service: ServiceName) {
+    init(lease: Lease, bucket: Bucket, users: BucketUsers, service: ServiceName, intake: any ResultIntake) {
+        self.intake = intake
         self.lease = lease
         self.bucket = bucket
         self.users = users

@@ -5,19 +5,22 @@ extension TaskStore {
     ) throws -> Outcome {
         switch try holding(id, client, secret) {
         case .refused(let refusal): return .refused(refusal)
+        case .held(let lease, _) where isOfOtherSchema(rows, lease),
+            .ended(let lease) where isOfOtherSchema(rows, lease):
+            return .refused(.wrongSchema)
         case .ended(let lease):
             guard let receipt = try repeated(rows, under: lease) else { return .refused(.leaseGone) }
             try countAgain(receipt.replayed, of: lease)
             return .reported(receipt)
         case .held(var lease, let held):
-            let report = try judge(rows, under: lease, held)
+            let report = try judge(rows, under: lease, held, isPreview: false)
             var bucket = report.bucket
             try store(report, &lease)
             let receipt = report.answer(release: release)
             switch receipt.state {
             case .done: try end(&lease, &bucket, .done)
             case .released: try end(&lease, &bucket, .releasedByReport)
-            case .open where !report.changes.isEmpty:
+            case .open where !report.changes.isEmpty || !report.partialRows.isEmpty:
                 try buckets.save(bucket)
                 try leases.save(lease)
             case .open: break
@@ -33,6 +36,9 @@ extension TaskStore {
     ) throws -> QueryResult {
         switch try holding(id, client, secret) {
         case .refused(let refusal): return .refused(refusal)
+        case .held(let lease, _) where isOfOtherSchema(rows, lease),
+            .ended(let lease) where isOfOtherSchema(rows, lease):
+            return .refused(.wrongSchema)
         case .ended(let lease):
             guard let receipt = try repeated(rows, under: lease) else { return .refused(.leaseGone) }
             if context.faults.contains(.countReplays) {
@@ -41,11 +47,18 @@ extension TaskStore {
             }
             return .mayReport(ReportPreview(receipt: receipt, rows: [], isOver: true))
         case .held(let lease, let bucket):
-            let report = try judge(rows, under: lease, bucket)
+            let report = try judge(rows, under: lease, bucket, isPreview: true)
             return .mayReport(
                 ReportPreview(
-                    receipt: report.answer(release: release), rows: report.changes.values.sorted(), isOver: false))
+                    receipt: report.answer(release: release),
+                    rows: (report.partialRows + report.changes.values).sorted(), isOver: false))
         }
+    }
+
+    /// Whether the report has rows, and all are of another schema than the lease's service.
+    private func isOfOtherSchema(_ rows: [ReportedResult], _ lease: Lease) -> Bool {
+        let schema = schema(of: service(of: lease.first))
+        return !rows.isEmpty && rows.allSatisfy { $0.schema != schema }
     }
 
     /// The receipt for a repeated report on a lease that its holder's results ended. Rows accepted earlier count as
@@ -57,13 +70,19 @@ extension TaskStore {
         let taken = try self.rows(of: lease)
         var receipt = ReportReceipt()
         receipt.state = lease.state == .done ? .done : .released
-        for (row, result) in rows.enumerated() {
-            if let position = users.position(of: result.screenName, hint: row) {
+        let schema = schema(of: service(of: lease.first))
+        let intake = schema.intake(for: lease, in: self, isPreview: true)
+        for (row, result) in rows.enumerated() where result.countsInReceipt {
+            if result.schema != schema {
+                receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .malformedRow))
+            } else if let position = users.position(of: result.screenName, hint: row) {
                 if taken[position] == nil, try isMismatch(result, under: lease, uid: users.entries[position].uid) {
                     receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .accountMismatch))
                     continue
                 }
-                guard let said = taken[position], said.agrees(with: result) else { return nil }
+                guard try intake.isRepeated(result, uid: users.entries[position].uid, taken: taken[position]) else {
+                    return nil
+                }
                 receipt.replayed += 1
             } else if try wasDeleted(result.screenName, from: lease, users) {
                 receipt.discarded += 1
@@ -88,13 +107,26 @@ extension TaskStore {
                 agreeing: 0, judged: 0, at: now), to: lease.home)
     }
 
-    /// Evaluates the rows one by one without writing.
-    private func judge(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket) throws -> ReportInProgress {
+    /// Evaluates the rows one by one. Only the intake writes, and not in a preview.
+    private func judge(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket, isPreview: Bool) throws
+        -> ReportInProgress
+    {
+        let service = service(of: lease.first)
+        let schema = schema(of: service)
         var report = ReportInProgress(
-            lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service(of: lease.first))
+            lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service,
+            intake: schema.intake(for: lease, in: self, isPreview: isPreview))
         report.comparison = Comparison(lease, in: self)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
-        for (row, result) in rows.enumerated() { try judge(result, row: row, &report) }
+        for (row, result) in rows.enumerated() {
+            let unchanged = result.countsInReceipt ? nil : report.receipt
+            if result.schema == schema {
+                try judge(result, row: row, &report)
+            } else {
+                report.reject(row, .malformedRow)
+            }
+            if let unchanged { report.receipt = unchanged }
+        }
         return report
     }
 
@@ -113,7 +145,8 @@ extension TaskStore {
         let outcome = report.bucket[position]
         let uid = report.users.entries[position].uid
         guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated else {
-            if try report.taken(position, by: self)?.agrees(with: result) == true {
+            let taken = try report.taken(position, by: self)
+            if try report.intake.isRepeated(result, uid: uid, taken: taken) {
                 report.receipt.replayed += 1
             } else {
                 let isMismatch = try isMismatch(result, under: report.lease, uid: uid)
@@ -138,12 +171,21 @@ extension TaskStore {
             }
             report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
         }
-        report.changes[position] = row
-        report.bucket[position].dismissMismatch()
-        try take(
-            ObservationRows.Row(
-                position: position, verdict: result.verdict, followsChecker: result.followsChecker,
-                checkedAt: result.checkedAt, note: result.note), &report)
+        var observation = ObservationRows.Row(
+            position: position, verdict: result.verdict, followsChecker: result.followsChecker,
+            checkedAt: result.checkedAt, note: result.note)
+        switch try report.intake.take(result, uid: uid, observation: &observation) {
+        case .whole:
+            report.changes[position] = row
+            report.bucket[position].dismissMismatch()
+            try take(observation, &report)
+        case .partial:
+            report.partialRows.append(row)
+            report.bucket[position].dismissMismatch()
+            report.receipt.accepted += 1
+        case .replayed: report.receipt.replayed += 1
+        case .conflicting: report.reject(row, .conflictsWithEarlier)
+        }
     }
 
     /// Accepts one row. It completes a verdict, or the position waits for another client.
@@ -181,6 +223,7 @@ extension TaskStore {
             $0.leased -= report.failed
             $0.failed += report.failed
         }
+        if !report.partialRows.isEmpty { lease.reported = true }
         if !report.rows.isEmpty {
             lease.reported = true
             let rows = report.rows.sorted { $0.position < $1.position }

@@ -33,6 +33,7 @@ package enum Query: Hashable, Sendable {
     case users(UserFilter, Page)
     case user(ScreenName, asOf: Timestamp?)
     case events(ScreenName, Page)
+    case relations(RelationQuery)
     case counts(ServiceName)
     case export(ServiceName, Page)
 
@@ -101,6 +102,7 @@ package enum QueryResult: Hashable, Sendable {
     case mayReport(ReportPreview)
     case users(Listing<UserListItem>)
     case user(UserRecord)
+    case relations(RelationPage)
     case events(Listing<EventRecord>)
     case counts(ShardCounts)
     case export(Listing<ExportRow>)

@@ -31,6 +31,12 @@ package struct UserRecord: Hashable, Sendable {
     package var possiblyRenamed: Bool
     /// The mismatches reported since the id was last corrected. Empty unless `possiblyRenamed`.
     package var accountMismatches: [AccountMismatch]
+    /// The user's distance from those that an operator marked; `nil` if it was not discovered and has no list.
+    package var depth: Int?
+    /// Whether the cluster has lists.
+    package var mayHaveRelations = false
+    /// The newest relations. The coordinator collects them from all shards.
+    package var relations: [Relation] = []
 
     /// The current task of one service.
     package struct TaskRecord: Hashable, Sendable {
@@ -168,6 +174,8 @@ package struct ShardCounts: Hashable, Sendable {
     package var byVerdict: [VerdictCount] = []
     /// When the task that waits longest was marked.
     package var oldestWaiting: Timestamp?
+    /// Set for one service, if the cluster has lists.
+    package var discovery: DiscoveryCounts?
     package init() {}
 }
 

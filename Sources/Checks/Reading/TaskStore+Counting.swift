@@ -16,6 +16,7 @@ extension TaskStore {
             return count > 0 ? VerdictCount(verdict: verdict, count: count) : nil
         }
         counts.oldestWaiting = try queues.all.filter { $0.service == service }.compactMap(oldestWaiting).min()
+        counts.discovery = try Discovery(self).counts(of: service)
         return counts
     }
 

@@ -17,13 +17,15 @@ extension TaskStore {
         if let asOf {
             verdicts = verdicts.filter { $0.validFrom <= asOf && ($0.validTo.map { asOf < $0 } ?? true) }
         }
-        return .user(
-            UserRecord(
-                user: reference, addedAt: user.added, tasks: tasks.sorted { $0.service < $1.service },
-                verdicts: verdicts,
-                possiblyRenamed: user.possiblyRenamed,
-                accountMismatches: user.possiblyRenamed
-                    ? try currentMismatches(of: user.uid).filter { $0.account != user.account } : []))
+        var record = UserRecord(
+            user: reference, addedAt: user.added, tasks: tasks.sorted { $0.service < $1.service },
+            verdicts: verdicts,
+            possiblyRenamed: user.possiblyRenamed,
+            accountMismatches: user.possiblyRenamed
+                ? try currentMismatches(of: user.uid).filter { $0.account != user.account } : [])
+        record.mayHaveRelations = graph.isInUse
+        record.depth = try Discovery(self).depth(of: user)
+        return .user(record)
     }
 
     /// The lane shown in the API. A task that was marked urgent while leased is shown as urgent.

@@ -20,6 +20,7 @@ extension TaskStore {
                     task.key, in: bucket, at: position, service: service, mismatches, deciding: deciding)
             }
         }
+        events += try Discovery(self).events(of: user)
         if let correction = try self.mismatches.correction(of: user.uid) {
             events.append(
                 EventRecord(

@@ -49,6 +49,7 @@ struct Redecision {
             if let old = user.current.verdict { counts.byVerdict[Int(old.rawValue)] -= 1 }
             if let new = current.verdict { counts.byVerdict[Int(new.rawValue)] += 1 }
         }
+        if current.verdict == .listed { store.graph.noteChange(of: store.graph.ownerID(user.user.uid, service)) }
         guard let task = tasks.last, let first = task.bucket, var edit = try takeEdit(of: first) else { return }
         let position = task.key.number - first.number
         let before = edit.bucket[position]

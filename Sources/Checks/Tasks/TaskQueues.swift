@@ -6,6 +6,8 @@ final class TaskQueues {
     private(set) var all: [TaskQueue] = []
     private var ids: [TaskQueue.Role: [Marking: Int]] = [:]
     private(set) var counts: [ServiceName: ServiceCounts] = [:]
+    /// The services that have a queue, in the order of their first queues.
+    private(set) var services: [ServiceName] = []
     private var changedQueues: Set<Int> = []
     private var changedServices: Set<ServiceName> = []
 
@@ -32,7 +34,8 @@ final class TaskQueues {
             all[position].waiting = reader.count()
             all[position].lastArrival = reader.time()
         }
-        for service in Set(all.map(\.service)) {
+        for queue in all where !services.contains(queue.service) { services.append(queue.service) }
+        for service in services {
             if let bytes = try context.load("counts/\(service)") { counts[service] = ServiceCounts(packed: bytes) }
         }
     }
@@ -62,6 +65,7 @@ final class TaskQueues {
         try insert.run()
         all.append(TaskQueue(id: id, service: marking.service, lane: marking.lane, role: role))
         ids[role, default: [:]][marking] = id
+        if !services.contains(marking.service) { services.append(marking.service) }
         changedQueues.insert(id)
         return id
     }

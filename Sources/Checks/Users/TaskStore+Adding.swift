@@ -7,11 +7,18 @@ extension TaskStore {
         let markingPlatform = marking.map { platform(of: $0.service) }
         var fresh = 0
         var tally = UserTally()
+        let erasure = Erasure(self)
+        var returned: [NameState] = []
         for (row, reference) in references.enumerated() {
             let platform = reference.screenName.platform
             let queue = platform == markingPlatform ? markingQueue : nil
             let isUnsuitable = markingQueue != nil && queue == nil
             let generation = try tombstones.generation(of: reference.screenName) + 1
+            guard try erasure.allowsAdding(reference.screenName, hasTombstone: generation > 1, returned: &returned)
+            else {
+                tally.blocked.append(row)
+                continue
+            }
             let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
             let uid = users.nextUID
             if try users.add(reference, at: now, last: key, generation: generation) {
@@ -38,7 +45,7 @@ extension TaskStore {
             }
             tally.existing += 1
             if isUnsuitable { tally.unsuitable += 1 }
-            if let marking, let queue, try mark(user, marking, queue) { tally.marked += 1 }
+            if let marking, let queue, try markAsSeed(user, marking, queue) { tally.marked += 1 }
         }
         if let marking {
             queues.count(marking.service) {
@@ -46,6 +53,7 @@ extension TaskStore {
                 $0.pending += fresh
             }
         }
+        try erasure.announce(returned)
         return .added(tally)
     }
 
@@ -78,7 +86,7 @@ extension TaskStore {
                 tally.unsuitable.append(name)
                 continue
             }
-            if try mark(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
+            if try markAsSeed(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
         }
         return .marked(tally)
     }
@@ -107,6 +115,12 @@ extension TaskStore {
     func refusal(for marking: Marking) -> CheckRefusal? {
         guard let service = context.service(marking.service) else { return .unknownService }
         return service.state == .revoked ? .revokedService : nil
+    }
+
+    /// Marks a user that an operator has named. Discovery starts from it at depth 0, even if it was discovered before.
+    private func markAsSeed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
+        try Discovery(self).lowerDepth(of: user.uid, in: marking.service, to: 0)
+        return try mark(user, marking, queue)
     }
 
     /// Marks one user; an urgent mark raises a waiting task.
@@ -152,6 +166,7 @@ extension TaskStore {
     func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
         var queue = queues[id]
         let key = TaskKey(queue: id, number: queue.next)
+        if queue.next == 0 { try graph.noteFirstTask(of: queue.service) }
         if queue.next == 0 || queue.lastArrival != now {
             try tasks.arrived(key, at: now)
             queue.lastArrival = now

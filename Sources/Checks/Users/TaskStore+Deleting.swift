@@ -3,7 +3,10 @@ extension TaskStore {
     /// contiguous.
     func delete(_ name: ScreenName) throws -> Outcome {
         let wasKnown = try deleteKnown(name)
-        guard let user = try users.find(name) else { return wasKnown ? .done : .refused(.unknownUser) }
+        guard let user = try users.find(name) else {
+            return wasKnown
+                ? try Erasure(self).nameDeleted(name) : .refused(graph.isInUse ? .possiblyListed : .unknownUser)
+        }
         let chain = try chain(from: user.last)
         var seen: Set<ServiceName> = []
         for task in chain {
@@ -20,7 +23,7 @@ extension TaskStore {
         totals.addUsers(-1, of: name.platform)
         if user.last == nil { totals.unmarked -= 1 }
         totals.deleted += 1
-        return .done
+        return try Erasure(self).userDeleted(name, uid: user.uid)
     }
 
     /// Deletes the known answers of that name, and what clients said about them. Returns whether there were any.

@@ -12,6 +12,7 @@ final class TaskStore {
     let mismatches: AccountMismatches
     let queues: TaskQueues
     let tasks: TasksTable
+    let graph: Graph
     let buckets: BucketsTable
     let leases: LeasesTable
     let refusals: Refusals
@@ -40,6 +41,7 @@ final class TaskStore {
         mismatches = try AccountMismatches(connection)
         queues = try TaskQueues(context)
         tasks = try TasksTable(connection)
+        graph = try Graph(context, channels: channels, queues: queues, tombstones: tombstones)
         buckets = try BucketsTable(connection)
         leases = try LeasesTable(connection, shard: context.shard)
         refusals = try Refusals(connection)
@@ -65,6 +67,7 @@ final class TaskStore {
 
     /// Writes pending in-memory changes to the tables.
     func flush() throws {
+        try graph.ledger.flush()
         try queues.flush()
         if totals != savedTotals {
             try context.store("totals", totals.packed())
@@ -74,6 +77,8 @@ final class TaskStore {
 
     /// The settings of a service, or the defaults if it is unknown.
     func settings(_ service: ServiceName) -> ServiceSettings { context.service(service)?.settings ?? ServiceSettings() }
+
+    func schema(of service: ServiceName) -> Service.Schema { context.service(service)?.schema ?? .verdict }
 
     /// Whether the service uses sampling or has known answers in this shard.
     func measuresClients(_ service: Service) -> Bool {

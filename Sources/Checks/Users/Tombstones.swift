@@ -7,6 +7,7 @@ final class Tombstones {
     private let insert: Statement
     private let generation: Statement
     private let byUID: Statement
+    private let following: Statement
     /// Whether the table has rows. Avoids hashing until the first deletion.
     private var any: Bool
 
@@ -15,11 +16,31 @@ final class Tombstones {
         insert = try connection.prepare("INSERT INTO tombstones VALUES(?1, ?2, ?3, ?4)")
         generation = try connection.prepare("SELECT max(generation) FROM tombstones WHERE hash = ?1")
         byUID = try connection.prepare("SELECT uid FROM tombstones WHERE hash = ?1 ORDER BY uid")
+        following = try connection.prepare("SELECT hash FROM tombstones WHERE hash > ?1 ORDER BY hash LIMIT ?2")
         any = try connection.number("SELECT EXISTS(SELECT 1 FROM tombstones)") == 1
     }
 
     private func hash(_ name: ScreenName) -> [UInt8] {
         key.code(for: Array(name.folded.utf8))
+    }
+
+    var isEmpty: Bool { !any }
+
+    /// The first 64 bits of the keyed hash.
+    func shortHash(_ bytes: [UInt8]) -> Int64 { Self.shortened(key.code(for: bytes)) }
+
+    /// The short hashes of deleted names, in unsigned order.
+    func shortHashes(after last: Int64, limit: Int) throws -> [Int64] {
+        let prefix = withUnsafeBytes(of: last.bigEndian) { [UInt8]($0) }
+        following.bind(1, prefix + [UInt8](repeating: 0xFF, count: SHA256.byteCount))
+        following.bind(2, limit)
+        var hashes: [Int64] = []
+        while try following.next() { hashes.append(Self.shortened(following.blob(0))) }
+        return hashes
+    }
+
+    private static func shortened(_ hash: [UInt8]) -> Int64 {
+        hash.withUnsafeBytes { Int64(bigEndian: $0.loadUnaligned(as: Int64.self)) }
     }
 
     func add(_ name: ScreenName, uid: Int64, generation: Int64, at: Timestamp) throws {

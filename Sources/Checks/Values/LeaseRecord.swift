@@ -12,6 +12,10 @@ package struct LeaseRecord: Hashable, Sendable {
     package var reported: Bool
     /// The users still to be reported, in the bucket's order.
     package var users: [UserReference]
+    /// Set for a service of schema `users`.
+    package var lists: ListTerms?
+
+    package var schema: Service.Schema { lists == nil ? .verdict : .users }
 
     package init(
         id: LeaseID, service: ServiceName, grantedAt: Timestamp, deadline: Timestamp, attempt: Int, reported: Bool,
@@ -51,12 +55,16 @@ package struct ReportedResult: Hashable, Sendable {
     package var checkedAt: Timestamp?
     /// At most ``Limits/noteLength`` bytes.
     package var note: String?
+    /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
+    package var list: ListPart?
 
-    package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
+    var schema: Service.Schema { list == nil ? .verdict : .users }
+
+    package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) && list?.endsList != false }
 
     package init(
         screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
-        checkedAt: Timestamp? = nil, note: String? = nil
+        checkedAt: Timestamp? = nil, note: String? = nil, list: ListPart? = nil
     ) {
         self.screenName = screenName
         self.accountID = accountID
@@ -64,6 +72,7 @@ package struct ReportedResult: Hashable, Sendable {
         self.followsChecker = followsChecker
         self.checkedAt = checkedAt
         self.note = note
+        self.list = list
     }
 }
 

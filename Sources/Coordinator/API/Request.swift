@@ -53,7 +53,11 @@ package enum Request: Sendable {
     case users(Caller, UserFilter, PageRequest)
     case user(Caller, ScreenName, asOf: Timestamp?)
     case userEvents(Caller, ScreenName, PageRequest)
-    case deleteUser(Caller, ScreenName)
+    /// With `block`, imports refuse the name from now on.
+    case deleteUser(Caller, ScreenName, block: Bool = false)
+    case unblock(Caller, ScreenName)
+    case relations(Caller, ScreenName, RelationDirection?, RelationFilter, PageRequest)
+    case exportRelations(Caller, RelationFilter, PageRequest)
     case mark(Caller, [ScreenName], Marking)
     case markUnmarked(Caller, Marking)
     case recheck(Caller, [ScreenName], Marking)

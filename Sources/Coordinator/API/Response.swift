@@ -25,6 +25,7 @@ package enum Response: Sendable {
     case added(UserTally)
     case users(Listing<UserListItem>)
     case user(UserRecord)
+    case relations(Listing<Relation>)
     case marked(MarkTally)
     case rechecked(RecheckTally)
     case counts(ShardCounts)

@@ -44,7 +44,7 @@ struct Delivery: Operation {
                 step: 0)
             return .running
         }
-        return send(Array(channel.kept.prefix(Limits.eventsPerDelivery)), from: channel.next, in: &node)
+        return send(channel.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry, from: channel.next, in: &node)
     }
 
     private mutating func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeState) -> Progress {

@@ -28,6 +28,8 @@ extension Request {
     /// The oldest state version whose programs can apply the request.
     var stateVersion: UInt32 {
         switch self {
+        case .relations, .exportRelations, .unblock, .deleteUser(_, _, block: true): StateVersion.relationsAndTrust
+        case .report(_, _, let rows, _, _) where rows.contains { $0.list != nil }: StateVersion.relationsAndTrust
         case .revert, .undoRevert, .showRevert, .reverts, .countWork, .observations, .origin:
             StateVersion.relationsAndTrust
         case .addKnown: StateVersion.relationsAndTrust
@@ -41,7 +43,7 @@ extension Request {
         switch self {
         case .addUsers(_, let users, _, _): users.contains { $0.screenName.platform == .bluesky }
         case .mark(_, let names, _), .recheck(_, let names, _): names.contains { $0.platform == .bluesky }
-        case .user(_, let name, _), .userEvents(_, let name, _), .deleteUser(_, let name): name.platform == .bluesky
+        case .user(_, let name, _), .userEvents(_, let name, _), .deleteUser(_, let name, _): name.platform == .bluesky
         case .report(_, _, let rows, _, _): rows.contains { $0.screenName.platform == .bluesky }
         case .register(_, let registration, _): ScreenName(registration.screenName)?.platform == .bluesky
         case .putSettings(_, let settings): settings.publicPage

@@ -20,7 +20,7 @@ struct KnownCallers: Sendable {
         var secret: SecretHash
         /// The number of leased users.
         var users: Int
-        /// The number of report rows logged for the lease.
+        /// The number of report rows logged for the lease, without those that added a part to a list.
         var rows = 0
     }
 
@@ -33,6 +33,7 @@ struct KnownCallers: Sendable {
         case .ended(let client), .openedNothing(let client): clients[client] = nil
         case .granted(let lease, let client, let secret, let users):
             note(lease, Holder(client: client, secret: secret, users: users))
+        case .partStored(let lease): holders[lease]?.rows -= 1
         case .leaseEnded(let lease): holders[lease] = nil
         }
     }
@@ -107,7 +108,7 @@ extension Command {
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark,
             .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse, .release,
-            .keepSources, .revert, .undoRevert:
+            .keepSources, .revert, .undoRevert, .graph:
             nil
         }
     }

@@ -83,16 +83,15 @@ extension Coordinator {
                 start(id, Survey(request: id, kind: .counts(service)))
             }
         case .user(let caller, let name, let asOf):
-            if isOperator(id, caller) {
-                start(
-                    id,
-                    SingleQuery(request: id, shard: node.shard(of: name), query: .user(name, asOf: asOf)) {
-                        if case .user(let record) = $0 { .user(record) } else { nil }
-                    })
-            }
+            if isOperator(id, caller) { start(id, UserCall(request: id, name: name, asOf: asOf)) }
         case .userEvents(let caller, let name, let page):
             if isOperator(id, caller) { start(id, ListingCall(request: id, kind: .events(name), page: page)) }
-        case .deleteUser(let caller, let name): command(id, caller, .deleteUser(name), node.shard(of: name))
+        case .deleteUser(let caller, let name, let block):
+            if isOperator(id, caller) { start(id, UserDeletion(request: id, name: name, blocks: block)) }
+        case .unblock(let caller, let name): command(id, caller, .graph(.block(name, false)), node.shard(of: name))
+        case .relations(let caller, let name, let direction, let filter, let page):
+            listRelations(id, caller, .user(name, direction), filter, page)
+        case .exportRelations(let caller, let filter, let page): listRelations(id, caller, .everyone, filter, page)
         default: return false
         }
         return true
@@ -178,6 +177,15 @@ extension Coordinator {
     private mutating func job(_ id: RequestID, _ caller: Caller, _ kind: JobCall.Kind, _ marking: Marking) {
         guard isOperator(id, caller), isService(id, marking.service) else { return }
         start(id, JobCall(request: id, kind: kind, marking: marking))
+    }
+
+    private mutating func listRelations(
+        _ id: RequestID, _ caller: Caller, _ subject: RelationListing.Subject, _ filter: RelationFilter,
+        _ page: PageRequest
+    ) {
+        guard isOperator(id, caller) else { return }
+        if let service = filter.service, !isService(id, service) { return }
+        start(id, RelationListing(request: id, subject: subject, filter: filter, page: page))
     }
 
     private mutating func list(

@@ -14,7 +14,8 @@ extension Refusal {
         case .serviceNotInCapability: self = .forbidden("the client's capability does not list this service")
         case .unknownService: self = .notFound("no such service")
         case .revokedService: self = .conflict("the service is revoked")
-        case .unknownUser: self = .notFound("no such user")
+        case .wrongSchema: self = .wrongSchema
+        case .unknownUser, .possiblyListed: self = .notFound("no such user")
         case .unknownClient: self = .notFound("no such client")
         case .unknownRevert: self = .notFound("no such revert")
         case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
@@ -27,4 +28,7 @@ extension Refusal {
 
     /// A shard's reply has the wrong type for its command or query.
     static let unexpectedReply = Refusal.internalError("a shard answered another question")
+
+    /// No row of a report is of the schema of its lease's service.
+    package static let wrongSchema = Refusal.invalidFields(field: "results", detail: "rows of another schema")
 }

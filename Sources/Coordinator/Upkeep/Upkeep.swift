@@ -71,6 +71,8 @@ struct JobDriving: Operation {
             return .finished
         case .outcome:
             node.upkeep[shard.index].isStepping = false
+            // A later entry of the same batch may have started a job.
+            if node.leads(shard) { node.scheduleUpkeep(shard) }
             return .finished
         default: return .running
         }

@@ -67,6 +67,8 @@ package struct HTTPLimits: Sendable {
     package static let importPiece = 8192
     /// Rows of an export read at a time; the maximum page size of a listing.
     package static let exportPage = 1000
+    /// Nodes that a GraphML export remembers as declared: 32 MiB for names of X.
+    static let exportedNodes = 1_500_000
     /// Maximum number of invalid rows listed in a response.
     package static let invalidRowsShown = 100
 

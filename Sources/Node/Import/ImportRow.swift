@@ -21,6 +21,8 @@ package struct InvalidRow: Equatable, Sendable {
         case malformedRow
         case unclosedQuote
         case lineTooLong
+        /// The name was deleted with `block`.
+        case blocked
         /// The id differs from the one that is stored.
         case accountMismatch
     }

@@ -40,6 +40,9 @@ struct AdvertisedLimit: Sendable {
             .init(
                 name: "resultsBody", value: HTTPLimits.resultsBody, unit: "bytes",
                 source: "180 rows at 60 bytes, with notes"),
+            .init(
+                name: "partsPerList", value: Limits.partsPerList, unit: "parts",
+                source: "a million names in pages of 100; a part may fill the body of a report"),
             .init(name: "smallBody", value: HTTPLimits.smallBody, unit: "bytes", source: "a few fields"),
             .init(name: "importLine", value: ImportLimits.lineBytes, unit: "bytes", source: "a row is 80 bytes"),
             .init(

@@ -9,74 +9,158 @@ extension Endpoints {
     var exports: [Route] {
         [
             Route(
-                .get, "/v1/export", "Every user, streamed", access: .token(.operator),
-                query: [.service, QueryParameter("format", .text(.oneOf(["ndjson", "csv"])), "ndjson if not given")],
-                replies: [
-                    .text("application/x-ndjson", "A line for each user", lines: .exportedUser),
-                    .text("text/csv", "With a header"),
+                .get, "/v1/export", "Every user or every relation, streamed", access: .token(.operator),
+                query: [
+                    QueryParameter(
+                        "service", .text(.serviceName), "if not given: dmcheck for users, all for relations"),
+                    QueryParameter("format", .text(.oneOf(["ndjson", "csv", "graphml"])), "ndjson if not given"),
+                    QueryParameter(
+                        "what", .text(.oneOf(["users", "relations"])), "users, unless the format is graphml"),
+                    .relationsAsOf,
                 ],
-                problems: [.forbidden, .notFound], perform: export)
+                replies: [
+                    .text(
+                        "application/x-ndjson",
+                        "A line for each user, or {from, to, service, validFrom, validTo} for each relation",
+                        lines: .exportedUser),
+                    .text("text/csv", "With a header"),
+                    .text("application/graphml+xml", "Relations as a directed graph"),
+                ],
+                problems: [.forbidden, .notFound, .conflict], perform: export)
         ]
     }
 
     @Sendable
     private func export(_ call: Call) async throws -> Answer {
-        let isCSV = call.query["format"] == "csv"
-        let service = call.query.service
-        // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
-        let stale = StaleRead.current
-        let first = try await exportPage(call.caller, service, after: nil)
-        return .stream(isCSV ? "text/csv; charset=utf-8" : "application/x-ndjson") { writer in
-            if isCSV { try await writer.write(ByteBuffer(string: ExportCSV.header)) }
-            var page = first
-            while true {
-                if !page.items.isEmpty {
-                    let bytes = isCSV ? ExportCSV.lines(page.items) : Self.ndjson(page.items)
-                    try await writer.write(ByteBuffer(bytes: bytes))
-                }
-                guard let next = page.next else { return }
-                page = try await StaleRead.$current.withValue(stale) {
-                    try await exportPage(call.caller, service, after: next)
-                }
-            }
+        switch (call.query["what"], call.query["format"]) {
+        case ("users", "graphml"):
+            throw MalformedCall(.invalidRequest("graphml is a format for relations.", field: "format"))
+        case (_, "graphml"): try await exportRelations(call, as: GraphML())
+        case ("relations", "csv"): try await exportRelations(call, as: CSVExport.relations)
+        case ("relations", _): try await exportRelations(call, as: NDJSONExport { $1.write(edge: $0) })
+        case (_, "csv"): try await exportUsers(call, as: CSVExport.users)
+        default: try await exportUsers(call, as: NDJSONExport<ExportRow> { $1.write($0) })
         }
     }
 
-    private func exportPage(
-        _ caller: Caller, _ service: ServiceName, after cursor: [UInt8]?
-    ) async throws -> Listing<ExportRow> {
-        let response = try await perform(
-            .export(caller, service, PageRequest(cursor: cursor, limit: HTTPLimits.exportPage)))
-        guard case .export(let page) = response else { throw UnexpectedResponse(response: response) }
-        return page
+    private func exportUsers(_ call: Call, as format: some ExportFormat<ExportRow>) async throws -> Answer {
+        guard call.query["asOf"] == nil else {
+            throw MalformedCall(.invalidRequest("asOf belongs to an export of relations.", field: "asOf"))
+        }
+        return try await stream(format) { page in
+            let response = try await perform(.export(call.caller, call.query.service, page))
+            guard case .export(let users) = response else { throw UnexpectedResponse(response: response) }
+            return users
+        }
     }
 
-    private static func ndjson(_ rows: [ExportRow]) -> [UInt8] {
-        var json = JSONWriter(capacity: rows.count * 128)
-        for row in rows {
-            json.write(row)
+    private func exportRelations(_ call: Call, as format: some ExportFormat<Relation>) async throws -> Answer {
+        try await stream(format) { try await relations(.exportRelations(call.caller, call.query.relationFilter, $0)) }
+    }
+
+    private func stream<Format: ExportFormat>(
+        _ format: Format, read: @escaping @Sendable (PageRequest) async throws -> Listing<Format.Item>
+    ) async throws -> Answer {
+        // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
+        let stale = StaleRead.current
+        let first = try await read(PageRequest(limit: HTTPLimits.exportPage))
+        return .stream(format.contentType) { writer in
+            var (format, page) = (format, first)
+            if let header = format.header { try await writer.write(ByteBuffer(string: header)) }
+            while true {
+                if !page.items.isEmpty { try await writer.write(ByteBuffer(bytes: format.encode(page.items))) }
+                guard let next = page.next else { break }
+                page = try await StaleRead.$current.withValue(stale) {
+                    try await read(PageRequest(cursor: next, limit: HTTPLimits.exportPage))
+                }
+            }
+            if let footer = format.footer { try await writer.write(ByteBuffer(string: footer)) }
+        }
+    }
+}
+
+/// A file format. No value needs escaping: there are only names, ids, words and times.
+private protocol ExportFormat<Item>: Sendable {
+    associatedtype Item: Hashable & Sendable
+    var contentType: String { get }
+    var header: String? { get }
+    var footer: String? { get }
+    mutating func encode(_ items: [Item]) -> [UInt8]
+}
+
+extension ExportFormat {
+    var header: String? { nil }
+    var footer: String? { nil }
+}
+
+private struct NDJSONExport<Item: Hashable & Sendable>: ExportFormat {
+    let contentType = "application/x-ndjson"
+    let write: @Sendable (Item, inout JSONWriter) -> Void
+
+    func encode(_ items: [Item]) -> [UInt8] {
+        var json = JSONWriter(capacity: items.count * 128)
+        for item in items {
+            write(item, &json)
             json.endLine()
         }
         return json.bytes
     }
 }
 
-/// An export as CSV. No field can hold a comma or a quote: names, ids, words and times only.
-enum ExportCSV {
-    static let header = "screenName,accountID,state,verdict,conditional,validFrom,clients\r\n"
+private struct CSVExport<Item: Hashable & Sendable>: ExportFormat {
+    let contentType = "text/csv; charset=utf-8"
+    let header: String?
+    let fields: @Sendable (Item) -> [String]
 
-    static func lines(_ rows: [ExportRow]) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(rows.count * 80)
-        for row in rows {
-            let fields = [
-                row.user.screenName.folded, row.user.accountID?.text ?? "", row.state.rawValue,
-                row.verdict?.name ?? "", row.conditional ? "true" : "false", row.validFrom?.text ?? "",
-                row.clients.map(\.description).joined(separator: " "),
-            ]
-            bytes.append(contentsOf: fields.joined(separator: ",").utf8)
-            bytes.append(contentsOf: [0x0D, 0x0A])
+    func encode(_ items: [Item]) -> [UInt8] { items.flatMap { (fields($0).joined(separator: ",") + "\r\n").utf8 } }
+}
+
+extension CSVExport<ExportRow> {
+    static let users = CSVExport(header: "screenName,accountID,state,verdict,conditional,validFrom,clients\r\n") {
+        row in
+        [
+            row.user.screenName.folded, row.user.accountID?.text ?? "", row.state.rawValue, row.verdict?.name ?? "",
+            row.conditional ? "true" : "false", row.validFrom?.text ?? "",
+            row.clients.map(\.description).joined(separator: " "),
+        ]
+    }
+}
+
+extension CSVExport<Relation> {
+    static let relations = CSVExport(header: "from,to,service,validFrom,validTo\r\n") {
+        [$0.from.folded, $0.to.folded, $0.service.text, $0.validFrom.text, $0.validTo?.text ?? ""]
+    }
+}
+
+/// Declares each node before its first edge. In a graph of more than ``HTTPLimits/exportedNodes`` users, some nodes are
+/// declared again.
+private struct GraphML: ExportFormat {
+    let contentType = "application/graphml+xml"
+    let header: String? = """
+        <?xml version="1.0" encoding="UTF-8"?>
+        <graphml xmlns="http://graphml.graphdrawing.org/xmlns">
+        <key id="service" for="edge" attr.name="service" attr.type="string"/>
+        <key id="validFrom" for="edge" attr.name="validFrom" attr.type="string"/>
+        <key id="validTo" for="edge" attr.name="validTo" attr.type="string"/>
+        <graph id="relations" edgedefault="directed">
+
+        """
+    let footer: String? = "</graph>\n</graphml>\n"
+    private var declared: Set<ScreenName> = []
+
+    mutating func encode(_ relations: [Relation]) -> [UInt8] {
+        if declared.count > HTTPLimits.exportedNodes { declared.removeAll(keepingCapacity: true) }
+        var text = ""
+        for relation in relations {
+            for name in [relation.from, relation.to] where declared.insert(name).inserted {
+                text += "<node id=\"\(name)\"/>\n"
+            }
+            text += "<edge source=\"\(relation.from)\" target=\"\(relation.to)\">"
+            text += "<data key=\"service\">\(relation.service)</data>"
+            text += "<data key=\"validFrom\">\(relation.validFrom.text)</data>"
+            if let end = relation.validTo { text += "<data key=\"validTo\">\(end.text)</data>" }
+            text += "</edge>\n"
         }
-        return bytes
+        return Array(text.utf8)
     }
 }

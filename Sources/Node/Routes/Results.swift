@@ -34,15 +34,7 @@ extension Endpoints {
         }
         var report = ReportRows(capacity: count)
         for row in given.elements { report.judge(row) }
-        if count > 0, report.wellFormed == 0 {
-            let first = report.firstFault.map { " The first fault is \($0)." } ?? ""
-            throw MalformedCall(.invalidFields("None of the rows is well-formed." + first, field: "results"))
-        }
-        let request = Request.report(
-            call.caller, try await lease(of: call), rows: report.rows,
-            release: try fields.optionalBoolean("release") ?? false, from: call.peer.source)
-        let response = try await perform(request)
-        guard case .reported(let receipt) = response else { throw UnexpectedResponse(response: response) }
+        let receipt = try await submit(&report, release: try fields.optionalBoolean("release") ?? false, call)
         let rejected = report.rejected(with: receipt)
         return .json {
             $0.field("accepted", receipt.accepted)
@@ -60,6 +52,25 @@ extension Endpoints {
             }
             $0.field("remaining", receipt.remaining)
             $0.field("state", receipt.state.rawValue)
+        }
+    }
+
+    private func submit(_ report: inout ReportRows, release: Bool, _ call: Call) async throws -> ReportReceipt {
+        if report.isMalformed {
+            let first = report.firstFault.map { " The first fault is \($0)." } ?? ""
+            throw MalformedCall(.invalidFields("None of the rows is well-formed." + first, field: "results"))
+        }
+        do {
+            let response = try await perform(
+                .report(
+                    call.caller, try await lease(of: call), rows: report.rows, release: release, from: call.peer.source)
+            )
+            guard case .reported(let receipt) = response else { throw UnexpectedResponse(response: response) }
+            return receipt
+        } catch let refusal as Refusal where refusal == .wrongSchema && !report.rows.isEmpty {
+            // Only the lease's shard knows which schema the rows must have.
+            report.rejectForOtherSchema()
+            return try await submit(&report, release: release, call)
         }
     }
 }

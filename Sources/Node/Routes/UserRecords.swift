@@ -2,13 +2,14 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// Endpoints for one user: record, events and deletion.
+/// Endpoints for one user: record, events, relations and deletion.
 extension Endpoints {
     var userRecords: [Route] {
         [
             Route(
                 .get, "/v1/users/{screenName}", "What is known of a user, now or at a time", access: .token(.operator),
-                query: [QueryParameter("asOf", .time, "verdicts valid then")], replies: [.json(200, "The user", .user)],
+                query: [QueryParameter("asOf", .time, "verdicts and relations valid then")],
+                replies: [.json(200, "The user", .user)],
                 problems: [.forbidden, .notFound]
             ) { call in
                 let response = try await perform(.user(call.caller, call.screenName(), asOf: call.query.time("asOf")))
@@ -26,12 +27,47 @@ extension Endpoints {
                 return .listing(page.items, next: page.next) { $1.write($0) }
             },
             Route(
-                .delete, "/v1/users/{screenName}", "Delete a user and what is known of it", access: .token(.operator),
-                replies: [.empty("Deleted, also when it is being checked")], problems: [.forbidden, .notFound]
+                .get, "/v1/users/{screenName}/relations", "Who is in a user's lists, and whose lists contain the user",
+                access: .token(.operator),
+                query: [
+                    QueryParameter("service", .text(.serviceName), "all if not given"),
+                    QueryParameter(
+                        "direction", .text(.oneOf(RelationDirection.allCases.map(\.rawValue))), "both if not given"),
+                    .relationsAsOf, .limit, .cursor,
+                ],
+                replies: [.json(200, "A page of relations", .page(of: .relation))],
+                problems: [.forbidden, .notFound, .conflict]
             ) { call in
-                _ = try await perform(.deleteUser(call.caller, call.screenName()))
+                let name = try call.screenName()
+                let direction = call.query["direction"].flatMap { RelationDirection(rawValue: $0) }
+                let page = try await relations(
+                    .relations(call.caller, name, direction, call.query.relationFilter, call.page))
+                return .listing(page.items, next: page.next) { $1.write($0, of: name) }
+            },
+            Route(
+                .delete, "/v1/users/{screenName}", "Delete a user and what is known of it", access: .token(.operator),
+                query: [
+                    QueryParameter("block", .flag, "true: imports refuse the name from now on, even if it is unknown")
+                ],
+                replies: [.empty("Deleted, also when it is being checked or only lists contain it")],
+                problems: [.forbidden, .notFound, .conflict]
+            ) { call in
+                _ = try await perform(.deleteUser(call.caller, call.screenName(), block: call.query.flag("block")))
+                return .noContent
+            },
+            Route(
+                .delete, "/v1/blocks/{screenName}", "Let imports add a blocked name again", access: .token(.operator),
+                replies: [.empty("The name is not blocked")], problems: [.forbidden, .notFound, .conflict]
+            ) { call in
+                _ = try await perform(.unblock(call.caller, call.screenName()))
                 return .noContent
             },
         ]
+    }
+
+    func relations(_ request: Request) async throws -> Listing<Relation> {
+        let response = try await perform(request)
+        guard case .relations(let page) = response else { throw UnexpectedResponse(response: response) }
+        return page
     }
 }

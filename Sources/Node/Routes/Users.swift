@@ -136,13 +136,16 @@ struct ImportTally {
         counts.existing += stored.existing
         counts.marked += stored.marked
         counts.unsuitable += stored.unsuitable
-        let mismatches = stored.accountMismatches.filter(batch.rows.indices.contains).map { position in
-            let row = batch.rows[position]
-            return InvalidRow(line: row.line, value: row.user.screenName.folded, reason: .accountMismatch)
+        func rows(_ positions: [Int], _ reason: InvalidRow.Reason) -> [InvalidRow] {
+            positions.filter(batch.rows.indices.contains).map { position in
+                let row = batch.rows[position]
+                return InvalidRow(line: row.line, value: row.user.screenName.folded, reason: reason)
+            }
         }
-        invalidCount += batch.invalid.count + mismatches.count
+        let refused = rows(stored.accountMismatches, .accountMismatch) + rows(stored.blocked, .blocked)
+        invalidCount += batch.invalid.count + refused.count
         guard invalid.count < HTTPLimits.invalidRowsShown else { return }
-        let merged = (batch.invalid + mismatches).sorted { $0.line < $1.line }
+        let merged = (batch.invalid + refused).sorted { $0.line < $1.line }
         invalid += merged.prefix(HTTPLimits.invalidRowsShown - invalid.count)
     }
 

@@ -176,6 +176,15 @@ package nonisolated struct WireQuery: Sendable {
     set {query = .export(newValue)}
   }
 
+  /// Packed.
+  package var relations: Data {
+    get {
+      if case .relations(let v)? = query {return v}
+      return Data()
+    }
+    set {query = .relations(newValue)}
+  }
+
   package var mayRenew: WireLeaseHolder {
     get {
       if case .mayRenew(let v)? = query {return v}
@@ -247,6 +256,8 @@ package nonisolated struct WireQuery: Sendable {
     /// The service.
     case counts(String)
     case export(WireExportQuery)
+    /// Packed.
+    case relations(Data)
     case mayRenew(WireLeaseHolder)
     case mayReport(WireReport)
     /// Packed.
@@ -633,6 +644,14 @@ package nonisolated struct WireQueryResult: Sendable {
     set {result = .export(newValue)}
   }
 
+  package var relations: Data {
+    get {
+      if case .relations(let v)? = result {return v}
+      return Data()
+    }
+    set {result = .relations(newValue)}
+  }
+
   package var mayReport: Data {
     get {
       if case .mayReport(let v)? = result {return v}
@@ -694,6 +713,7 @@ package nonisolated struct WireQueryResult: Sendable {
     case events(Data)
     case counts(Data)
     case export(Data)
+    case relations(Data)
     case mayReport(Data)
     case audit(Data)
     case outbox(WireOutboxPart)
@@ -835,6 +855,14 @@ package nonisolated struct WireOutcome: Sendable {
     set {outcome = .rechecked(newValue)}
   }
 
+  package var nameDeleted: Data {
+    get {
+      if case .nameDeleted(let v)? = outcome {return v}
+      return Data()
+    }
+    set {outcome = .nameDeleted(newValue)}
+  }
+
   /// The job's number.
   package var jobStarted: UInt64 {
     get {
@@ -903,6 +931,7 @@ package nonisolated struct WireOutcome: Sendable {
     case added(Data)
     case marked(Data)
     case rechecked(Data)
+    case nameDeleted(Data)
     /// The job's number.
     case jobStarted(UInt64)
     case granted(Data)
@@ -1001,7 +1030,7 @@ fileprivate nonisolated let _protobuf_package = "dmcheck"
 
 nonisolated extension WireQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Query"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}authenticate\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{3}may_register\0\u{3}may_unregister\0\u{2}\u{b}lease\0\u{3}lease_as_granted\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_renew\0\u{3}may_report\0\u{2}\u{b}outbox\0\u{1}statistics\0\u{1}digest\0\u{2}&audit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}authenticate\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{3}may_register\0\u{3}may_unregister\0\u{2}\u{b}lease\0\u{3}lease_as_granted\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_renew\0\u{3}may_report\0\u{2}\u{b}outbox\0\u{1}statistics\0\u{1}digest\0\u{2}\u{12}relations\0\u{2}\u{14}audit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1280,6 +1309,14 @@ nonisolated extension WireQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
           self.query = .digest(v)
         }
       }()
+      case 60: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.query != nil {try decoder.handleConflictingOneOf()}
+          self.query = .relations(v)
+        }
+      }()
       case 80: try {
         var v: Data?
         try decoder.decodeSingularBytesField(value: &v)
@@ -1386,6 +1423,10 @@ nonisolated extension WireQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     case .digest?: try {
       guard case .digest(let v)? = self.query else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
+    }()
+    case .relations?: try {
+      guard case .relations(let v)? = self.query else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 60)
     }()
     case .audit?: try {
       guard case .audit(let v)? = self.query else { preconditionFailure() }
@@ -1779,7 +1820,7 @@ nonisolated extension WireOutboxQuery: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireQueryResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".QueryResult"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}refused\0\u{1}authenticated\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{1}registration\0\u{2}\u{b}lease\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_report\0\u{2}\u{d}outbox\0\u{1}statistics\0\u{1}digest\0\u{2}&audit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}refused\0\u{1}authenticated\0\u{3}may_lease\0\u{1}client\0\u{1}clients\0\u{1}activity\0\u{1}slots\0\u{3}open_work\0\u{1}registration\0\u{2}\u{b}lease\0\u{1}leases\0\u{1}users\0\u{1}user\0\u{1}events\0\u{1}counts\0\u{1}export\0\u{3}may_report\0\u{2}\u{d}outbox\0\u{1}statistics\0\u{1}digest\0\u{2}\u{12}relations\0\u{2}\u{14}audit\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1957,6 +1998,14 @@ nonisolated extension WireQueryResult: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.result = .digest(v)
         }
       }()
+      case 60: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.result != nil {try decoder.handleConflictingOneOf()}
+          self.result = .relations(v)
+        }
+      }()
       case 80: try {
         var v: Data?
         try decoder.decodeSingularBytesField(value: &v)
@@ -2056,6 +2105,10 @@ nonisolated extension WireQueryResult: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .digest(let v)? = self.result else { preconditionFailure() }
       try visitor.visitSingularBytesField(value: v, fieldNumber: 42)
     }()
+    case .relations?: try {
+      guard case .relations(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 60)
+    }()
     case .audit?: try {
       guard case .audit(let v)? = self.result else { preconditionFailure() }
       try visitor.visitSingularBytesField(value: v, fieldNumber: 80)
@@ -2109,7 +2162,7 @@ nonisolated extension WireOutboxPart: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireOutcome: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Outcome"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}done\0\u{1}refused\0\u{1}digest\0\u{3}job_step\0\u{1}inbox\0\u{2}\u{f}registered\0\u{1}reserved\0\u{1}asked\0\u{1}ending\0\u{2}\u{11}added\0\u{1}marked\0\u{1}rechecked\0\u{3}job_started\0\u{1}granted\0\u{3}nothing_to_grant\0\u{1}fenced\0\u{1}reported\0\u{1}renewed\0\u{2} revert\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}done\0\u{1}refused\0\u{1}digest\0\u{3}job_step\0\u{1}inbox\0\u{2}\u{f}registered\0\u{1}reserved\0\u{1}asked\0\u{1}ending\0\u{2}\u{11}added\0\u{1}marked\0\u{1}rechecked\0\u{3}job_started\0\u{1}granted\0\u{3}nothing_to_grant\0\u{1}fenced\0\u{1}reported\0\u{1}renewed\0\u{4}\u{c}name_deleted\0\u{2}\u{14}revert\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2291,6 +2344,14 @@ nonisolated extension WireOutcome: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.outcome = .renewed(v)
         }
       }()
+      case 60: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.outcome != nil {try decoder.handleConflictingOneOf()}
+          self.outcome = .nameDeleted(v)
+        }
+      }()
       case 80: try {
         var v: Data?
         try decoder.decodeSingularBytesField(value: &v)
@@ -2381,6 +2442,10 @@ nonisolated extension WireOutcome: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .renewed?: try {
       guard case .renewed(let v)? = self.outcome else { preconditionFailure() }
       try visitor.visitSingularSInt64Field(value: v, fieldNumber: 48)
+    }()
+    case .nameDeleted?: try {
+      guard case .nameDeleted(let v)? = self.outcome else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 60)
     }()
     case .revert?: try {
       guard case .revert(let v)? = self.outcome else { preconditionFailure() }

@@ -272,6 +272,15 @@ package nonisolated struct WireEntry: Sendable {
     set {command = .deleteUser(newValue)}
   }
 
+  /// Packed.
+  package var graph: Data {
+    get {
+      if case .graph(let v)? = command {return v}
+      return Data()
+    }
+    set {command = .graph(newValue)}
+  }
+
   package var grant: WireGrant {
     get {
       if case .grant(let v)? = command {return v}
@@ -369,6 +378,8 @@ package nonisolated struct WireEntry: Sendable {
     case recheck(WireMark)
     case recheckOlder(WireRecheckOlder)
     case deleteUser(WireDeleteUser)
+    /// Packed.
+    case graph(Data)
     case grant(WireGrant)
     case fence(WireLeaseClient)
     case cancel(WireLeaseClient)
@@ -971,7 +982,7 @@ fileprivate nonisolated let _protobuf_package = "dmcheck"
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Entry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}stamp\0\u{3}draw_high\0\u{3}draw_low\0\u{2}\u{6}configure\0\u{1}digest\0\u{3}job_step\0\u{1}purge\0\u{1}inbox\0\u{3}outbox_delivered\0\u{2}\u{5}register\0\u{1}reserve\0\u{1}ask\0\u{1}granted\0\u{1}exhausted\0\u{1}fault\0\u{1}touch\0\u{3}begin_unregister\0\u{3}slot_cancelled\0\u{3}finish_unregister\0\u{1}quarantine\0\u{1}reinstate\0\u{3}keep_sources\0\u{4}\u{8}add_users\0\u{1}mark\0\u{3}mark_unmarked\0\u{1}recheck\0\u{3}recheck_older\0\u{3}delete_user\0\u{1}grant\0\u{1}fence\0\u{1}cancel\0\u{1}report\0\u{1}renew\0\u{3}give_back\0\u{1}lapse\0\u{1}release\0\u{4}\u{11}add_known\0\u{2}\u{a}revert\0\u{3}undo_revert\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}stamp\0\u{3}draw_high\0\u{3}draw_low\0\u{2}\u{6}configure\0\u{1}digest\0\u{3}job_step\0\u{1}purge\0\u{1}inbox\0\u{3}outbox_delivered\0\u{2}\u{5}register\0\u{1}reserve\0\u{1}ask\0\u{1}granted\0\u{1}exhausted\0\u{1}fault\0\u{1}touch\0\u{3}begin_unregister\0\u{3}slot_cancelled\0\u{3}finish_unregister\0\u{1}quarantine\0\u{1}reinstate\0\u{3}keep_sources\0\u{4}\u{8}add_users\0\u{1}mark\0\u{3}mark_unmarked\0\u{1}recheck\0\u{3}recheck_older\0\u{3}delete_user\0\u{1}grant\0\u{1}fence\0\u{1}cancel\0\u{1}report\0\u{1}renew\0\u{3}give_back\0\u{1}lapse\0\u{1}release\0\u{2}\u{7}graph\0\u{4}\u{a}add_known\0\u{2}\u{a}revert\0\u{3}undo_revert\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1407,6 +1418,14 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
           self.command = .release(v)
         }
       }()
+      case 60: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.command != nil {try decoder.handleConflictingOneOf()}
+          self.command = .graph(v)
+        }
+      }()
       case 70: try {
         var v: WireAddKnown?
         var hadOneofValue = false
@@ -1590,6 +1609,10 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     case .release?: try {
       guard case .release(let v)? = self.command else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 53)
+    }()
+    case .graph?: try {
+      guard case .graph(let v)? = self.command else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 60)
     }()
     case .addKnown?: try {
       guard case .addKnown(let v)? = self.command else { preconditionFailure() }

@@ -6,6 +6,7 @@ enum CommandCase: CallCase {
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
     case quarantine, reinstate, keepSources
+    case graph
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case addKnown
     case lapse, release
@@ -40,6 +41,7 @@ enum CommandCase: CallCase {
         case .recheck: self = .recheck
         case .recheckOlder: self = .recheckOlder
         case .deleteUser: self = .deleteUser
+        case .graph: self = .graph
         case .grant: self = .grant
         case .fence: self = .fence
         case .cancel: self = .cancel
@@ -85,6 +87,8 @@ enum CommandCase: CallCase {
         case .recheck: [.recheck([Sample.longName], marking), .recheck([], marking)]
         case .recheckOlder: Sample.moments.map { .recheckOlder(than: $0, marking) }
         case .deleteUser: [.deleteUser(Sample.longName)]
+        case .graph:
+            [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState)].map(Command.graph)
         case .grant:
             Lane.allCases.map {
                 .grant(

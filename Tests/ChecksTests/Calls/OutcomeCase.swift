@@ -2,6 +2,7 @@ import Checks
 
 enum OutcomeCase: CallCase {
     case done, refused, digest, jobStep, inbox, registered, reserved, asked, ending
+    case nameDeleted
     case revert
     case added, marked, rechecked, jobStarted, granted, nothingToGrant, fenced, reported, renewed
 
@@ -19,6 +20,7 @@ enum OutcomeCase: CallCase {
         case .added: self = .added
         case .marked: self = .marked
         case .rechecked: self = .rechecked
+        case .nameDeleted: self = .nameDeleted
         case .jobStarted: self = .jobStarted
         case .granted: self = .granted
         case .nothingToGrant: self = .nothingToGrant
@@ -61,6 +63,7 @@ enum OutcomeCase: CallCase {
                 tally.unsuitable = [name("a.example")]
                 return .rechecked(tally)
             }
+        case .nameDeleted: [.nameDeleted(Sample.nameState)]
         case .jobStarted: [.jobStarted(0), .jobStarted(UInt64.max)]
         case .granted: Sample.leases.map { .granted($0) }
         case .nothingToGrant: [.nothingToGrant]

@@ -2,7 +2,7 @@ import Checks
 
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
-    case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export
+    case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
     case audit, outbox, statistics, digest
 
     init(_ value: Query) {
@@ -25,6 +25,7 @@ enum QueryCase: CallCase {
         case .user: self = .user
         case .events: self = .events
         case .counts: self = .counts
+        case .relations: self = .relations
         case .export: self = .export
         case .outbox: self = .outbox
         case .audit: self = .audit
@@ -66,6 +67,10 @@ enum QueryCase: CallCase {
         case .user: ([nil] + Sample.moments).map { .user(Sample.longName, asOf: $0) }
         case .events: pages.map { .events(Sample.longName, $0) }
         case .counts: [.counts(Sample.service)]
+        case .relations:
+            zip([RelationQuery.Scope.all, .from(Sample.longName), .to(Sample.longName)], pages).map {
+                .relations(RelationQuery($0, RelationFilter(service: Sample.service, asOf: Sample.moment), $1))
+            }
         case .export: pages.map { .export(.dmcheck, $0) }
         case .outbox: [.outbox(target: Sample.shard, after: UInt64.max, limit: 100)]
         case .audit: RevertSample.queries.map { .audit($0) }
@@ -77,7 +82,7 @@ enum QueryCase: CallCase {
 
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
-    case lease, leases, mayReport, users, user, events, counts, export
+    case lease, leases, mayReport, users, user, events, counts, export, relations
     case audit, outbox, statistics, digest
 
     init(_ value: QueryResult) {
@@ -98,6 +103,7 @@ enum QueryResultCase: CallCase {
         case .user: self = .user
         case .events: self = .events
         case .counts: self = .counts
+        case .relations: self = .relations
         case .export: self = .export
         case .outbox: self = .outbox
         case .audit: self = .audit
@@ -125,6 +131,7 @@ enum QueryResultCase: CallCase {
         case .user: [.user(Sample.userRecord)]
         case .events: Self.listings(Sample.events).map { .events($0) }
         case .counts: [.counts(ShardCounts()), .counts(Sample.counts)]
+        case .relations: Self.listings([Sample.relation]).map { .relations(RelationPage($0, knowsName: true)) }
         case .export: Self.listings(Sample.exportRows).map { .export($0) }
         case .outbox: [.outbox(first: UInt64.max, events: EventCase.allSamples), .outbox(first: 0, events: [])]
         case .audit: RevertSample.results.map { .audit($0) }

@@ -4,6 +4,7 @@ enum RefusalCase: CallCase {
     case unauthenticated, notYours, leaseGone, identityTaken, inviteRequired, quarantined, throttled
     case unknownRevert, notConfigured
     case serviceNotInCapability, unknownService, revokedService, unknownUser, unknownClient, renewalTooEarly
+    case possiblyListed, wrongSchema
     case idempotencyMismatch, confirmSlots, notFinished, registeredAgain, givenBack
 
     init(_ value: CheckRefusal) {
@@ -19,6 +20,8 @@ enum RefusalCase: CallCase {
         case .unknownService: self = .unknownService
         case .revokedService: self = .revokedService
         case .unknownUser: self = .unknownUser
+        case .possiblyListed: self = .possiblyListed
+        case .wrongSchema: self = .wrongSchema
         case .unknownClient: self = .unknownClient
         case .unknownRevert: self = .unknownRevert
         case .notConfigured: self = .notConfigured
@@ -44,6 +47,8 @@ enum RefusalCase: CallCase {
         case .unknownService: [.unknownService]
         case .revokedService: [.revokedService]
         case .unknownUser: [.unknownUser]
+        case .possiblyListed: [.possiblyListed]
+        case .wrongSchema: [.wrongSchema]
         case .unknownClient: [.unknownClient]
         case .unknownRevert: [.unknownRevert]
         case .notConfigured: [.notConfigured]

@@ -24,6 +24,12 @@ extension Sample {
         }
     }
 
+    static let nameState = NameState(key: .min, version: tally, isDeleted: true)
+
+    static let relation = Relation(
+        service: service, from: longName, to: name("b"), validFrom: moment, validTo: moments[2], client: client,
+        lease: lease)
+
     static let userRecord = UserRecord(
         user: users[1], addedAt: moment,
         tasks: [UserRecord.TaskRecord(service: service, state: .failed, lane: .urgent, attempt: 4, failure: .attempts)],

@@ -122,6 +122,7 @@ final class StandInCoordinator: RequestPerforming {
         case .user(_, let name, _):
             let record = name.folded == "known" ? StandInRecords.user(name) : nil
             return record.map { .success(.user($0)) } ?? .failure(.notFound("No such user."))
+        case .relations, .exportRelations: return .success(.relations(Listing(items: [], next: nil)))
         case .mark, .markUnmarked: return .success(.marked(MarkTally()))
         case .recheck, .recheckOlder: return .success(.rechecked(RecheckTally()))
         case .counts, .statistics:
@@ -170,7 +171,8 @@ extension Request {
         case .client(let caller, _), .unregister(let caller, _): (caller, .either)
         case .clients(let caller, _), .activity(let caller, _, _, _, _), .quarantine(let caller, _, _),
             .reinstate(let caller, _), .reset(let caller, _), .addUsers(let caller, _, _, _), .users(let caller, _, _),
-            .user(let caller, _, _), .userEvents(let caller, _, _), .deleteUser(let caller, _),
+            .user(let caller, _, _), .userEvents(let caller, _, _), .deleteUser(let caller, _, _),
+            .unblock(let caller, _), .relations(let caller, _, _, _, _), .exportRelations(let caller, _, _),
             .mark(let caller, _, _), .markUnmarked(let caller, _), .recheck(let caller, _, _),
             .recheckOlder(let caller, _, _), .counts(let caller, _), .export(let caller, _, _), .services(let caller),
             .service(let caller, _), .putService(let caller, _, _), .setServiceState(let caller, _, _),

@@ -20,6 +20,10 @@ extension ShardCounts {
         }
         byVerdict.sort { $0.verdict.rawValue < $1.verdict.rawValue }
         oldestWaiting = [oldestWaiting, other.oldestWaiting].compactMap(\.self).min()
+        if var sum = other.discovery {
+            if let discovery { sum.add(discovery) }
+            discovery = sum
+        }
     }
 }
 

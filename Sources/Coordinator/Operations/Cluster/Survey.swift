@@ -13,6 +13,10 @@ struct Survey: Operation {
     private var outstanding = 0
     private var counts = ShardCounts()
     private var statistics = ShardStatistics()
+    private var began = Duration.zero
+    private var rounds = 0
+    /// The counts of the round before.
+    private var previous: ShardCounts?
 
     init(request: RequestID, kind: Kind) {
         self.request = request
@@ -24,9 +28,9 @@ struct Survey: Operation {
     mutating func advance(_ event: Event, in node: inout NodeState) -> Progress {
         switch event {
         case .begin:
-            outstanding = node.shards.count
-            for shard in node.shards { node.ask(query, of: shard, step: 0) }
-            return .running
+            began = node.now.monotonic
+            return askAll(in: &node)
+        case .outcome: return askAll(in: &node)
         case .answer(_, .success(.counts(let part))): counts.add(part)
         case .answer(_, .success(.statistics(let part))): statistics.add(part)
         case .answer(_, .success(.refused(let refusal))):
@@ -43,11 +47,38 @@ struct Survey: Operation {
         outstanding -= 1
         guard outstanding == 0 else { return .running }
         switch kind {
-        case .counts: node.reply(request, .counts(counts))
+        case .counts:
+            if waitsForDiscovery(in: node) { return beginNextRound(in: &node) }
+            node.reply(request, .counts(counts))
         case .statistics:
             node.reply(request, .statistics(ClusterStatistics(totals: statistics, at: node.now.wall)))
         }
         return .finished
+    }
+
+    private mutating func askAll(in node: inout NodeState) -> Progress {
+        rounds += 1
+        outstanding = node.shards.count
+        for shard in node.shards { node.ask(query, of: shard, step: 0) }
+        return .running
+    }
+
+    private mutating func beginNextRound(in node: inout NodeState) -> Progress {
+        (previous, counts) = (counts, ShardCounts())
+        if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
+        // Discovery advances commit by commit, so an empty command is the right pause on any disk and network.
+        node.propose(.touch([]), to: node.shards[0], step: 0)
+        return .running
+    }
+
+    /// Shards answer at different moments, so one round can miss a user that discovery moves between two of them. The
+    /// round after one with nothing under way misses no earlier report. Work has ended only if two rounds are equal.
+    private func waitsForDiscovery(in node: NodeState) -> Bool {
+        guard counts.discovery != nil, !node.readsStale else { return false }
+        let hasWork = counts.pending + counts.bucketed + counts.leased > 0
+        if previous?.discovery?.underWay == 0, hasWork || previous == counts { return false }
+        let patience = hasWork ? Limits.countsPatience : Limits.finalCountsPatience
+        return rounds < patience.rounds && node.now.monotonic - began < patience.time
     }
 
     private var query: Query {

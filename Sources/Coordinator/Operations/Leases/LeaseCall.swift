@@ -33,6 +33,10 @@ struct LeaseCall: Operation {
     let lease: LeaseID
     let kind: Kind
     private var state = State.calling
+    /// The rows of a report; none for other calls.
+    private var batches: ReportBatches
+    /// Rows outside the bucket that a preview kept from the lease's shard.
+    private var unassignedRows = 0
 
     init(request: RequestID, client: ClientID, secret: SecretHash, lease: LeaseID, kind: Kind) {
         self.request = request
@@ -40,6 +44,11 @@ struct LeaseCall: Operation {
         self.secret = secret
         self.lease = lease
         self.kind = kind
+        if case .report(let rows, let release, _) = kind {
+            batches = ReportBatches(rows, release: release)
+        } else {
+            batches = ReportBatches([], release: false)
+        }
     }
 
     var delivery: DeliveryOutcome {
@@ -74,7 +83,7 @@ struct LeaseCall: Operation {
             node.reply(request, response)
             return .finished
         case (_, .outcome(_, .failure(let loss))), (_, .answer(_, .failure(let loss))):
-            node.refuse(request, loss)
+            node.refuse(request, batches.hasBegun ? Loss(reason: loss.reason, outcome: .unknown) : loss)
             return .finished
         default: break
         }
@@ -86,8 +95,9 @@ struct LeaseCall: Operation {
         case .show: node.ask(.lease(lease, client, secret), of: lease.shard, step: 0)
         case .renew: node.admit(.renew(lease, client, secret), to: lease.shard, step: 0)
         case .giveBack: node.admit(.giveBack(lease, client, secret), to: lease.shard, step: 0)
-        case .report(let rows, let release, _):
-            node.admit(.report(lease, client, secret, rows: rows, release: release), to: lease.shard, step: 0)
+        case .report(let rows, _, _):
+            node.admit(
+                .report(lease, client, secret, rows: batches.rows, release: batches.release), to: lease.shard, step: 0)
             guard node.faults.contains(.answerBeforeCommit) else { return }
             var receipt = ReportReceipt()
             receipt.accepted = rows.count
@@ -123,32 +133,33 @@ struct LeaseCall: Operation {
 
     /// Handles the preview of a report. Nothing has been written yet.
     private mutating func judged(_ preview: ReportPreview, in node: inout NodeState) -> Progress {
-        guard case .report(let rows, let release, _) = kind else {
+        guard case .report = kind else {
             node.refuse(request, .unexpectedReply)
             return .finished
         }
-        if preview.isOver { return authenticate(.success(.reported(preview.receipt)), in: &node) }
+        unassignedRows += preview.unassignedRows
         guard preview.changesAnything else {
-            node.touch(client)
-            return reply(preview.receipt, unassignedRows: preview.unassignedRows, in: &node)
+            if !preview.isOver { node.touch(client) }
+            return finishBatch(with: preview.receipt, isOver: preview.isOver, in: &node)
         }
         state = .writing(preview)
         node.propose(
-            .report(lease, client, secret, rows: preview.written(of: rows), release: release), to: lease.shard, step: 0)
+            .report(lease, client, secret, rows: preview.written(of: batches.rows), release: batches.release),
+            to: lease.shard, step: 0)
         return .running
     }
 
     private mutating func reported(_ receipt: ReportReceipt, in node: inout NodeState) -> Progress {
-        guard case .report(let rows, _, let source) = kind else {
+        guard case .report(_, _, let source) = kind else {
             node.refuse(request, .unexpectedReply)
             return .finished
         }
         guard case .writing(let preview) = state else {
-            countResults(receipt, of: rows, from: source, in: &node)
-            return reply(receipt, unassignedRows: 0, in: &node)
+            countResults(receipt, of: batches.rows, from: source, in: &node)
+            return finishBatch(with: receipt, in: &node)
         }
-        countResults(receipt, of: preview.written(of: rows), from: source, in: &node)
-        return reply(preview.answer(with: receipt), unassignedRows: preview.unassignedRows, in: &node)
+        countResults(receipt, of: preview.written(of: batches.rows), from: source, in: &node)
+        return finishBatch(with: preview.answer(with: receipt), in: &node)
     }
 
     /// Credits conclusive results to the network's budget. All inconclusive rows are assumed to be among the accepted
@@ -160,10 +171,18 @@ struct LeaseCall: Operation {
         if known > 0 { node.note(SourceTally(source: source, reported: known)) }
     }
 
-    /// Replies with the receipt. First counts faults for rows outside the bucket that the lease's shard did not see.
-    private mutating func reply(
-        _ receipt: ReportReceipt, unassignedRows: Int, in node: inout NodeState
-    ) -> Progress {
+    /// Sends the next batch. After the last, it counts the faults that the lease's shard did not see, and replies.
+    private mutating func finishBatch(with part: ReportReceipt, isOver: Bool = false, in node: inout NodeState)
+        -> Progress
+    {
+        batches.finishBatch(with: part)
+        guard batches.isFinished else {
+            state = .calling
+            call(in: &node)
+            return .running
+        }
+        let receipt = batches.receipt
+        if isOver { return authenticate(.success(.reported(receipt)), in: &node) }
         if unassignedRows > 0 {
             return count(.unassignedUser, times: unassignedRows, .success(.reported(receipt)), in: &node)
         }
@@ -174,6 +193,7 @@ struct LeaseCall: Operation {
     // MARK: Ended leases and leases of other clients
 
     private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeState) -> Progress {
+        if let receipt = batches.receipt(despite: refusal) { return finishBatch(with: receipt, in: &node) }
         switch (refusal, kind) {
         case (.givenBack, .giveBack): return authenticate(.success(.done), in: &node)
         case (.notYours, _), (.leaseGone, _), (.givenBack, _): return authenticate(.failure(refusal), in: &node)

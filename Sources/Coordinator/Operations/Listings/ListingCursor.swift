@@ -4,6 +4,7 @@ import HashRing
 struct ListingCursor: Hashable, Sendable {
     enum Kind: UInt8, Sendable {
         case clients = 1, users, export, activity, events
+        case relationsOut = 60, relationsIn, edges
         case reverts = 80, observations
     }
 

@@ -105,6 +105,7 @@ struct RowFanOut: Operation {
             added.marked += tally.marked
             added.unsuitable += tally.unsuitable
             added.accountMismatches += tally.accountMismatches.map { part.rows[$0] }
+            added.blocked += tally.blocked.map { part.rows[$0] }
         case .marked(let tally):
             marked.marked += tally.marked
             marked.already += tally.already
@@ -125,6 +126,7 @@ struct RowFanOut: Operation {
         switch kind {
         case .add, .addKnown:
             added.accountMismatches.sort()
+            added.blocked.sort()
             node.reply(request, .added(added))
         case .mark(let names, _):
             marked.unknown = inOrder(marked.unknown, of: names)

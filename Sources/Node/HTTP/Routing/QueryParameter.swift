@@ -30,6 +30,8 @@ package struct QueryParameter: Sendable {
                 Base64URL.decode($0) != nil && $0.utf8.count <= 1024
             }), "nextCursor of the page before")
     package static let service = QueryParameter("service", .text(.serviceName), "dmcheck if not given")
+    static let relationsAsOf = QueryParameter(
+        "asOf", .time, "relations valid then; all, also closed ones, if not given")
 
     func accepts(_ value: String) -> Bool {
         switch form {
@@ -96,4 +98,8 @@ package struct QueryValues: Sendable {
     package func flag(_ name: String) -> Bool { self[name] == "true" }
     package var service: ServiceName { self["service"].flatMap { ServiceName($0) } ?? .dmcheck }
     package var lane: Lane? { self["priority"].flatMap { Lane(name: $0) } }
+
+    var relationFilter: RelationFilter {
+        RelationFilter(service: self["service"].flatMap { ServiceName($0) }, asOf: time("asOf"))
+    }
 }

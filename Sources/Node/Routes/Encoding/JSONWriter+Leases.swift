@@ -15,12 +15,18 @@ extension JSONWriter {
         field("state", now > lease.deadline ? "dead" : "open")
         field("slow", !lease.reported && now.milliseconds > half)
         field("attempt", lease.attempt)
-        array("users") { for user in lease.users { $0.write(user) } }
+        field("schema", lease.schema.rawValue)
+        field("maxConnections", ifPresent: lease.lists?.maxConnections)
+        var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
+        array("users") {
+            for user in lease.users {
+                $0.object {
+                    $0.members(of: user)
+                    if let part = nextParts.next(), part > 0 { $0.field("nextPart", part) }
+                }
+            }
+        }
         field("remaining", lease.users.count)
-    }
-
-    mutating func write(_ user: UserReference) {
-        object { $0.members(of: user) }
     }
 
     mutating func members(of user: UserReference) {

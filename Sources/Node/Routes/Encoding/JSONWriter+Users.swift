@@ -49,7 +49,33 @@ extension JSONWriter {
                 }
             }
         }
-        array("relations") { _ in }
+        field("depth", ifPresent: record.depth)
+        array("relations") { for relation in record.relations { $0.write(relation, of: record.user.screenName) } }
+    }
+
+    /// A relation as seen from one of its ends.
+    mutating func write(_ relation: Relation, of user: ScreenName) {
+        let (direction, other): (RelationDirection, _) =
+            relation.from == user ? (.out, relation.to) : (.in, relation.from)
+        object {
+            $0.field("service", relation.service.text)
+            $0.field("screenName", other.folded)
+            $0.field("direction", direction.rawValue)
+            $0.field("validFrom", time: relation.validFrom)
+            $0.field("validTo", orNull: relation.validTo?.text)
+            $0.field("client", relation.client.description)
+            $0.field("lease", relation.lease.description)
+        }
+    }
+
+    mutating func write(edge relation: Relation) {
+        object {
+            $0.field("from", relation.from.folded)
+            $0.field("to", relation.to.folded)
+            $0.field("service", relation.service.text)
+            $0.field("validFrom", time: relation.validFrom)
+            $0.field("validTo", orNull: relation.validTo?.text)
+        }
     }
 
     mutating func write(_ row: ExportRow) {
@@ -68,6 +94,17 @@ extension JSONWriter {
         field("possiblyRenamed", counts.possiblyRenamed)
         write("byVerdict", counts.byVerdict)
         field("oldestWaitingSeconds", Self.seconds(since: counts.oldestWaiting, now: now))
+        guard let discovery = counts.discovery else { return }
+        object("discovery") {
+            $0.field("underWay", discovery.underWay)
+            $0.field("discovered", discovery.discovered)
+            $0.object("leftOut") {
+                $0.field("maxDepth", discovery[.maxDepth])
+                $0.field("dailyBudget", discovery[.dailyBudget])
+                $0.field("alreadyMarked", discovery[.alreadyMarked])
+                $0.field("deleted", discovery[.deleted])
+            }
+        }
     }
 
     mutating func tasks(_ counts: ShardCounts) {

@@ -1,15 +1,16 @@
 extension AnswerShape {
     static let userReference = AnswerShape(
-        "UserReference", [.always("screenName", .text), .sometimes("accountID", .text)])
+        "UserReference", [.always("screenName", .text), .sometimes("accountID", .text), .sometimes("nextPart", .count)])
 
     static let lease = AnswerShape(
         "Lease",
         note: "users: those still to be reported; dead: past its deadline, still reportable for a while; "
-            + "slow: half of its time has passed without a report",
+            + "slow: half of its time has passed without a report; nextPart: where an incomplete list goes on",
         [
             .always("id", .text), .always("service", .text), .always("grantedAt", .time), .always("deadline", .time),
             .always("state", .words(["open", "dead"])), .always("slow", .flag), .always("attempt", .count),
             .always("users", .list(.shape(userReference))), .always("remaining", .count),
+            .always("schema", .words(["verdict", "users"])), .sometimes("maxConnections", .count),
         ])
 
     static let grant = AnswerShape(

@@ -19,6 +19,7 @@ extension AnswerShape {
             .always("possiblyRenamed", .flag), .always("accountMismatches", .list(.shape(accountMismatch))),
             .always("tasks", .list(.shape(AnswerShape("Task", [.always("service", .text)] + taskFields)))),
             .always("verdicts", .list(.shape(verdict))), .always("relations", .list(.shape(relation))),
+            .sometimes("depth", .count),
         ])
 
     private static let accountMismatch = AnswerShape(
@@ -35,7 +36,7 @@ extension AnswerShape {
             .always("leases", .list(.text)),
         ])
 
-    private static let relation = AnswerShape(
+    static let relation = AnswerShape(
         "Relation",
         [
             .always("service", .text), .always("screenName", .text), .always("direction", .words(["out", "in"])),

@@ -46,5 +46,14 @@ extension AnswerShape {
         taskCounts.map { .always($0, .count) } + [
             .always("possiblyRenamed", .count),
             .always("byVerdict", .counts(by: Verdict.allCases.map(\.name))), .always("oldestWaitingSeconds", .number),
+            .sometimes("discovery", .shape(discovery)),
+        ])
+
+    private static let discovery = AnswerShape(
+        "Discovery",
+        note: "underWay: unfinished lists and names of all services; leftOut: entries of this service's lists",
+        [
+            .always("underWay", .count), .always("discovered", .count),
+            .always("leftOut", .counts(by: DiscoveryStop.allCases.map(\.name))),
         ])
 }

@@ -1,0 +1,239 @@
+import HashRing
+
+/// Adds and marks the users that decided lists name (N2).
+///
+/// 1. The list's shard sends the names to their shards: ``collect(_:into:_:)``.
+/// 2. Those keep the new ones as candidates and ask for budget: ``receive(_:from:)``.
+/// 3. They add as many as the budget allows: ``admit(_:allowed:)``.
+/// 4. The list's shard hears what became of each name: ``record(_:)``.
+struct Discovery {
+    private let store: TaskStore
+    private let graph: Graph
+    private let ledger: DiscoveryLedger
+
+    init(_ store: TaskStore) {
+        self.store = store
+        graph = store.graph
+        ledger = store.graph.ledger
+    }
+
+    // MARK: In the list's shard
+
+    /// Queues the owner's current list, or records that it lies too deep. With `again`, also a list that was followed
+    /// before.
+    func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
+        guard let history = try ListHistory(owner, in: store), let number = history.currentList,
+            var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
+            again || list.state == .complete
+        else { return }
+        let service = history.service
+        var isRepeated = list.state == .followed
+        list.state = .followed
+        try graph.lists.save(list)
+        guard owner.depth < service.settings.maxDepth else {
+            if !isRepeated { try leaveOut(list.size, of: list.id, .maxDepth, service.name) }
+            return
+        }
+        if isRepeated, case let count = try ledger.removeStop(.maxDepth, from: list.id), count > 0 {
+            try ledger.addToTotal(.maxDepth, count: -count, of: service.name)
+            isRepeated = false
+        }
+        try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
+        // While clients have other work, lists wait a moment. Many of them then share one event to each shard.
+        let waiting = store.queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
+        let due = store.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
+        ledger.flow.due = min(due, ledger.flow.due ?? due)
+    }
+
+    /// Sorts the next names of a job's list by their shards. Returns the next cursor, or `nil` at the end.
+    func collect(
+        _ job: GraphJob, into findings: inout [ShardID: [GraphEvent.Finding]], _ rows: inout Int
+    ) throws -> Int64? {
+        guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
+            let service = graph.service(of: owner.id)
+        else { return nil }
+        var users: [ShardID: [UserReference]] = [:]
+        let cursor = try graph.visitChunks(of: job, &rows) { chunk in
+            for case let name? in chunk.names {
+                let key = graph.key(name)
+                let account = list.hasAccounts ? try graph.relations.takeAccount(key, in: list.id) : nil
+                let isInList =
+                    try chunk.list == job.listNumber
+                    || graph.relations.row(key, of: owner.id)?.lists.contains(job.listNumber) == true
+                guard isInList else { continue }
+                users[store.context.shard(of: name), default: []].append(.init(screenName: name, accountID: account))
+            }
+        }
+        let origin = GraphEvent.Origin(list: list.id, isRepeated: job.kind == .followListAgain)
+        for (shard, users) in users {
+            findings[shard, default: []].append(
+                GraphEvent.Finding(origin: origin, service: service.name, depth: owner.depth + 1, users: users))
+            ledger.flow.inFlight += users.count
+        }
+        return cursor
+    }
+
+    func record(_ settlements: [GraphEvent.Settlement]) throws {
+        for settlement in settlements {
+            let (list, count) = (settlement.origin.list, settlement.count)
+            ledger.flow.inFlight = max(0, ledger.flow.inFlight - count)
+            guard let service = graph.service(of: list.owner)?.name else { continue }
+            if let reason = settlement.stop {
+                if !settlement.origin.isRepeated { try leaveOut(count, of: list, reason, service) }
+            } else {
+                try ledger.addToTotal(nil, count: count, of: service)
+            }
+        }
+    }
+
+    private func leaveOut(_ count: Int, of list: ListID, _ reason: DiscoveryStop, _ service: ServiceName) throws {
+        try ledger.addToTotal(reason, count: count, of: service)
+        if try graph.lists.owner(list.owner) != nil { try ledger.addStop(reason, count: count, to: list) }
+    }
+
+    /// Follows all current lists again, after events were lost. O(owners).
+    func restart() throws {
+        try ledger.forgetUnanswered()
+        var next = OwnerID(rawValue: 0)
+        while let owner = try graph.lists.firstOwner(from: next) {
+            try followCurrentList(of: owner, again: true)
+            next = owner.id.next
+        }
+    }
+
+    // MARK: In the user's shard
+
+    func receive(_ findings: [GraphEvent.Finding], from source: ShardID) throws {
+        var settlements: [GraphEvent.Settlement] = []
+        for service in Set(findings.map(\.service)).sorted() {
+            let targets = targets(of: service)
+            var claim = GraphEvent.BudgetClaim(service: service, first: try ledger.nextCandidateID(), count: 0)
+            for finding in findings where finding.service == service {
+                for user in finding.users {
+                    let stop = try reach(user.screenName, at: finding.depth, for: targets)
+                    if stop == nil, try ledger.addCandidate(user, of: finding, from: source) {
+                        claim.count += 1
+                    } else {
+                        settlements.add(stop ?? .alreadyMarked, of: finding.origin)
+                    }
+                }
+            }
+            if claim.count > 0 { try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard) }
+        }
+        if !settlements.isEmpty { try graph.send(.settled(settlements), to: source) }
+    }
+
+    func admit(_ claim: GraphEvent.BudgetClaim, allowed: Int) throws {
+        let targets = targets(of: claim.service)
+        let candidates = try ledger.takeCandidates(claim)
+        var settlements: [GraphEvent.Settlement] = []
+        var allowed = allowed
+        for candidate in candidates {
+            guard let user = candidate.user else {
+                settlements.add(.deleted, of: candidate.origin)
+                continue
+            }
+            let stop =
+                try reach(user.screenName, at: candidate.depth, for: targets) ?? (allowed > 0 ? nil : .dailyBudget)
+            if stop == nil {
+                try add(user, at: candidate.depth, for: targets)
+                allowed -= 1
+            }
+            settlements.add(stop, of: candidate.origin)
+        }
+        // The candidates of one claim came in one event.
+        if let source = candidates.first?.source { try graph.send(.settled(settlements), to: source) }
+    }
+
+    /// The services that can take the users which `name` finds.
+    private func targets(of name: ServiceName) -> [ServiceName] {
+        guard let service = store.context.service(name) else { return [] }
+        return service.discoversFor.compactMap(store.context.service)
+            .filter { $0.state != .revoked && $0.platform == service.platform }.map(\.name)
+    }
+
+    /// Notes a path to a user. Returns why it leads to no new work, or `nil` if it does.
+    private func reach(_ name: ScreenName, at depth: Int, for targets: [ServiceName]) throws -> DiscoveryStop? {
+        guard let user = try store.users.find(name) else {
+            return try graph.deleted.hides(graph.key(name)) || store.tombstones.generation(of: name) > 0
+                ? .deleted : nil
+        }
+        let marked = try targets.filter { try store.latest(from: user.last, service: $0) != nil }
+        for service in marked { try lowerDepth(of: user.uid, in: service, to: depth) }
+        return marked.count == targets.count ? .alreadyMarked : nil
+    }
+
+    /// Keeps the depth at the length of the shortest path, so that the order of reports does not change what is found.
+    func lowerDepth(of uid: Int64, in service: ServiceName, to depth: Int) throws {
+        guard graph.isInUse, var owner = try graph.lists.owner(graph.ownerID(uid, service)), depth < owner.depth else {
+            return
+        }
+        owner.depth = depth
+        try graph.lists.save(owner)
+        try followCurrentList(of: owner, again: true)
+    }
+
+    private func add(_ reference: UserReference, at depth: Int, for targets: [ServiceName]) throws {
+        // A list never changes the account id of an existing user.
+        if try store.users.find(reference.screenName) == nil {
+            _ = try store.add([reference], mark: nil, replacingAccounts: false)
+        }
+        for service in targets {
+            let marking = Marking(service: service, lane: .normal)
+            guard let user = try store.users.find(reference.screenName),
+                try store.mark(user, marking, store.queues.queue(marking))
+            else { continue }
+            try graph.lists.save(ListOwner(id: graph.ownerID(user.uid, service), depth: depth))
+        }
+    }
+
+    // MARK: Reading
+
+    /// `nil` while the cluster has no lists.
+    func counts(of service: ServiceName) throws -> DiscoveryCounts? {
+        guard graph.isInUse else { return nil }
+        var counts = try ledger.totals(of: service)
+        counts.underWay = graph.jobs.discoveryCount + ledger.flow.inFlight
+        return counts
+    }
+
+    /// The least depth of a user over all services; `nil` if it was not discovered and has no list.
+    func depth(of user: UserRow) throws -> Int? { try owners(of: user).map(\.depth).min() }
+
+    func events(of user: UserRow) throws -> [EventRecord] {
+        var events: [EventRecord] = []
+        for owner in try owners(of: user) {
+            let service = graph.service(of: owner.id)?.name
+            if owner.depth > 0,
+                let task = try store.chain(from: user.last).last(where: { store.service(of: $0.key) == service })
+            {
+                events.append(
+                    EventRecord(
+                        at: try store.tasks.arrival(of: task.key), kind: "discovered", service: service,
+                        details: [.init(name: "depth", value: .number(owner.depth))]))
+            }
+            for (reason, at, count) in try ledger.stops(of: owner.id) {
+                let details: [EventRecord.Detail] = [
+                    .init(name: "reason", value: .text(reason.name)), .init(name: "count", value: .number(count)),
+                ]
+                events.append(EventRecord(at: at, kind: "discoveryStopped", service: service, details: details))
+            }
+        }
+        return events
+    }
+
+    private func owners(of user: UserRow) throws -> [ListOwner] {
+        graph.isInUse ? try graph.lists.owners(of: user.uid) : []
+    }
+}
+
+extension [GraphEvent.Settlement] {
+    /// Counts one name.
+    fileprivate mutating func add(_ stop: DiscoveryStop?, of origin: GraphEvent.Origin) {
+        if let last, last.origin == origin, last.stop == stop {
+            self[count - 1].count += 1
+        } else {
+            append(GraphEvent.Settlement(origin: origin, stop: stop, count: 1))
+        }
+    }
+}

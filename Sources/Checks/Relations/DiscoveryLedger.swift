@@ -1,0 +1,180 @@
+import HashRing
+import ShardStore
+
+/// The stored state of discovery: what is under way, the budgets, and what was left out.
+final class DiscoveryLedger {
+    /// Controls when this shard sends names to others.
+    struct Flow: Equatable {
+        /// Names that were sent and are not settled.
+        var inFlight = 0
+        /// When the waiting lists are followed.
+        var due: Timestamp?
+    }
+
+    /// A user that would be added or marked, and waits for the budget.
+    struct Candidate {
+        /// `nil`: deleted meanwhile.
+        var user: UserReference?
+        var depth: Int
+        var source: ShardID
+        var origin: GraphEvent.Origin
+    }
+
+    static let tables = """
+        CREATE TABLE discovery_candidates(
+            id INTEGER PRIMARY KEY, name TEXT, service TEXT NOT NULL, account TEXT, depth INTEGER NOT NULL,
+            source INTEGER NOT NULL, origin BLOB NOT NULL, UNIQUE(name, service)
+        ) STRICT;
+        CREATE TABLE discovery_budgets(
+            service TEXT PRIMARY KEY, day INTEGER NOT NULL, used INTEGER NOT NULL
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE discovery_stops(
+            owner INTEGER NOT NULL, list INTEGER NOT NULL, reason INTEGER NOT NULL, at INTEGER NOT NULL,
+            count INTEGER NOT NULL, PRIMARY KEY(owner, list, reason)
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE discovery_totals(
+            service TEXT NOT NULL, reason INTEGER NOT NULL, count INTEGER NOT NULL, PRIMARY KEY(service, reason)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    /// The shard that keeps the budgets of the whole cluster.
+    static let budgetShard = ShardID(index: 0)
+    /// The `reason` in the total of discovered users.
+    private static let noStop = -1
+
+    var flow = Flow() { didSet { if flow != oldValue { isFlowChanged = true } } }
+    private var isFlowChanged = false
+    private let context: ShardContext
+    private let sql: StatementCache
+
+    init(_ context: ShardContext, _ sql: StatementCache) throws {
+        self.context = context
+        self.sql = sql
+        guard let bytes = try context.load("discovery") else { return }
+        var reader = PackedReader(bytes)
+        flow = Flow(inFlight: reader.count(), due: reader.optionalTime())
+    }
+
+    func flush() throws {
+        guard isFlowChanged else { return }
+        var writer = PackedWriter()
+        writer.count(flow.inFlight)
+        writer.optionalTime(flow.due)
+        try context.store("discovery", writer.bytes)
+        isFlowChanged = false
+    }
+
+    /// When the waiting lists are due, if that is in the future.
+    var nextWakeUp: Timestamp? { flow.due.flatMap { $0 > context.now ? $0 : nil } }
+
+    var maySend: Bool { nextWakeUp == nil && flow.inFlight < Limits.discoveryWindow }
+
+    // MARK: Candidates
+
+    func nextCandidateID() throws -> Int {
+        try sql.first("SELECT max(id) FROM discovery_candidates") { Int($0.int(0)) + 1 } ?? 1
+    }
+
+    /// Adds a candidate under ``nextCandidateID()``. If the user waits already, only its depth may fall, and the result
+    /// is `false`.
+    func addCandidate(_ user: UserReference, of finding: GraphEvent.Finding, from source: ShardID) throws -> Bool {
+        var origin = PackedWriter(capacity: 8)
+        finding.origin.pack(into: &origin)
+        let (name, service) = (user.screenName.folded, finding.service.text)
+        let added = try sql.run(
+            "INSERT OR IGNORE INTO discovery_candidates VALUES(NULL, ?, ?, ?, ?, ?, ?)", name, service,
+            user.accountID?.text ?? "", finding.depth, source.index, origin.bytes)
+        guard added == 0 else { return true }
+        try sql.run(
+            "UPDATE discovery_candidates SET depth = min(depth, ?) WHERE name = ? AND service = ?", finding.depth, name,
+            service)
+        return false
+    }
+
+    func takeCandidates(_ claim: GraphEvent.BudgetClaim) throws -> [Candidate] {
+        let (first, end, service) = (claim.first, claim.first + claim.count, claim.service.text)
+        let candidates = try sql.all(
+            "SELECT * FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ? ORDER BY id", first, end,
+            service
+        ) { row in
+            var origin = PackedReader(row.blob(6))
+            return Candidate(
+                user: ScreenName(row.text(1)).map { UserReference(screenName: $0, accountID: AccountID(row.text(3))) },
+                depth: Int(row.int(4)), source: ShardID(index: Int(row.int(5))),
+                origin: try GraphEvent.Origin(from: &origin))
+        }
+        try sql.run("DELETE FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ?", first, end, service)
+        return candidates
+    }
+
+    func eraseCandidates(named name: ScreenName) throws {
+        try sql.run("UPDATE discovery_candidates SET name = NULL, account = NULL WHERE name = ?", name.folded)
+    }
+
+    /// Forgets everything that waits for an answer from another shard.
+    func forgetUnanswered() throws {
+        try sql.run("DELETE FROM discovery_candidates")
+        flow.inFlight = 0
+    }
+
+    // MARK: Budgets
+
+    /// Takes as much of the claim as today's budget allows, and returns that number. Days begin at midnight UTC.
+    func spend(_ claim: GraphEvent.BudgetClaim) throws -> Int {
+        let (service, day) = (claim.service.text, context.now.milliseconds / 86_400_000)
+        let used =
+            try sql.first("SELECT used FROM discovery_budgets WHERE service = ? AND day = ?", service, day) {
+                Int($0.int(0))
+            } ?? 0
+        let budget = context.service(claim.service)?.settings.dailyBudget ?? 0
+        let allowed = min(claim.count, max(0, budget - used))
+        try sql.run("REPLACE INTO discovery_budgets VALUES(?, ?, ?)", service, day, used + allowed)
+        return allowed
+    }
+
+    // MARK: What was left out
+
+    func addStop(_ reason: DiscoveryStop, count: Int, to list: ListID) throws {
+        try sql.run(
+            "INSERT INTO discovery_stops VALUES(?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count",
+            list.owner, list.number, Int(reason.rawValue), context.now.milliseconds, count)
+    }
+
+    /// Returns the count that the stop had; 0 if there was none.
+    func removeStop(_ reason: DiscoveryStop, from list: ListID) throws -> Int {
+        try sql.all(
+            "DELETE FROM discovery_stops WHERE owner = ? AND list = ? AND reason = ? RETURNING count", list.owner,
+            list.number, Int(reason.rawValue)
+        ) { Int($0.int(0)) }.first ?? 0
+    }
+
+    func deleteStops(of owner: OwnerID) throws { try sql.run("DELETE FROM discovery_stops WHERE owner = ?", owner) }
+
+    func stops(of owner: OwnerID) throws -> [(reason: DiscoveryStop, at: Timestamp, count: Int)] {
+        try sql.all("SELECT reason, at, count FROM discovery_stops WHERE owner = ? ORDER BY list, reason", owner) {
+            (Self.reason($0) ?? .maxDepth, Timestamp(milliseconds: $0.int(1)), Int($0.int(2)))
+        }
+    }
+
+    /// Counts entries that were left out, or discovered if `reason` is `nil`.
+    func addToTotal(_ reason: DiscoveryStop?, count: Int, of service: ServiceName) throws {
+        try sql.run(
+            "INSERT INTO discovery_totals VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count",
+            service.text, reason.map { Int($0.rawValue) } ?? Self.noStop, count)
+    }
+
+    func totals(of service: ServiceName) throws -> DiscoveryCounts {
+        let rows = try sql.all("SELECT reason, count FROM discovery_totals WHERE service = ?", service.text) {
+            (Self.reason($0), Int($0.int(1)))
+        }
+        var totals = DiscoveryCounts()
+        for (reason, count) in rows {
+            if let reason { totals[reason] = count } else { totals.discovered = count }
+        }
+        return totals
+    }
+
+    private static func reason(_ row: Statement) -> DiscoveryStop? {
+        UInt8(exactly: row.int(0)).flatMap(DiscoveryStop.init(rawValue:))
+    }
+}

@@ -1,0 +1,88 @@
+import ShardStore
+
+/// Work on lists that can be too long for one log entry.
+struct GraphJob {
+    /// In order of priority. The raw values are stored: never renumber them.
+    enum Kind: Int {
+        /// Once, when lists come into use: finds the users that were deleted and added again before.
+        case findReturnedUsers = 1
+        /// After that: tells all shards of the other earlier deletions.
+        case announceDeletions = 2
+        case eraseName = 3, eraseOwner = 4, dropList = 5
+        /// Sends the names of a list to their shards.
+        case followList = 6
+        /// The same, after a shorter path to the list's owner was found.
+        case followListAgain = 7
+
+        var isDiscovery: Bool { self == .followList || self == .followListAgain }
+    }
+
+    var kind: Kind
+    /// A ``NameKey`` or an ``OwnerID``.
+    var subject: Int64 = 0
+    var listNumber = 0
+    /// Where the next step begins.
+    var cursor: Int64 = 0
+
+    var list: ListID { ListID(owner: OwnerID(rawValue: subject), number: listNumber) }
+}
+
+/// The unfinished jobs. A job is one small row, however long its list is.
+final class GraphJobs {
+    static let table = """
+        CREATE TABLE graph_jobs(
+            kind INTEGER NOT NULL, subject INTEGER NOT NULL, list INTEGER NOT NULL, cursor INTEGER NOT NULL,
+            PRIMARY KEY(kind, subject, list)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    private let sql: StatementCache
+    private(set) var discoveryCount = 0
+    private(set) var erasureCount = 0
+
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        let counts = try sql.all("SELECT kind, count(*) FROM graph_jobs GROUP BY kind") {
+            (try Self.kind($0), Int($0.int(1)))
+        }
+        for (kind, number) in counts { count(kind, number) }
+    }
+
+    /// Adds a job, or moves the cursor of the same job.
+    func save(_ job: GraphJob) throws {
+        try finish(job)
+        try sql.run(
+            "INSERT INTO graph_jobs VALUES(?, ?, ?, ?)", job.kind.rawValue, job.subject, job.listNumber, job.cursor)
+        count(job.kind, 1)
+    }
+
+    /// Adds a job over the chunks of a list.
+    func add(_ kind: GraphJob.Kind, _ list: StoredList) throws {
+        try save(
+            GraphJob(
+                kind: kind, subject: list.id.owner.rawValue, listNumber: list.id.number, cursor: Int64(list.firstChunk))
+        )
+    }
+
+    func finish(_ job: GraphJob) throws {
+        let deleted = try sql.run(
+            "DELETE FROM graph_jobs WHERE kind = ? AND subject = ? AND list = ?", job.kind.rawValue, job.subject,
+            job.listNumber)
+        count(job.kind, -deleted)
+    }
+
+    func first() throws -> GraphJob? {
+        try sql.first("SELECT * FROM graph_jobs ORDER BY kind, subject, list") {
+            GraphJob(kind: try Self.kind($0), subject: $0.int(1), listNumber: Int($0.int(2)), cursor: $0.int(3))
+        }
+    }
+
+    private func count(_ kind: GraphJob.Kind, _ change: Int) {
+        if kind.isDiscovery { discoveryCount += change } else { erasureCount += change }
+    }
+
+    private static func kind(_ row: Statement) throws -> GraphJob.Kind {
+        guard let kind = GraphJob.Kind(rawValue: Int(row.int(0))) else { throw CommandDecodingError.malformed("job") }
+        return kind
+    }
+}

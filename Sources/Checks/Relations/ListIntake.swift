@@ -1,0 +1,181 @@
+/// What an observation keeps of its list. The quorum needs nothing else to compare two lists.
+struct ListSummary: Equatable {
+    var number: Int
+    /// The owner's earlier lists that are nearly the same as this one.
+    var similar: ListSet
+
+    func agrees(with other: ListSummary) -> Bool {
+        number == other.number || similar.contains(other.number) || other.similar.contains(number)
+    }
+}
+
+extension ListSummary: PackedRecord {
+    func pack(into writer: inout PackedWriter) {
+        writer.count(number)
+        writer.blob(similar.bytes)
+    }
+
+    init(from reader: inout PackedReader) { self.init(number: reader.count(), similar: ListSet(bytes: reader.blob())) }
+}
+
+/// The schema `users`: stores the parts of lists as they arrive. The last part makes the observation.
+///
+/// Names are written at once, so completing a list takes constant time. They stay invisible until a verdict rests on
+/// their list.
+final class ListIntake: ResultIntake {
+    private let lease: Lease
+    private let store: TaskStore
+    private let graph: Graph
+    private let service: ServiceName
+    private let settings: ServiceSettings
+    private let isPreview: Bool
+    /// The lists as a preview would have stored them, by uid.
+    private var previewed: [Int64: StoredList] = [:]
+
+    init(_ lease: Lease, in store: TaskStore, isPreview: Bool) {
+        self.lease = lease
+        self.store = store
+        self.isPreview = isPreview
+        graph = store.graph
+        service = store.service(of: lease.first)
+        settings = store.settings(service)
+    }
+
+    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRows.Row) throws -> IntakeResult {
+        // Any other outcome is a whole result. Parts that came before it are dropped when the lease ends.
+        guard result.verdict == .listed, let part = result.list else { return .whole }
+        let id = graph.ownerID(uid, service)
+        var owner = try graph.lists.owner(id) ?? ListOwner(id: id)
+        var list = try list(of: uid) ?? beginList(of: &owner)
+        if let refusal = count(part, in: &list) { return refusal }
+        if !isPreview { try add(part.related, to: &list, of: &owner, except: result.screenName) }
+        if part.isLastPiece, isEndless(list) {
+            list.isTooLong = true
+            list.state = .dropped
+        } else if part.endsList {
+            list.state = list.isTooLong ? .dropped : .complete
+        }
+        if list.state == .dropped { observation.verdict = .skipped }
+        if list.state == .complete {
+            observation.list = ListSummary(number: list.id.number, similar: try similarLists(to: list))
+            list.overlaps = []
+        }
+        if isPreview { previewed[uid] = list } else { try save(list, of: owner) }
+        return list.state == .open ? .partial : .whole
+    }
+
+    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRows.Row?) throws -> Bool {
+        guard result.verdict == .listed, let part = result.list else { return taken?.verdict == result.verdict }
+        guard let list = try list(of: uid) else { return false }
+        guard part.number < list.parts.count else { return list.isTooLong && taken?.verdict == .skipped }
+        return list.parts[part.number] == checksum(of: part)
+    }
+
+    private func list(of uid: Int64) throws -> StoredList? {
+        try previewed[uid] ?? graph.lists.list(of: graph.ownerID(uid, service), lease: lease.number)
+    }
+
+    private func beginList(of owner: inout ListOwner) -> StoredList {
+        let compared = min(owner.lists, settings.redundancy + Limits.comparedLists)
+        owner.lists += 1
+        return StoredList(
+            id: ListID(owner: owner.id, number: owner.lists), lease: lease.number, firstChunk: owner.chunks,
+            overlaps: [Int](repeating: 0, count: compared))
+    }
+
+    /// Keyed, because the checksum of a short part could identify a name that is deleted later.
+    private func checksum(of part: ListPart) -> Int {
+        var writer = PackedWriter(capacity: 10)
+        writer.varint(part.checksum)
+        return Int(store.tombstones.shortHash(writer.bytes) & 0xFFF_FFFF)
+    }
+
+    /// Counts the part if it is the next one. Otherwise returns why it is not taken.
+    private func count(_ part: ListPart, in list: inout StoredList) -> IntakeResult? {
+        let checksum = checksum(of: part)
+        if part.number < list.parts.count { return list.parts[part.number] == checksum ? .replayed : .conflicting }
+        guard list.state == .open, part.number == list.parts.count else { return .conflicting }
+        // A part that has not arrived whole was never acknowledged, so the client may send other names under its number.
+        if list.pieces.first != checksum { list.pieces = [] }
+        guard part.piece == list.pieces.count else { return part.piece < list.pieces.count ? .replayed : .conflicting }
+        list.received += max(part.related.count, 1)
+        list.pieces.append(checksum)
+        if part.isLastPiece {
+            list.parts.append(checksum)
+            list.pieces = []
+        }
+        return nil
+    }
+
+    /// Whether the client has sent far more than any allowed list needs. This limits what one lease can have logged.
+    private func isEndless(_ list: StoredList) -> Bool {
+        list.received > 4 * settings.maxConnections + Limits.surplusNames
+            || list.parts.count > min(Limits.partsPerList, settings.maxConnections + Limits.surplusParts)
+    }
+
+    private func add(
+        _ users: [UserReference], to list: inout StoredList, of owner: inout ListOwner, except ownName: ScreenName
+    ) throws {
+        let onlyThisList = ListSet(list.id.number).bytes
+        let keepsAccounts = owner.depth < settings.maxDepth
+        var newNames: [ScreenName?] = []
+        for user in users where user.screenName != ownName && !list.isTooLong {
+            let key = graph.key(user.screenName)
+            if try graph.deleted.hides(key) { continue }
+            let chunk = owner.chunks + newNames.count / Limits.namesPerChunk
+            if try graph.relations.insert(key, of: owner.id, chunk: chunk, lists: onlyThisList) {
+                newNames.append(user.screenName)
+            } else if try !addKnown(key, to: &list) {
+                continue
+            }
+            list.size += 1
+            list.isTooLong = list.size > settings.maxConnections
+            if keepsAccounts, let account = user.accountID {
+                try graph.relations.keep(account, of: key, in: list.id)
+                list.hasAccounts = true
+            }
+        }
+        for start in stride(from: 0, to: newNames.count, by: Limits.namesPerChunk) {
+            let names = Array(newNames[start...].prefix(Limits.namesPerChunk))
+            try graph.relations.save(
+                NameChunk(owner: owner.id, number: owner.chunks, list: list.id.number, names: names))
+            owner.chunks += 1
+        }
+    }
+
+    /// Adds a name that the owner has already. Returns `false` if this list has it, too.
+    private func addKnown(_ key: NameKey, to list: inout StoredList) throws -> Bool {
+        let number = list.id.number
+        guard var row = try graph.relations.row(key, of: list.id.owner), !row.lists.contains(number) else {
+            return false
+        }
+        for back in list.overlaps.indices where row.lists.contains(number - 1 - back) { list.overlaps[back] += 1 }
+        list.firstChunk = min(list.firstChunk, row.chunk)
+        row.lists.append(number)
+        try graph.relations.update(row)
+        return true
+    }
+
+    private func similarLists(to list: StoredList) throws -> ListSet {
+        var similar = ListSet()
+        for (back, common) in list.overlaps.enumerated().reversed() {
+            let id = ListID(owner: list.id.owner, number: list.id.number - 1 - back)
+            guard let other = try graph.lists.list(id) else { continue }
+            let union = list.size + other.size - common
+            if common * 100 >= union * Limits.listAgreementPercent { similar.append(id.number) }
+        }
+        return similar
+    }
+
+    private func save(_ list: StoredList, of owner: ListOwner) throws {
+        try graph.lists.save(owner)
+        try graph.lists.save(list)
+        switch list.state {
+        case .open: store.context.note(.partStored(lease.id))
+        // A known answer is not a user. Its list is taken like any other, but not kept.
+        case .complete where owner.id.uid < 0: try graph.jobs.add(.dropList, list)
+        case .complete, .followed: graph.noteChange(of: owner.id)
+        case .dropped: try graph.jobs.add(.dropList, list)
+        }
+    }
+}

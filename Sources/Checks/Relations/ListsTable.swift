@@ -1,0 +1,166 @@
+import ShardStore
+
+/// A user together with one service: the *owner* of that service's lists of the user.
+///
+/// A shard numbers its services in the order of their first tasks. There are at most 100, so 7 bits do.
+struct OwnerID: Hashable, Comparable, Sendable, StatementParameter {
+    let rawValue: Int64
+
+    init(rawValue: Int64) { self.rawValue = rawValue }
+    init(uid: Int64, service: Int) { rawValue = uid << 7 | Int64(service) }
+
+    static func all(of uid: Int64) -> ClosedRange<OwnerID> {
+        OwnerID(uid: uid, service: 0)...OwnerID(uid: uid, service: 0x7F)
+    }
+
+    var uid: Int64 { rawValue >> 7 }
+    var service: Int { Int(rawValue & 0x7F) }
+    var next: OwnerID { OwnerID(rawValue: rawValue + 1) }
+
+    static func < (lhs: OwnerID, rhs: OwnerID) -> Bool { lhs.rawValue < rhs.rawValue }
+    func bind(to statement: Statement, at position: Int32) { statement.bind(position, rawValue) }
+}
+
+struct ListOwner {
+    let id: OwnerID
+    /// The length of the shortest known path from a user that an operator marked.
+    var depth = 0
+    /// The number of its last list.
+    var lists = 0
+    /// The number of its next ``NameChunk``.
+    var chunks = 0
+}
+
+struct ListID: Hashable, Sendable {
+    var owner: OwnerID
+    /// Counts the owner's lists from 1.
+    var number: Int
+}
+
+/// What one lease has reported as the list of one user. The names are in ``RelationsTable``.
+struct StoredList {
+    /// The raw values are stored: never renumber them.
+    enum State: Int {
+        case open = 0, complete = 1, dropped = 2
+        /// Complete, and discovery has taken it up.
+        case followed = 3
+    }
+
+    let id: ListID
+    /// The lease's number.
+    let lease: Int64
+    var state = State.open
+    /// Distinct names.
+    var size = 0
+    /// The first chunk with one of its names.
+    var firstChunk = 0
+    /// Whether account ids wait for discovery.
+    var hasAccounts = false
+    /// Whether it was found to exceed `maxConnections`. Further names are not stored.
+    var isTooLong = false
+    /// A keyed checksum of each part that has arrived whole.
+    var parts: [Int] = []
+    /// The keyed checksum of the part that is arriving, once for each of its pieces so far.
+    var pieces: [Int] = []
+    /// Names received, including repeated ones.
+    var received = 0
+    /// While it is open: the names in common with each of the lists before it, nearest first.
+    var overlaps: [Int] = []
+}
+
+/// The owners and their lists.
+struct ListsTable {
+    static let tables = """
+        CREATE TABLE list_owners(
+            id INTEGER PRIMARY KEY, depth INTEGER NOT NULL, lists INTEGER NOT NULL, chunks INTEGER NOT NULL
+        ) STRICT;
+        CREATE TABLE lists(
+            owner INTEGER NOT NULL, number INTEGER NOT NULL, lease INTEGER NOT NULL, state INTEGER NOT NULL,
+            size INTEGER NOT NULL, progress BLOB NOT NULL, PRIMARY KEY(owner, number)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX lists_open ON lists(lease) WHERE state = 0;
+        """
+
+    let sql: StatementCache
+
+    func owner(_ id: OwnerID) throws -> ListOwner? {
+        try sql.first("SELECT * FROM list_owners WHERE id = ?", id, read: Self.owner)
+    }
+
+    func firstOwner(from id: OwnerID) throws -> ListOwner? {
+        try sql.first("SELECT * FROM list_owners WHERE id >= ? ORDER BY id", id, read: Self.owner)
+    }
+
+    func owners(of uid: Int64) throws -> [ListOwner] {
+        let ids = OwnerID.all(of: uid)
+        return try sql.all(
+            "SELECT * FROM list_owners WHERE id BETWEEN ? AND ? ORDER BY id", ids.lowerBound, ids.upperBound,
+            read: Self.owner)
+    }
+
+    func save(_ owner: ListOwner) throws {
+        try sql.run("REPLACE INTO list_owners VALUES(?, ?, ?, ?)", owner.id, owner.depth, owner.lists, owner.chunks)
+    }
+
+    func delete(_ owner: OwnerID) throws {
+        try sql.run("DELETE FROM list_owners WHERE id = ?", owner)
+        try sql.run("DELETE FROM lists WHERE owner = ?", owner)
+    }
+
+    func list(_ id: ListID) throws -> StoredList? {
+        try sql.first("SELECT * FROM lists WHERE owner = ? AND number = ?", id.owner, id.number, read: Self.list)
+    }
+
+    func list(of owner: OwnerID, lease: Int64) throws -> StoredList? {
+        try sql.first(
+            "SELECT * FROM lists WHERE owner = ? AND lease = ? ORDER BY number DESC", owner, lease, read: Self.list)
+    }
+
+    /// The numbers of an owner's lists, by their leases.
+    func numbers(of owner: OwnerID) throws -> [Int64: Int] {
+        let rows = try sql.all("SELECT lease, number FROM lists WHERE owner = ?", owner) { ($0.int(0), Int($0.int(1))) }
+        return Dictionary(rows, uniquingKeysWith: max)
+    }
+
+    func open(under lease: Int64) throws -> [StoredList] {
+        try sql.all("SELECT * FROM lists WHERE state = 0 AND lease = ? ORDER BY owner", lease, read: Self.list)
+    }
+
+    func save(_ list: StoredList) throws {
+        var progress = PackedWriter(capacity: 16)
+        progress.count(list.firstChunk)
+        progress.flag(list.hasAccounts)
+        progress.flag(list.isTooLong)
+        list.parts.pack(into: &progress)
+        list.pieces.pack(into: &progress)
+        progress.count(list.received)
+        list.overlaps.pack(into: &progress)
+        try sql.run(
+            "REPLACE INTO lists VALUES(?, ?, ?, ?, ?, ?)", list.id.owner, list.id.number, list.lease,
+            list.state.rawValue, list.size, progress.bytes)
+    }
+
+    /// Takes a deleted name out of the sizes, so that these lists can still agree with later ones.
+    func shorten(_ numbers: ListSet, of owner: OwnerID) throws {
+        for run in numbers.runs {
+            try sql.run(
+                "UPDATE lists SET size = size - 1 WHERE owner = ? AND number BETWEEN ? AND ?", owner, run.lowerBound,
+                run.upperBound - 1)
+        }
+    }
+
+    private static func owner(_ row: Statement) -> ListOwner {
+        ListOwner(
+            id: OwnerID(rawValue: row.int(0)), depth: Int(row.int(1)), lists: Int(row.int(2)), chunks: Int(row.int(3)))
+    }
+
+    private static func list(_ row: Statement) throws -> StoredList {
+        var progress = PackedReader(row.blob(5))
+        return StoredList(
+            id: ListID(owner: OwnerID(rawValue: row.int(0)), number: Int(row.int(1))), lease: row.int(2),
+            state: StoredList.State(rawValue: Int(row.int(3))) ?? .dropped, size: Int(row.int(4)),
+            firstChunk: progress.count(), hasAccounts: progress.flag(), isTooLong: progress.flag(),
+            parts: try [Int](from: &progress), pieces: try [Int](from: &progress), received: progress.count(),
+            overlaps: try [Int](from: &progress))
+    }
+}

@@ -1,0 +1,179 @@
+/// Which list of an owner was valid when. It is derived from the verdicts, so relations follow every quorum and revert.
+struct ListHistory {
+    let service: Service
+    /// Each list with the relation that a name would have if it was in this list alone.
+    private var periods: [(list: Int, relation: Relation)] = []
+
+    /// `nil` if the owner has no list or is deleted.
+    init?(_ owner: ListOwner, in store: TaskStore) throws {
+        guard owner.lists > 0, let service = store.graph.service(of: owner.id),
+            let user = try store.users.find(uid: owner.id.uid), let name = user.name
+        else { return nil }
+        self.service = service
+        let numbers = try store.graph.lists.numbers(of: owner.id)
+        for verdict in try store.history(of: user, service: service.name, only: .listed) {
+            guard let id = verdict.leases.last, let lease = try store.leases.find(id), let list = numbers[lease.number]
+            else { continue }
+            let relation = Relation(
+                service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
+                client: lease.client, lease: id)
+            periods.append((list, relation))
+        }
+    }
+
+    var currentList: Int? { periods.last { $0.relation.validTo == nil }?.list }
+    var isEmpty: Bool { periods.isEmpty }
+
+    /// The relations to a name that is in `lists`, oldest first. Lists that follow each other make one relation.
+    func relations(to other: ScreenName, in lists: ListSet) -> [Relation] {
+        var relations: [Relation] = []
+        var wasListed = false
+        for case (let list, var relation) in periods {
+            let isListed = lists.contains(list)
+            defer { wasListed = isListed }
+            guard isListed else { continue }
+            if wasListed, relations.last?.validTo == relation.validFrom {
+                relations[relations.count - 1].validTo = relation.validTo
+            } else {
+                relation.to = other
+                relations.append(relation)
+            }
+        }
+        return relations
+    }
+}
+
+/// Answers one ``RelationQuery``. The work is bounded, so a page can be short.
+struct RelationReader {
+    /// The next relation to read. It contains no name.
+    private struct Cursor {
+        var owner = OwnerID(rawValue: 0)
+        var chunk = 0
+        /// The position of the name in its chunk.
+        var name = 0
+        /// The position among the relations to that name.
+        var relation = 0
+
+        var bytes: [UInt8] {
+            var writer = PackedWriter()
+            for value in [Int(owner.rawValue), chunk, name, relation] { writer.count(value) }
+            return writer.bytes
+        }
+    }
+
+    private let store: TaskStore
+    private let graph: Graph
+    private let query: RelationQuery
+    private var cursor = Cursor()
+    private var found: [Relation] = []
+    private var rowsRead = 0
+
+    init(_ query: RelationQuery, in store: TaskStore) {
+        self.store = store
+        self.query = query
+        graph = store.graph
+        guard let bytes = query.page.after else { return }
+        var reader = PackedReader(bytes)
+        cursor = Cursor(
+            owner: OwnerID(rawValue: Int64(reader.count())), chunk: reader.count(), name: reader.count(),
+            relation: reader.count())
+    }
+
+    consuming func page() throws -> RelationPage {
+        var isAtEnd = true
+        var knowsName = true
+        switch query.scope {
+        case .all: isAtEnd = try readOwners(OwnerID(rawValue: 0)...OwnerID(rawValue: .max))
+        case .from(let name):
+            let user = try store.users.find(name)
+            knowsName = user != nil
+            if let user { isAtEnd = try readOwners(OwnerID.all(of: user.uid)) }
+        case .to(let name):
+            let key = graph.key(name)
+            let isListed = try !graph.deleted.hides(key) && graph.relations.row(key) != nil
+            knowsName = try isListed || store.users.find(name) != nil
+            if isListed, query.page.limit > 0 { isAtEnd = try readRows(of: name, key) }
+        }
+        let items = query.wantsNewest ? found.newest(query.page.limit) : found
+        return RelationPage(Listing(items: items, next: isAtEnd ? nil : cursor.bytes), knowsName: knowsName)
+    }
+
+    // Each `read` function returns whether it came to its end. Otherwise `cursor` says where to go on.
+
+    private mutating func readOwners(_ ids: ClosedRange<OwnerID>) throws -> Bool {
+        if cursor.owner < ids.lowerBound { cursor = Cursor(owner: ids.lowerBound) }
+        while let owner = try graph.lists.firstOwner(from: cursor.owner), ids.contains(owner.id) {
+            if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
+            guard mayReadMore else { return false }
+            if query.wantsNewest { cursor.chunk = max(0, owner.chunks - Limits.newestChunks) }
+            if let history = try history(of: owner), try !readChunks(of: owner, history) { return false }
+            cursor = Cursor(owner: owner.id.next)
+        }
+        return true
+    }
+
+    private mutating func readChunks(of owner: ListOwner, _ history: ListHistory) throws -> Bool {
+        while let chunk = try graph.relations.chunk(of: owner.id, from: cursor.chunk) {
+            if chunk.number != cursor.chunk { cursor = Cursor(owner: owner.id, chunk: chunk.number) }
+            for name in chunk.names.dropFirst(cursor.name) {
+                if let name, let lists = try lists(with: name, in: chunk, of: owner) {
+                    guard read(history.relations(to: name, in: lists)) else { return false }
+                }
+                cursor.name += 1
+                cursor.relation = 0
+            }
+            rowsRead += chunk.names.count
+            cursor = Cursor(owner: owner.id, chunk: chunk.number + 1)
+            guard mayReadMore else { return false }
+        }
+        return true
+    }
+
+    private mutating func readRows(of name: ScreenName, _ key: NameKey) throws -> Bool {
+        if query.wantsNewest, let start = try graph.relations.start(ofLast: query.page.limit, key) {
+            cursor = Cursor(owner: start)
+        }
+        while let row = try graph.relations.row(key, from: cursor.owner) {
+            if row.owner != cursor.owner { cursor = Cursor(owner: row.owner) }
+            guard mayReadMore else { return false }
+            if let history = try history(of: graph.lists.owner(row.owner)) {
+                guard read(history.relations(to: name, in: row.lists)) else { return false }
+            }
+            cursor = Cursor(owner: row.owner.next)
+        }
+        return true
+    }
+
+    private mutating func read(_ relations: [Relation]) -> Bool {
+        for relation in relations.dropFirst(cursor.relation) {
+            let isValid = query.filter.asOf.map { time in
+                relation.validFrom <= time && relation.validTo.map { time < $0 } ?? true
+            }
+            if isValid ?? true {
+                guard query.wantsNewest || found.count < query.page.limit else { return false }
+                found.append(relation)
+            }
+            cursor.relation += 1
+        }
+        return true
+    }
+
+    /// The search for the newest relations is bounded by where it starts.
+    private var mayReadMore: Bool { query.wantsNewest || rowsRead < Limits.relationsPerScan }
+
+    private mutating func history(of owner: ListOwner?) throws -> ListHistory? {
+        rowsRead += 1
+        guard let owner, query.filter.service.map({ $0 == graph.service(of: owner.id)?.name }) ?? true else {
+            return nil
+        }
+        rowsRead += owner.lists * Limits.rowsPerListHistory
+        return try ListHistory(owner, in: store).flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    private func lists(with name: ScreenName, in chunk: NameChunk, of owner: ListOwner) throws -> ListSet? {
+        if try graph.deleted.hides(graph.key(name)) { return nil }
+        // A name that came with the last list is in no other.
+        if chunk.list == owner.lists { return ListSet(chunk.list) }
+        return try graph.relations.row(graph.key(name), of: owner.id)?.lists
+    }
+}
