@@ -67,6 +67,7 @@ struct Erasure {
     }
 
     func apply(_ command: GraphCommand) throws -> Outcome {
+        guard store.context.hasVersion3 else { return .refused(.notConfigured) }
         switch command {
         case .block(let name, let isBlocked):
             var entry = try graph.deleted.entry(graph.key(name))

@@ -62,7 +62,11 @@ extension TaskStore {
         if let refusal = refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
         guard context.hasVersion3 else { return .refused(.unknownService) }
         var tally = UserTally()
-        for var answer in answers {
+        for case (let row, var answer) in answers.enumerated() {
+            guard try !graph.deleted.entry(graph.key(answer.user.screenName)).isBlocked else {
+                tally.blocked.append(row)
+                continue
+            }
             answer.user.accountID = try answer.user.accountID ?? users.find(answer.user.screenName)?.account
             if try known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
         }

@@ -50,6 +50,7 @@ struct UserDeletion: Operation {
         case (.spreading, .outcome(_, .success(.done))):
             outstanding -= 1
             if outstanding == 0 { return finish(in: &node) }
+        case (_, .outcome(_, .success(.refused(.notConfigured)))): return fail(Loss.deposed.refusal, in: &node)
         case (_, .outcome(_, .success)), (_, .answer(_, .success)): return fail(.unexpectedReply, in: &node)
         case (_, .outcome(_, .failure(let loss))), (_, .answer(_, .failure(let loss))):
             let outcome = blocks || state == .spreading ? .unknown : loss.outcome
