@@ -51,9 +51,11 @@ extension ShardMachine {
     }
 
     /// Applies incoming events once each. Events up to the watermark are skipped. Events after a gap are ignored, and
-    /// the source sends them again.
+    /// the source sends them again. So are events that need a state version which has not reached this shard yet.
     private func take(_ events: [OutboxEvent], from source: ShardID, first: UInt64) throws -> Outcome {
-        if let covered = channels.covered(source, first: first, count: events.count) {
+        if context.hasVersion3 || !events.contains(where: \.needsVersion3),
+            let covered = channels.covered(source, first: first, count: events.count)
+        {
             let known = context.faults.contains(.repeatEvents) ? 0 : covered
             for event in events.dropFirst(known) { try take(event, from: source) }
             if !events.isEmpty { channels.take(source, through: first + UInt64(events.count) - 1) }
@@ -79,5 +81,14 @@ extension ShardMachine {
             applied: appliedIndex, time: context.now, ready: users.readiness, outbox: channels.heads,
             jobs: hasJobs,
             nextPurge: [try users.nextPurge(), try home.nextPurge()].compactMap { $0 }.min())
+    }
+}
+
+extension OutboxEvent {
+    fileprivate var needsVersion3: Bool {
+        switch self {
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: false
+        case .graph, .compared, .trustChanged, .revert: true
+        }
     }
 }

@@ -131,12 +131,14 @@ enum CommandCase: CallCase {
 
 enum EventCase: CallCase {
     case compared, trustChanged
+    case graph
     case revert
     case leaseDead, leaseEnded, resultsAccepted, faults
 
     init(_ value: OutboxEvent) {
         switch value {
         case .revert: self = .revert
+        case .graph: self = .graph
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
         case .resultsAccepted: self = .resultsAccepted
@@ -152,6 +154,7 @@ enum EventCase: CallCase {
         case .compared: [.compared(client: Sample.client, Sample.evidence)]
         case .trustChanged:
             [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
+        case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]
         case .leaseEnded:
             [OutboxEvent.Ending.done, .released].map {

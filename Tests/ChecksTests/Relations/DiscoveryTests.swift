@@ -11,7 +11,7 @@ struct DiscoveryTests {
     }
 
     @Test("two services that feed each other check every user of a cyclic graph once each")
-    func cycles() throws {
+    func N2_cycles() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.discoverFor) = (1000, [.followings, .followers, .dmcheck]) }
         let checked = try crawl.walk(from: ["user0"], ring)
         #expect(checked.sorted() == (Crawl.names(0..<120) + Crawl.names(0..<120)).sorted())
@@ -24,7 +24,7 @@ struct DiscoveryTests {
     @Test(
         "what is found within maxDepth does not depend on the order of reports", arguments: 1...4 as ClosedRange<UInt64>
     )
-    func shortestPaths(seed: UInt64) throws {
+    func N2_shortestPaths(seed: UInt64) throws {
         var depths = ["user0": 0]
         for depth in 1...4 { depths.merge(depths.keys.flatMap(ring).map { ($0, depth) }, uniquingKeysWith: min) }
         let crawl = try Crawl(seed: seed) { ($0.maxDepth, $0.bucketSize) = (4, 1) }
@@ -48,7 +48,7 @@ struct DiscoveryTests {
     }
 
     @Test("all shards share the daily budget, use it fully, and get a new one the next day")
-    func budget() throws {
+    func N2_budget() throws {
         let crawl = try Crawl(shards: 16) { ($0.maxDepth, $0.dailyBudget, $0.discoverFor) = (1, 10, [.dmcheck]) }
         let leases = [try crawl.lease("a"), try crawl.lease("b")]
         for (user, lease) in zip(["a", "b"], leases) { try crawl.report([Crawl.part(user, Crawl.names(0..<8))], lease) }

@@ -5,7 +5,7 @@ import Testing
 @Suite("F9: a deleted user leaves all lists")
 struct ErasureTests {
     @Test("relations from and to the user go, also from a report that is under way")
-    func bothEnds() throws {
+    func F9_bothEnds() throws {
         let crawl = try Crawl()
         for user in ["a", "b", "c"] { try crawl.list(user, ["goneforgood"]) }
         try crawl.list("goneforgood", Crawl.names(0..<900))
@@ -21,7 +21,7 @@ struct ErasureTests {
     }
 
     @Test("I5: discovery does not bring a name back, at whichever step it is deleted", arguments: 0..<4)
-    func duringDiscovery(_ deliveries: Int) throws {
+    func I5_duringDiscovery(_ deliveries: Int) throws {
         let crawl = try Crawl { $0.maxDepth = 1 }
         let gone = UserReference(screenName: name("goneforgood"), accountID: AccountID("123456789012"))
         let row = ReportedResult(screenName: name("a"), verdict: .listed, list: ListPart(related: [gone]))

@@ -36,7 +36,7 @@ struct ListTests {
     }
 
     @Test("F13: follow, unfollow and follow again stay visible from both ends")
-    func history() throws {
+    func F13_history() throws {
         let crawl = try Crawl()
         let times = [
             try crawl.list("a", ["b", "c"]), try crawl.list("a", ["c"]),
