@@ -2,7 +2,7 @@ import Coordinator
 import Cryptography
 import HTTPTypes
 
-/// Endpoints for health, readiness, the authority, metrics and the dashboard.
+/// Endpoints for health, readiness, the authority and metrics.
 extension Endpoints {
     var health: [Route] {
         [
@@ -59,11 +59,9 @@ extension Endpoints {
                 }
                 return .text(200, PrometheusRegistry.contentType, environment.metrics.exposition())
             },
-            Route(
-                .get, "/", "The dashboard", access: .operatorUnlessLoopback, replies: [.text("text/html", "A page")],
-                problems: [.unauthenticated, .forbidden], perform: dashboard),
         ]
     }
+
     /// Refreshes the gauges. If a shard is unavailable, they keep their last values and the scrape still succeeds.
     private func bringUpToDate(for caller: Caller) async {
         async let statistics = try? perform(.statistics(caller))

@@ -2,53 +2,92 @@ import Checks
 import Coordinator
 import HTTPTypes
 
-/// `GET /`: the dashboard. It is rendered on the node, uses no scripts or external resources, and reloads every few
-/// seconds.
+/// The dashboard's routes. Its pages are rendered on the node, only read, and use no scripts or external resources.
 extension Endpoints {
-    @Sendable
-    func dashboard(_ call: Call) async throws -> Answer {
-        let caller = call.caller == .nobody ? environment.ownCaller : call.caller
-        let content: String
-        if let caller {
-            async let work = work(caller)
-            content = try await DashboardPage(cluster: view(caller), work: work, now: environment.now()).html
-        } else {
-            let response = try await perform(.readiness)
-            guard case .readiness(let reasons) = response else { throw UnexpectedResponse(response: response) }
-            content = DashboardPage.withoutToken(reasons)
+    var dashboard: [Route] {
+        let search = QueryParameter("q", .text(.length(0...1000)), "a name, its beginning, or a profile's address")
+        return [
+            page("/", "The dashboard") { try await overview($0) },
+            page("/dashboard/users", "Search for users", query: [search, .service], cursors: ["users"]) {
+                try await UserPages(visit: $0).search()
+            },
+            page(
+                "/dashboard/users/{screenName}", "A user's verdicts, relations and events",
+                cursors: ["out", "in", "events"]
+            ) {
+                try await UserPages(visit: $0).user($0.call.screenName())
+            },
+            page("/dashboard/clients", "Clients, their reliability and suspicious groups", cursors: ["clients"]) {
+                try await ClientPages(visit: $0).all()
+            },
+            page(
+                "/dashboard/clients/{id}", "A client's reliability and work",
+                cursors: ["reverts", "results", "activity"]
+            ) {
+                try await ClientPages(visit: $0).client($0.call.client())
+            },
+        ]
+    }
+
+    /// - Parameter cursors: a query parameter for each paged section.
+    private func page(
+        _ path: RoutePath, _ summary: String, query: [QueryParameter] = [], cursors: [String] = [],
+        content: @escaping @Sendable (DashboardVisit) async throws -> DashboardPage
+    ) -> Route {
+        let cursors = cursors.map { QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section") }
+        return Route(
+            .get, path, summary, access: .operatorUnlessLoopback, query: query + cursors,
+            replies: [.text("text/html", "A page")], problems: [.unauthenticated, .forbidden, .notFound]
+        ) { call in
+            guard let caller = call.caller == .nobody ? environment.ownCaller : call.caller else {
+                return answer(200, try await pageWithoutToken())
+            }
+            // A client's token could otherwise read that client's own page on loopback.
+            if call.caller != .nobody { _ = try await perform(.authenticate(caller, as: .operator)) }
+            do {
+                return answer(200, try await content(DashboardVisit(endpoints: self, call: call, caller: caller)))
+            } catch Refusal.notFound(let detail) {
+                return answer(404, DashboardPage(title: "Not found", sections: [.note(detail)]))
+            }
         }
-        return .text(200, "text/html; charset=utf-8", Array(DashboardStyle.page(content).utf8))
-            .with("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
+    }
+
+    private func answer(_ status: Int, _ page: DashboardPage) -> Answer {
+        .text(status, "text/html; charset=utf-8", Array(page.html(at: environment.now()).markup.utf8))
+            .with(
+                "Content-Security-Policy",
+                "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'"
+            )
             .with("X-Content-Type-Options", "nosniff")
     }
 
-    /// The progress figures; `nil` if they are unavailable because a shard has no leader.
-    private func work(_ caller: Caller) async throws -> DashboardPage.Work? {
-        do {
-            async let countsOfX = counts(caller)
-            let report = try await statistics(caller)
-            var both = try await countsOfX
-            for part in report.statistics.totals.services where part.service == .dmcheckBluesky {
-                both.add(part.counts)
-            }
-            return DashboardPage.Work(statistics: report, counts: both, now: environment.now())
-        } catch let refusal as Refusal {
-            switch refusal {
-            case .unavailable, .timeout: return nil
-            default: throw refusal
-            }
-        }
+    private func pageWithoutToken() async throws -> DashboardPage {
+        let response = try await perform(.readiness)
+        guard case .readiness(let reasons) = response else { throw UnexpectedResponse(response: response) }
+        return DashboardPage(
+            title: "dmcheck", labels: [reasons.isEmpty ? .pill("ready", "good") : .pill("not ready", "bad")],
+            sections: (reasons + ["Send an operator's token to see more."]).map(HTML.note), reloads: true)
     }
 
-    private func counts(_ caller: Caller) async throws -> ShardCounts {
-        let response = try await perform(.counts(caller, .dmcheck))
-        guard case .counts(let counts) = response else { throw UnexpectedResponse(response: response) }
-        return counts
-    }
-
-    private func view(_ caller: Caller) async throws -> ClusterView {
-        let response = try await perform(.cluster(caller, digest: false))
+    private func overview(_ visit: DashboardVisit) async throws -> DashboardPage {
+        async let work = visit.ifAvailable { "\(try await self.work(visit.caller).sections)" }
+        let response = try await perform(.cluster(visit.caller, digest: false))
         guard case .cluster(let view) = response else { throw UnexpectedResponse(response: response) }
-        return view
+        let cluster = ClusterOverview(cluster: view)
+        return DashboardPage(
+            title: "dmcheck", labels: cluster.status, sections: [try await work] + cluster.sections, reloads: true)
+    }
+
+    private func work(_ caller: Caller) async throws -> WorkOverview {
+        async let countsOfX = perform(.counts(caller, .dmcheck))
+        let report = try await statistics(caller)
+        let response = try await countsOfX
+        guard case .counts(var sum) = response else { throw UnexpectedResponse(response: response) }
+        let services = report.statistics.totals.services
+        for var part in services where part.service != .dmcheck {
+            if part.service != .dmcheckBluesky { part.counts.unmarked = 0 }
+            sum.add(part.counts)
+        }
+        return WorkOverview(statistics: report, services: services, counts: sum, now: environment.now())
     }
 }

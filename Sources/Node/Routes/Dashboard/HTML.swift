@@ -1,24 +1,69 @@
-/// HTML fragments and number formatting.
-enum HTML {
-    static let none = "<p class=\"none\">none yet</p>"
+/// Markup. Interpolated values are escaped unless they are `HTML` themselves, so a page cannot forget to escape.
+struct HTML: ExpressibleByStringInterpolation, Sendable {
+    struct StringInterpolation: StringInterpolationProtocol {
+        fileprivate var markup = ""
+
+        init(literalCapacity: Int, interpolationCount: Int) {}
+
+        mutating func appendLiteral(_ literal: String) { markup += literal }
+        mutating func appendInterpolation(_ html: HTML) { markup += html.markup }
+        mutating func appendInterpolation(_ parts: [HTML]) { for part in parts { markup += part.markup } }
+        mutating func appendInterpolation(_ number: Int) { markup += HTML.number(number) }
+        mutating func appendInterpolation(_ text: String) { markup += HTML.escaped(text) }
+    }
+
+    let markup: String
+
+    init(stringLiteral: String) { markup = stringLiteral }
+    init(stringInterpolation: StringInterpolation) { markup = stringInterpolation.markup }
+
+    // MARK: Fragments
+
+    static func note(_ text: String) -> HTML { "<p class=\"none\">\(text)</p>" }
+
+    static func section(_ title: String, _ content: HTML) -> HTML { "<section><h2>\(title)</h2>\(content)</section>" }
+
+    /// A table with a row for each item. It scrolls sideways on a narrow screen.
+    static func table<Item>(_ heads: [String], _ items: [Item], row: (Item) -> [HTML]) -> HTML {
+        guard !items.isEmpty else { return note("none") }
+        let head: [HTML] = heads.map { "<th>\($0)</th>" }
+        let rows = items.map { item -> HTML in
+            let cells: [HTML] = row(item).map { "<td>\($0)</td>" }
+            return "<tr>\(cells)</tr>"
+        }
+        return "<div class=\"wide\"><table><thead><tr>\(head)</tr></thead><tbody>\(rows)</tbody></table></div>"
+    }
+
+    static func tiles(_ figures: [(label: String, value: String)]) -> HTML {
+        let tiles: [HTML] = figures.map { "<div><b>\($0.value)</b><span>\($0.label)</span></div>" }
+        return "<section class=\"tiles\">\(tiles)</section>"
+    }
+
+    /// Parts that may wrap over several lines of a table cell.
+    static func wrapping(_ parts: [HTML]) -> HTML {
+        let spans: [HTML] = parts.map { "<span>\($0)</span>" }
+        return "<div class=\"wrap\">\(spans)</div>"
+    }
 
     /// A coloured status label.
-    static func pill(_ text: String, _ colour: String) -> String {
-        "<span class=\"pill \(colour)\">\(escaped(text))</span>"
+    static func pill(_ text: String, _ colour: String) -> HTML {
+        "<span class=\"pill \(colour)\">\(text)</span>"
     }
 
     /// A table of counts with a bar for each share. Zero counts are omitted.
-    static func shares(_ parts: [(name: String, count: Int, colour: String)], of total: Int) -> String {
-        guard total > 0 else { return none }
-        let rows = parts.filter { $0.count > 0 }.map { part in
+    static func shares(_ parts: [(name: String, count: Int, colour: String)], of total: Int) -> HTML {
+        guard total > 0 else { return note("none yet") }
+        let rows = parts.filter { $0.count > 0 }.map { part -> HTML in
             """
-            <tr><td>\(escaped(part.name))</td><td class="number">\(number(part.count))</td>\
+            <tr><td>\(part.name)</td><td class="number">\(part.count)</td>\
             <td class="number">\(percent(part.count, of: total))</td>\
             <td class="line"><i class="\(part.colour)" style="width:\(percent(part.count, of: total))"></i></td></tr>
             """
         }
-        return "<table><tbody>\(rows.joined())</tbody></table>"
+        return "<table><tbody>\(rows)</tbody></table>"
     }
+
+    // MARK: Numbers
 
     /// A percentage, rounded down to one decimal.
     static func percent(_ part: Int, of whole: Int) -> String {
@@ -62,7 +107,7 @@ enum HTML {
         }
     }
 
-    static func escaped(_ text: String) -> String {
+    private static func escaped(_ text: String) -> String {
         text.shown().unicodeScalars.reduce(into: "") { html, scalar in
             switch scalar {
             case "&": html += "&amp;"

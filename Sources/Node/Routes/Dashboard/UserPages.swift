@@ -1,0 +1,120 @@
+import Checks
+import Coordinator
+
+/// The search for users, and the page of one user.
+struct UserPages {
+    let visit: DashboardVisit
+
+    func search() async throws -> DashboardPage {
+        // A form sends a space as a plus sign.
+        let text = (visit.call.query["q"] ?? "").split { $0 == "+" || $0 == " " }.joined(separator: " ")
+        let name = ImportedField.screenName(text)
+        let prefix = name?.folded ?? text.trimmingPrefix("@").lowercased()
+        guard prefix.isEmpty || ScreenName.isPrefix(prefix) else {
+            return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)
+        }
+        let service = visit.call.query.service
+        let services = try await visit.read(.services(visit.caller)) {
+            if case .services(let all) = $0 { all } else { nil }
+        }
+        let choices = services.map(\.name).map { other -> HTML in
+            other == service
+                ? "<b>\(other.text)</b>" : "<a href=\"?q=\(prefix)&amp;service=\(other.text)\">\(other.text)</a>"
+        }
+        let filter = UserFilter(service: service, prefix: prefix.isEmpty ? nil : prefix)
+        let found = try await visit.paged(
+            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)", cursor: "users",
+            query: "q=\(prefix)&service=\(service.text)&", table: Self.users
+        ) { page in
+            try await visit.read(.users(visit.caller, filter, page)) {
+                if case .users(let users) = $0 { users } else { nil }
+            }
+        }
+        // The exact name may be on a later page, or appear only in other users' lists.
+        let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.link($0))</p>" } ?? ""
+        return DashboardPage(
+            title: "Users", sections: [exact, "<p class=\"links\">State for: \(choices)</p>", found], search: text)
+    }
+
+    func user(_ name: ScreenName) async throws -> DashboardPage {
+        let record: UserRecord
+        do {
+            record = try await visit.read(.user(visit.caller, name, asOf: nil)) {
+                if case .user(let user) = $0 { user } else { nil }
+            }
+        } catch Refusal.notFound {
+            let note = HTML.note("This name is not a user here. It can only appear in the lists of other users.")
+            return DashboardPage(title: name.folded, sections: [note, try await relations(of: name, .in)])
+        }
+        async let reports = visit.ifAvailable { try await observations(of: record) }
+        async let outgoing = relations(of: name, .out)
+        async let incoming = relations(of: name, .in)
+        async let events = visit.events("Events", cursor: "events") { .userEvents(visit.caller, name, $0) }
+        return try await DashboardPage(
+            title: name.folded, labels: record.possiblyRenamed ? [.pill("possibly renamed", "busy")] : [],
+            sections: [
+                Self.summary(record), .section("Verdicts", Self.verdicts(record.verdicts)),
+                .section("Origin: what clients reported", reports), .section("Tasks", Self.tasks(record.tasks)),
+                outgoing,
+                incoming, events,
+            ])
+    }
+
+    private func observations(of record: UserRecord) async throws -> HTML {
+        var items: [ObservationItem] = []
+        for task in record.tasks {
+            items += try await visit.read(.origin(visit.caller, record.user.screenName, task.service, asOf: nil)) {
+                if case .origin(let origin) = $0 { origin.observations } else { nil }
+            }
+        }
+        return .observations(items.sorted { $0.at > $1.at }, "client") { .link($0.client) }
+    }
+
+    private func relations(of name: ScreenName, _ direction: RelationDirection) async throws -> HTML {
+        let (title, cursor, other) =
+            switch direction {
+            case .out: ("Relations: in this user's lists", "out", \Relation.to)
+            case .in: ("Relations: lists that contain this user", "in", \Relation.from)
+            }
+        return try await visit.paged(title, cursor: cursor) { (relations: [Relation]) in
+            .table(["user", "service", "from", "until", "client", "lease"], relations) {
+                [
+                    .link($0[keyPath: other]), "\($0.service.text)", .time($0.validFrom), .validTo($0.validTo),
+                    .link($0.client), .lease($0.lease),
+                ]
+            }
+        } load: { page in
+            try await visit.read(.relations(visit.caller, name, direction, RelationFilter(), page)) {
+                if case .relations(let relations) = $0 { relations } else { nil }
+            }
+        }
+    }
+
+    private static func summary(_ record: UserRecord) -> HTML {
+        let how = record.depth.map { "Discovered at depth \($0)" } ?? "Added"
+        let account = record.user.accountID.map { " Account id \($0.text)." } ?? ""
+        return "<p class=\"none\">\(how) on \(HTML.time(record.addedAt)).\(account)</p>"
+    }
+
+    private static func users(_ users: [UserListItem]) -> HTML {
+        .table(["user", "state", "account id"], users) {
+            [.link($0.user.screenName), "\($0.state.rawValue)", "\($0.user.accountID?.text ?? "–")"]
+        }
+    }
+
+    private static func verdicts(_ verdicts: [VerdictRecord]) -> HTML {
+        .table(["service", "verdict", "from", "until", "clients"], verdicts.sorted { $0.validFrom > $1.validFrom }) {
+            [
+                "\($0.service.text)", .verdict($0.verdict, conditional: $0.conditional), .time($0.validFrom),
+                .validTo($0.validTo), .wrapping($0.clients.map(HTML.link)),
+            ]
+        }
+    }
+
+    private static func tasks(_ tasks: [UserRecord.TaskRecord]) -> HTML {
+        .table(["service", "state", "priority", "attempt"], tasks) { task in
+            let state: HTML = task.failure.map { .pill("failed: \($0.name)", "bad") } ?? "\(task.state.rawValue)"
+            return ["\(task.service.text)", state, "\(task.lane.name)", "\(task.attempt)"]
+        }
+    }
+}
