@@ -64,6 +64,18 @@ jobs:
           path: .build/traces/
           include-hidden-files: true
           if-no-files-found: ignore
+  upgrade:
+    runs-on: ubuntu-latest
+    container: swift:6.3
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The previous version is built from its commit.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD" && Scripts/test-upgrade
+      - if: failure()
+        run: tail -n 50 .cluster-upgrade/n*/log
   browser:
     runs-on: ubuntu-latest
     # Debian has Chromium as a package; Ubuntu has only a snap.

@@ -1,4 +1,4 @@
-// The public pages in a real browser. Scripts/test-browser runs this. Each step builds on the ones before it.
+// The public pages and the dashboard in a real browser. Scripts/test-browser runs this. Each step builds on the ones before it.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { text } from "node:stream/consumers";
 import { BlueskyStandIn } from "./bluesky.mjs";
 import { Chromium, until } from "./chromium.mjs";
+import { checkDashboard } from "./dashboard.mjs";
 
 const [binary, chromium, screenshots] = process.argv.slice(2);
 const service = "dmcheck-bluesky";
@@ -44,9 +45,9 @@ function dmcheck(command, ...options) {
   return children.at(-1);
 }
 
-/** A call of the operator. Throws unless it succeeds. */
-async function call(method, path, json) {
-  const token = readFileSync(`${folder}/data/operator.token`, "utf8").trim();
+/** A call, by default of the operator. Throws unless it succeeds. */
+async function call(method, path, json, token) {
+  token ??= readFileSync(`${folder}/data/operator.token`, "utf8").trim();
   const headers = { authorization: `Bearer ${token}`, ...(json && { "content-type": "application/json" }) };
   const sent = request(base + path, { method, headers, ca: readFileSync(authority) }).end(JSON.stringify(json));
   const [response] = await once(sent, "response");
@@ -185,6 +186,9 @@ await addUsers(10, 1000);
 await holds("Ada", 1);
 await press(ada);
 await holds("Ada", 0);
+
+step("the dashboard leads from a group to a client, and from a search to relations");
+await checkDashboard(browser, base, call, checkLayout);
 
 step("a name is never parsed as HTML, and the policy blocks other addresses");
 const hostile = JSON.stringify({ ...figures, volunteers: [{ name: `<b>${"x".repeat(250)}`, results: 1 }] });
