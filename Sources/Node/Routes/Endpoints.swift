@@ -19,7 +19,8 @@ package struct Endpoints: Sendable {
     package func table() -> RouteTable {
         let calls =
             clients + clientAdministration + leases + results + users + userRecords + marks + services + settings
-            + reverts + origins + operators + cluster + nodes + exports + backups + health + publicPages + trust
+            + reverts + origins + operators + cluster + nodes + exports + backups + health + dashboard + publicPages
+            + trust
         return RouteTable(calls + [OpenAPIDocument.route(describing: calls)])
     }
 
