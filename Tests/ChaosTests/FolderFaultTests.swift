@@ -43,7 +43,7 @@ struct FolderFaultTests {
         let before = [try mode(folder), try mode(folder + "/letter")]
         let port = try NodeProcess.freePort()
         try await refuses(NodeProcess(folder: folder, port: port), saying: ["holds letter", "--data"])
-        try await refuses(NodeProcess(folder: folder + "/letter", port: port), saying: ["is no folder", "--data"])
+        try await refuses(NodeProcess(folder: folder + "/letter", port: port), saying: ["is not a folder", "--data"])
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == ["letter"])
         #expect([try mode(folder), try mode(folder + "/letter")] == before)
     }

@@ -22,12 +22,12 @@ extension BackupError: CustomStringConvertible {
         switch self {
         case .exists(let file): "\(file) exists: choose another name, or move it away"
         case .system(let file, let detail): "\(file): \(detail): check the disk, the path and its permissions"
-        case .foreign(let file): "\(file) is no backup of dmcheck: name a file that dmcheck backup has written"
+        case .foreign(let file): "\(file) is not a dmcheck backup: name a file that dmcheck backup has written"
         case .tooNew(let file, let format):
             "\(file) has format \(format), which this program does not know: use the version that wrote it, or a later one"
         case .damaged(let file, let detail): "\(file) is damaged (\(detail)): nothing was changed; use another backup"
         case .occupied(let folder): "\(folder) is not empty: restore into an empty folder, or one that does not exist"
-        case .cutShort(let shard): "shard \(shard) did not arrive whole: try again"
+        case .cutShort(let shard): "shard \(shard) arrived incomplete: try again"
         }
     }
 }

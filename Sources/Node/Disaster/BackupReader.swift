@@ -44,7 +44,7 @@ package final class BackupReader {
         guard version.format == BackupManifest.currentFormat else { throw .tooNew(file: path, format: version.format) }
         guard let manifest = try? JSONDecoder().decode(BackupManifest.self, from: Data(text)),
             (1...1024).contains(manifest.shards)
-        else { throw .damaged(file: path, detail: "its manifest lacks something") }
+        else { throw .damaged(file: path, detail: "its manifest is incomplete") }
         self.manifest = manifest
     }
 
@@ -58,7 +58,7 @@ package final class BackupReader {
         for shard in 1...manifest.shards {
             let part = try Self.header(of: stream, &hash, &bytes)
             guard part.name == BackupPart.shard(shard) else {
-                throw damaged("shard \(shard) is not where it should be")
+                throw damaged("shard \(shard) is missing or out of order")
             }
             var left = part.bytes
             var own = SHA256()
@@ -76,7 +76,7 @@ package final class BackupReader {
         let total = hash.finalize().hex
         let end = try Self.header(of: stream, &hash, &bytes)
         guard end.name == BackupPart.end, end.sha256 == total else { throw damaged("its end differs") }
-        guard try stream.read(1).isEmpty else { throw damaged("something follows its end") }
+        guard try stream.read(1).isEmpty else { throw damaged("it has extra data after its end") }
         return bytes
     }
 
@@ -103,11 +103,11 @@ package final class BackupReader {
         let head = try stream.read(4)
         guard head.count == 4 else { throw cut }
         let count = head.reduce(0) { $0 << 8 | Int($1) }
-        guard count <= headerBytes else { throw .damaged(file: stream.path, detail: "a part's header is none") }
+        guard count <= headerBytes else { throw .damaged(file: stream.path, detail: "a part has an invalid header") }
         let text = try stream.read(count)
         guard text.count == count else { throw cut }
         guard let part = try? JSONDecoder().decode(BackupPart.self, from: Data(text)), part.bytes >= 0 else {
-            throw .damaged(file: stream.path, detail: "a part's header is none")
+            throw .damaged(file: stream.path, detail: "a part has an invalid header")
         }
         hash.update(head + text)
         bytes += 4 + count

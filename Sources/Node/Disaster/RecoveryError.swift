@@ -18,16 +18,16 @@ extension RecoveryError: CustomStringConvertible {
     /// What is wrong, and what to do.
     package var description: String {
         switch self {
-        case .noNode(let folder): "\(folder) is no node's data folder: name one with --data"
+        case .noNode(let folder): "\(folder) is not a node's data folder: name one with --data"
         case .noRegistry(let folder):
             "the node in \(folder) had not finished joining: recover on another one, or restore a backup"
-        case .unknownNode(let name): "no other member is called \(name): dmcheck node list says who is one"
+        case .unknownNode(let name): "no other member is called \(name): dmcheck node list shows the members"
         case .severalSurvivors(let group, let nodes):
             "\(group) is also on \(nodes.joined(separator: ", ")) and has no majority: recover on the one that is furthest "
-                + "ahead, name all others with --gone, and let those start anew with empty folders"
+                + "ahead, name all others with --gone, and start those again with empty folders"
         case .nothingLeft(let shards):
             "no replica is left of shard \(shards.joined(separator: ", ")): recover on a node that has one, or restore a backup"
-        case .damaged(let file): "\(file) holds what cannot be read: use the version that wrote it, or restore a backup"
+        case .damaged(let file): "\(file) contains unreadable data: use the version that wrote it, or restore a backup"
         }
     }
 }

@@ -73,8 +73,8 @@ struct DataFolder: Sendable {
         guard let (_, mode) = Self.kind(of: path), mode & 0o077 != 0 else { return nil }
         let others = mode & 0o007 == 0 ? "its group" : "everybody on this machine"
         return
-            "the data folder is open to \(others): who is in there can replace the node's files; "
-            + "give the folder to the user that runs dmcheck, with mode 0700, where that is possible"
+            "the data folder is open to \(others): they can replace the node's files; "
+            + "if possible, make the user that runs dmcheck its owner, with mode 0700"
     }
 
     private static func kind(of path: String) -> (type: FileAttributeType, mode: Int)? {
@@ -94,13 +94,13 @@ struct DataFolder: Sendable {
     private func refuseForeign() throws(StartError) {
         guard let isFolder = try PrivateFile.isFolder(path) else { return }
         guard isFolder else {
-            throw StartError("\(path) is no folder", remedy: "give --data the node's folder, or one that is empty")
+            throw StartError("\(path) is not a folder", remedy: "give --data the node's folder, or one that is empty")
         }
         let found = PrivateFile.names(in: path)
         if found.contains("node.json") || found.contains("node.db") { return }
         guard let foreign = found.first(where: { !Self.names.contains($0) && !$0.hasPrefix("node.") }) else { return }
         throw StartError(
-            "\(path) is no node's folder, and not empty: it holds \(foreign)",
+            "\(path) is not a node's folder and not empty: it contains \(foreign)",
             remedy: "give --data the node's folder, or one that is empty")
     }
 

@@ -44,7 +44,7 @@ enum Founding {
             throw StartError(
                 "\(folder.path) has lost its node.db",
                 remedy:
-                    "a node that forgot its votes must not come back: remove it from the cluster and start anew in an empty folder"
+                    "a node without its stored votes must not rejoin: remove it from the cluster and start with an empty folder"
             )
         }
         if known == nil, !logExists, !PrivateFile.names(in: folder.shards).isEmpty {
@@ -57,7 +57,7 @@ enum Founding {
             if known != nil {
                 throw StartError(
                     "node.db of \(folder.path) has no identity but node.json has",
-                    remedy: "restore node.db from a backup of this folder, or start anew in an empty one")
+                    remedy: "restore node.db from a backup of this folder, or start with an empty one")
             }
             if configuration.join.isEmpty {
                 try found(configuration, folder, log)
@@ -158,7 +158,7 @@ enum Founding {
         guard let last = [kept, known.map { $0.starts ?? 0 }].compactMap(\.self).max() else {
             throw StartError(
                 "\(folder.path) has lost its node.json, and with it the number of this node's starts",
-                remedy: "restore it from a backup of this folder, or remove the node and join anew with an empty one")
+                remedy: "restore it from a backup of this folder, or remove the node and join again with an empty one")
         }
         try log.set(String(last + 1), for: Fact.starts.rawValue)
         return last + 1

@@ -17,7 +17,7 @@ package enum JoiningFolder {
             let token = JoinToken(text.trimmingCharacters(in: .whitespacesAndNewlines))
         else {
             throw StartError(
-                "--join needs a join token, and there is none that can be read",
+                "--join needs a join token, but it is missing or invalid",
                 remedy: "make one with dmcheck join-token create and give it with --join-token-file")
         }
         var random = SystemRandomNumberGenerator()
@@ -28,7 +28,7 @@ package enum JoiningFolder {
             certificate: NodeCertificate.proof(of: key, now: Date()), logger: logger)
         guard let welcome = try answer.welcome() else {
             throw StartError(
-                "the cluster does not take this node in: \(answer.refusal ?? "no reason given")",
+                "the cluster refused this node: \(answer.refusal ?? "no reason given")",
                 remedy: "make a new token with dmcheck join-token create, or choose another --name")
         }
         let registry = welcome.registry

@@ -33,7 +33,7 @@ package enum OwnedNode {
             guard errno == ENOENT || errno == ENOTDIR else { throw StartError.othersFolder(folder.path) }
             throw StartError(
                 FileOwner(of: folder.path) == nil
-                    ? "there is no data folder \(folder.path)" : "\(folder.path) is no node's data folder",
+                    ? "there is no data folder \(folder.path)" : "\(folder.path) is not a node's data folder",
                 remedy: "give --data the folder of a member on this machine, or --url and --token-file")
         }
         PrivateFile.makePrivateByDefault()
@@ -144,7 +144,7 @@ struct QueuedOperatorChanges: Sendable {
         guard let bytes = try PrivateFile.read(path) else { return [] }
         let changes = (try? JSONDecoder().decode([Entry].self, from: Data(bytes)))?.map(Self.change)
         guard let changes, !changes.contains(nil) else {
-            throw StartError("\(path) is damaged", remedy: "delete it, and ask again for what was to be changed")
+            throw StartError("\(path) is damaged", remedy: "delete it, and repeat the operator commands")
         }
         return changes.compactMap(\.self)
     }

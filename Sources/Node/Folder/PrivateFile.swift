@@ -57,7 +57,7 @@ enum PrivateFile {
             bytes += chunk.prefix(count)
             guard bytes.count <= maximumSize else {
                 throw StartError(
-                    "\(path) is larger than a node writes", remedy: "restore it from a backup of this folder")
+                    "\(path) is larger than expected", remedy: "restore it from a backup of this folder")
             }
         }
     }
@@ -138,11 +138,11 @@ extension StartError {
         case EACCES, EPERM:
             StartError(
                 "no permission to write \(path)",
-                remedy: "give the user that runs dmcheck the folder (chown, chmod u+rwx)")
+                remedy: "give the user that runs dmcheck access to the folder (chown, chmod u+rwx)")
         default:
             StartError(
                 "cannot write \(path) (\(String(cString: strerror(code))))",
-                remedy: "mend the disk or choose another --data")
+                remedy: "repair the disk or choose another --data")
         }
     }
 
@@ -152,10 +152,11 @@ extension StartError {
         case EACCES, EPERM:
             StartError(
                 "no permission to read \(path)",
-                remedy: "give the user that runs dmcheck the folder (chown, chmod u+rwx)")
+                remedy: "give the user that runs dmcheck access to the folder (chown, chmod u+rwx)")
         default:
             StartError(
-                "cannot read \(path) (\(String(cString: strerror(code))))", remedy: "mend the disk or restore a backup")
+                "cannot read \(path) (\(String(cString: strerror(code))))",
+                remedy: "repair the disk or restore a backup")
         }
     }
 }

@@ -53,7 +53,7 @@ enum Restoring {
                     "\(file) is missing or empty, and its log goes back to \(stored.baseIndex) only", remedy: remedy)
             }
             throw StartError(
-                "\(file) is of another moment than its log (applied \(applied), the log reaches from \(stored.baseIndex) to \(last))",
+                "\(file) does not match its log (applied \(applied), the log reaches from \(stored.baseIndex) to \(last))",
                 remedy: remedy)
         }
         let damaged = StartError(

@@ -61,7 +61,7 @@ struct ImportText: Sendable {
         let first = zeros.count { ($0 - start.startIndex).isMultiple(of: 2) }
         let second = zeros.count - first
         // In UTF-16 nearly all zero bytes are in the same half of a code unit. Some non-Latin characters differ.
-        guard max(first, second) > 4 * min(first, second) else { throw .notText("it is no text; save it as CSV") }
+        guard max(first, second) > 4 * min(first, second) else { throw .notText("it is not text; save it as CSV") }
         encoding = .utf16(UTF16Pieces(isBigEndian: first > second))
         return try decode(start)
     }

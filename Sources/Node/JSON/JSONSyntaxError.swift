@@ -2,14 +2,14 @@
 package struct JSONSyntaxError: Error, Equatable, Sendable {
     package enum Reason: String, Sendable {
         case unexpectedEnd = "the text ends too early"
-        case unexpectedByte = "a byte that does not belong there"
-        case trailingBytes = "something follows the value"
+        case unexpectedByte = "an unexpected byte"
+        case trailingBytes = "extra data after the value"
         case duplicateKey = "a key appears twice"
         case tooDeep = "nested too deeply"
-        case tooLong = "longer than can be read"
+        case tooLong = "too long"
         case invalidUTF8 = "not valid UTF-8"
         case controlCharacter = "a control character in a string"
-        case invalidEscape = "an escape that does not exist"
+        case invalidEscape = "an invalid escape"
         case unpairedSurrogate = "half of a surrogate pair"
         case invalidNumber = "not a number"
     }

@@ -6,7 +6,7 @@ package struct JoinRefusal: Error, Equatable, CustomStringConvertible {
     package static let malformed = JoinRefusal("the request is malformed")
 
     /// The connection has no client certificate, or its key cannot be parsed.
-    package static let keyless = JoinRefusal("the connection does not prove that the newcomer holds a key")
+    package static let keyless = JoinRefusal("the connection does not prove that the joining node has a private key")
 
     package let description: String
     /// Whether the same request may be granted a little later.

@@ -107,7 +107,7 @@ package final class PeerNetwork: Service {
     ///
     /// - Throws: ``FileTransferError``. The receiver then keeps nothing, unless only the acknowledgement was lost.
     package func sendFile(header: [UInt8], path: String, to name: NodeName) async throws(FileTransferError) {
-        guard let sender = sender(to: name) else { throw .unreachable("it is no peer") }
+        guard let sender = sender(to: name) else { throw .unreachable("it is not a known peer") }
         try await sender.send(header: header, path: path)
     }
 

@@ -10,12 +10,13 @@ struct AdvertisedLimit: Sendable {
     static func all(_ settings: ClusterSettings) -> [AdvertisedLimit] {
         let service = ServiceSettings()
         return [
-            .init(name: "users", value: 1_000_000, unit: "users", source: "measured; the disk is the bound"),
+            .init(name: "users", value: 1_000_000, unit: "users", source: "measured; limited by disk space"),
             .init(
                 name: "clients", value: HTTPLimits().connections, unit: "clients a node at once",
-                source: "a connection each; one that is away costs a row"),
+                source: "one connection each; an offline client needs only a row"),
             .init(
-                name: "nodes", value: 400, unit: "members", source: "twice the most that placement was measured with"),
+                name: "nodes", value: 400, unit: "members",
+                source: "twice the largest size at which placement was measured"),
             .init(name: "replicas", value: 7, unit: "replicas of a shard", source: "a write waits for a majority"),
             .init(
                 name: "bucketSize", value: service.bucketSize, unit: "users",
@@ -25,7 +26,7 @@ struct AdvertisedLimit: Sendable {
                 source: "service default: two and a half hours of windows"),
             .init(
                 name: "shards", value: 1024, unit: "shards",
-                source: "chosen at founding; more groups would be a node's idle work"),
+                source: "chosen at founding; more groups would add load to an idle node"),
             .init(name: "screenName", value: ScreenName.maximumLength, unit: "characters", source: "platform"),
             .init(name: "handle", value: ScreenName.maximumHandleLength, unit: "characters", source: "a domain name"),
             .init(name: "did", value: AccountID.maximumDIDLength, unit: "characters", source: "four times a did:plc"),
@@ -54,7 +55,7 @@ struct AdvertisedLimit: Sendable {
             ),
             .init(
                 name: "connectionsPerSource", value: HTTPLimits().connectionsPerSource, unit: "connections",
-                source: "a quarter of them; beyond it the one that has idled longest is closed"),
+                source: "a quarter of them; beyond it the longest idle connection is closed"),
             .init(
                 name: "connectionsPerClient", value: HTTPLimits().connectionsPerClient, unit: "connections",
                 source: "processes that share an identity, a few each"),

@@ -9,7 +9,7 @@ extension Endpoints {
     var backups: [Route] {
         [
             Route(
-                .get, "/v1/backup", "What a backup says of itself, with the registry", access: .token(.operator),
+                .get, "/v1/backup", "A backup's manifest, including the registry", access: .token(.operator),
                 replies: [.json(200, "The manifest", .backup)], problems: [.forbidden],
                 perform: backupManifest),
             Route(
@@ -18,7 +18,7 @@ extension Endpoints {
                 problems: [.forbidden, .notFound], perform: takeSnapshot),
             Route(
                 .get, "/v1/backup/shards/{id}/{snapshot}",
-                "A piece of a snapshot, the last one once: then, or when the shard has another leader, it is gone",
+                "A piece of a snapshot; the snapshot is deleted after its last piece or a change of leader",
                 access: .token(.operator),
                 query: [QueryParameter("offset", .integer(0...Int.max), "where the piece begins, 0 if not given")],
                 replies: [.text(Self.snapshotType, "Some bytes of the shard's file")],

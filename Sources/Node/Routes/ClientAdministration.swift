@@ -45,7 +45,7 @@ extension Endpoints {
                 try await administer(.reinstate(call.caller, call.client()), call)
             },
             Route(
-                .post, "/v1/clients/{id}/reset", "End its leases and let the id register anew",
+                .post, "/v1/clients/{id}/reset", "End its leases and let the id register again",
                 access: .token(.operator), replies: [.json(200, "The client", .client)],
                 problems: [.forbidden, .notFound]
             ) { call in

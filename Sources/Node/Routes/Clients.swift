@@ -15,7 +15,8 @@ extension Endpoints {
                 problems: [.invalidFields, .identityTaken, .inviteRequired, .rateLimited, .unavailable, .timeout],
                 perform: register),
             Route(
-                .get, "/v1/clients/{id}", "The own record and statistics; operators: anyone's", access: .token(.either),
+                .get, "/v1/clients/{id}", "A client's record and statistics; a client may read only its own",
+                access: .token(.either),
                 replies: [.json(200, "The client", .client)], problems: [.forbidden, .notFound]
             ) { call in
                 guard case .client(let record) = try await perform(.client(call.caller, call.client())) else {
@@ -30,7 +31,7 @@ extension Endpoints {
                 replies: [.json(200, "A page of services", .page(of: .offeredService))],
                 problems: [.forbidden, .notFound], perform: offeredServices),
             Route(
-                .delete, "/v1/clients/{id}", "Unregister; leases go back", access: .token(.either),
+                .delete, "/v1/clients/{id}", "Unregister a client and release its leases", access: .token(.either),
                 replies: [.empty("Unregistered")], problems: [.forbidden, .notFound]
             ) { call in
                 _ = try await perform(.unregister(call.caller, call.client()))
@@ -65,7 +66,7 @@ extension Endpoints {
         }
         let fields = try call.fields()
         guard let secret = SecretHash(ofSecret: try fields.string("secret").utf8) else {
-            throw Problem.invalidFields("secret is not of the form.", field: "secret")
+            throw Problem.invalidFields("secret has an invalid format.", field: "secret")
         }
         let registration = Registration(
             screenName: try fields.string("screenName"), secret: secret,

@@ -24,7 +24,7 @@ extension Endpoints {
                 return .json { statistics.write(to: &$0) }
             },
             Route(
-                .get, "/v1/limits", "Advertised limits, each with where it comes from", access: .token(.operator),
+                .get, "/v1/limits", "Limits and their reasons", access: .token(.operator),
                 query: [.limit, .cursor], replies: [.json(200, "A page of limits", .page(of: .limit))],
                 problems: [.forbidden]
             ) { call in

@@ -7,12 +7,14 @@ extension Endpoints {
     var health: [Route] {
         [
             Route(
-                .get, "/healthz", "The process runs", access: .anyone, replies: [.json(200, "It does", .health)]
+                .get, "/healthz", "The process runs", access: .anyone,
+                replies: [.json(200, "The process is running", .health)]
             ) { _ in
                 .json { $0.field("status", "ok") }
             },
             Route(
-                .get, "/readyz", "The node can serve", access: .anyone, replies: [.json(200, "It can", .readiness)],
+                .get, "/readyz", "The node can serve", access: .anyone,
+                replies: [.json(200, "The node is ready", .readiness)],
                 problems: [.unavailable]
             ) { _ in
                 let response = try await perform(.readiness)
@@ -29,7 +31,7 @@ extension Endpoints {
                 }
             },
             Route(
-                .get, "/authority", "Who certifies the nodes now, and where the members are, with their keys",
+                .get, "/authority", "The current certificate authority, and the members' addresses and keys",
                 access: .anyone, replies: [.json(200, "The authority", .authority)], problems: [.unavailable]
             ) { _ in
                 guard let registry = environment.registry(),

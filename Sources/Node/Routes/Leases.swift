@@ -9,11 +9,11 @@ extension Endpoints {
             Route(
                 .post, "/v1/leases", "Ask for buckets of users to check", access: .token(.client),
                 body: .json(Self.leaseOrder, limit: HTTPLimits.smallBody), headers: ["Idempotency-Key"],
-                replies: [.json(200, "What was granted, perhaps nothing", .grant)],
+                replies: [.json(200, "The granted leases; the list may be empty", .grant)],
                 problems: [.invalidFields, .forbidden, .quarantined, .notFound, .conflict, .idempotencyMismatch],
                 perform: lease),
             Route(
-                .get, "/v1/leases", "The own live leases, each with the users that remain", access: .token(.client),
+                .get, "/v1/leases", "The caller's live leases with their remaining users", access: .token(.client),
                 query: [.limit, .cursor], replies: [.json(200, "A page of leases", .page(of: .lease))],
                 problems: [.forbidden]
             ) { call in
@@ -52,7 +52,7 @@ extension Endpoints {
 
     private static let leaseOrder = JSONSchema.object([
         .optional("service", .string(.serviceName), "dmcheck if not given"),
-        .optional("count", .integer(1...Int(Int32.max)), "1 if not given; what is beyond the cap is not granted"),
+        .optional("count", .integer(1...Int(Int32.max)), "1 if not given; limited by the cap"),
         .optional(
             "waitSeconds", .integer(0...Limits.longestWaitSeconds),
             "how long to wait for the first bucket, 0 if not given"),

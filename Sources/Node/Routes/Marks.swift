@@ -15,7 +15,7 @@ extension Endpoints {
             Route(
                 .post, "/v1/rechecks", "Check users again", access: .token(.operator),
                 body: .json(Self.recheckOrder, limit: HTTPLimits.usersBody),
-                replies: [.json(200, "How many wait again", .recheck)],
+                replies: [.json(200, "How many were queued again", .recheck)],
                 problems: [.invalidFields, .forbidden, .notFound, .conflict],
                 perform: recheck),
             Route(
@@ -42,7 +42,7 @@ extension Endpoints {
         .optional("service", .string(.serviceName), "dmcheck if not given"),
         .optional("priority", .string(.lane), "normal if not given"),
         .optional("users", names, "these, or"),
-        .optional("olderThanSeconds", .integer(0...Int(Int32.max)), "those whose verdict is older"),
+        .optional("olderThanSeconds", .integer(0...Int(Int32.max)), "recheck users whose verdict is older than this"),
     ])
 
     @Sendable

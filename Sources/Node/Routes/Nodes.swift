@@ -9,7 +9,7 @@ extension Endpoints {
     var nodes: [Route] {
         [
             Route(
-                .post, "/v1/nodes/{name}/drain", "Move everything away from a node", access: .token(.operator),
+                .post, "/v1/nodes/{name}/drain", "Move all replicas off a node", access: .token(.operator),
                 replies: [Self.begun(.nodeOrder)], problems: [.forbidden, .notFound, .conflict]
             ) { call in
                 let name = try call.nodeName()
@@ -17,12 +17,12 @@ extension Endpoints {
                 return .json(202) { $0.field("name", name) }
             },
             Route(
-                .delete, "/v1/nodes/{name}", "Move everything away from a node, and then take it out of the cluster",
+                .delete, "/v1/nodes/{name}", "Drain a node and remove it from the cluster",
                 access: .token(.operator),
                 query: [
                     QueryParameter(
                         "compromised", .flag,
-                        "others may have its disk: clients are to stop believing the present authority at once")
+                        "the node's keys may be stolen: clients stop trusting the current authority at once")
                 ], replies: [Self.begun(.nodeOrder)], problems: [.forbidden, .notFound, .conflict]
             ) { call in
                 let name = try call.nodeName()
@@ -31,7 +31,8 @@ extension Endpoints {
                 return .json(202) { $0.field("name", name) }
             },
             Route(
-                .post, "/v1/shards/{id}/move", "Have a node lead a shard, with a replica there first if it must",
+                .post, "/v1/shards/{id}/move",
+                "Make a node the leader of a shard; it first gets a replica if it has none",
                 access: .token(.operator),
                 body: .json(
                     .object([.required("to", .string(.length(1...Self.longestNodeName)), "a node's name")]),
@@ -47,7 +48,7 @@ extension Endpoints {
                 }
             },
             Route(
-                .post, "/v1/join-tokens", "Make a token with which new nodes join", access: .token(.operator),
+                .post, "/v1/join-tokens", "Create a join token for new nodes", access: .token(.operator),
                 body: .json(
                     .object([
                         .required("uses", .integer(1...1000), "nodes that may use it"),
@@ -61,7 +62,7 @@ extension Endpoints {
     fileprivate static let longestNodeName = Registry.Member.longestName
 
     private static func begun(_ order: AnswerShape) -> Route.Reply {
-        .json(202, "Accepted; /v1/cluster says how far it is", order)
+        .json(202, "Accepted; /v1/cluster shows the progress", order)
     }
 
     private func begin(_ request: Request) async throws {

@@ -17,14 +17,14 @@ extension Endpoints {
             },
             Route(
                 .post, "/v1/operators",
-                "Make an operator; repeated within ten minutes and before its first call: a new token",
+                "Create an operator; a repeat within ten minutes replaces a token that is still unused",
                 access: .token(.operator),
                 body: .json(.object([.required("name", .string(.operatorName))]), limit: HTTPLimits.smallBody),
                 replies: [.json(201, "The token, which is not shown again", .operatorToken)],
                 problems: [.invalidFields, .forbidden, .conflict], perform: createOperator),
             Route(
-                .delete, "/v1/operators/{name}", "Revoke an operator, the caller too; the last one stays",
-                access: .token(.operator), replies: [.empty("Committed: its token is worth nothing any more")],
+                .delete, "/v1/operators/{name}", "Revoke any operator except the last one",
+                access: .token(.operator), replies: [.empty("Revoked; the token is no longer valid")],
                 problems: [.forbidden, .notFound, .conflict]
             ) { call in
                 let name = try call.parameter(0, JSONStringRule.operatorName.meaning) {

@@ -10,7 +10,7 @@ extension Endpoints {
                 .post, "/v1/leases/{lease}/results", "Report results; rows are judged one by one",
                 access: .token(.client),
                 body: .json(Self.report, limit: HTTPLimits.resultsBody, wrongType: .invalidFields),
-                replies: [.json(200, "What became of each row", .receipt)],
+                replies: [.json(200, "The outcome of each row", .receipt)],
                 problems: [.invalidFields, .leaseNotYours, .leaseGone],
                 whenMalformed: { .malformedReport($0) }, perform: report)
         ]
@@ -57,7 +57,7 @@ extension Endpoints {
 
     private func submit(_ report: inout ReportRows, release: Bool, _ call: Call) async throws -> ReportReceipt {
         if report.isMalformed {
-            let first = report.firstFault.map { " The first fault is \($0)." } ?? ""
+            let first = report.firstFault.map { " The first error is \($0)." } ?? ""
             throw MalformedCall(.invalidFields("None of the rows is well-formed." + first, field: "results"))
         }
         do {

@@ -28,9 +28,9 @@ extension Endpoints {
                 body: .json(Self.change, limit: HTTPLimits.smallBody),
                 replies: [.json(201, "Created", .service), .json(200, "Changed", .service)],
                 problems: [.invalidFields, .forbidden, .notFound, .conflict], perform: put),
-            stateRoute("pause", "Form and grant no buckets for now", .paused),
+            stateRoute("pause", "Pause a service: it grants no leases", .paused),
             stateRoute("resume", "Go on", .active),
-            stateRoute("revoke", "End a service; its past is kept", .revoked),
+            stateRoute("revoke", "Revoke a service; its history is kept", .revoked),
         ]
     }
 

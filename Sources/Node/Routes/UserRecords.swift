@@ -7,7 +7,7 @@ extension Endpoints {
     var userRecords: [Route] {
         [
             Route(
-                .get, "/v1/users/{screenName}", "What is known of a user, now or at a time", access: .token(.operator),
+                .get, "/v1/users/{screenName}", "A user's record, now or at a given time", access: .token(.operator),
                 query: [QueryParameter("asOf", .time, "verdicts and relations valid then")],
                 replies: [.json(200, "The user", .user)],
                 problems: [.forbidden, .notFound]
@@ -45,7 +45,7 @@ extension Endpoints {
                 return .listing(page.items, next: page.next) { $1.write($0, of: name) }
             },
             Route(
-                .delete, "/v1/users/{screenName}", "Delete a user and what is known of it", access: .token(.operator),
+                .delete, "/v1/users/{screenName}", "Delete a user and all its data", access: .token(.operator),
                 query: [
                     QueryParameter("block", .flag, "true: imports refuse the name from now on, even if it is unknown")
                 ],

@@ -11,7 +11,7 @@ extension Endpoints {
             Route(
                 .post, "/v1/users", "Add users, and mark them if asked", access: .token(.operator),
                 query: [
-                    .service, QueryParameter("priority", .text(.lane), "of a stream; marks its rows"),
+                    .service, QueryParameter("priority", .text(.lane), "for a stream: mark its users with this"),
                     QueryParameter("replaceAccountIDs", .flag, "account ids that differ replace the stored ones"),
                 ],
                 body: .jsonOrRows(Self.addition, limit: HTTPLimits.usersBody),
@@ -22,7 +22,8 @@ extension Endpoints {
                 query: [
                     .service, QueryParameter("state", .text(.oneOf(TaskState.allCases.map(\.rawValue)))),
                     QueryParameter("priority", .text(.lane)), QueryParameter("prefix", .text(.namePrefix)),
-                    QueryParameter("possiblyRenamed", .flag, "true: those under whose name another account was found"),
+                    QueryParameter(
+                        "possiblyRenamed", .flag, "true: only users for whom a client reported another account id"),
                     .limit, .cursor,
                 ],
                 replies: [.json(200, "A page of users", .page(of: .listedUser))], problems: [.forbidden, .notFound]
@@ -57,7 +58,7 @@ extension Endpoints {
         guard call.query["service"] == nil, call.query["priority"] == nil else {
             throw MalformedCall(
                 .invalidRequest(
-                    "service and priority belong to a stream; a JSON body has mark.",
+                    "The parameters service and priority are for streams. In a JSON body, use mark.",
                     field: call.query["service"] == nil ? "priority" : "service"))
         }
         let fields = try call.fields()

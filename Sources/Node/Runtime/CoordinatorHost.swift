@@ -165,7 +165,7 @@ package actor CoordinatorHost: RequestPerforming {
         let whose = if case .shard(let shard) = group { "shard \(shard)" } else { "the registry" }
         return .corrupt(
             file: folder.log,
-            detail: "it lacks entries of \(whose), up to number \(index), which it had confirmed to have")
+            detail: "it lacks entries of \(whose), up to number \(index), which it had acknowledged")
     }
 
     private func send(_ transfer: TransferID, to node: NodeID, _ header: SnapshotHeader) {

@@ -22,7 +22,7 @@ struct NodeNetwork {
     private static func refuseIfTooOld(for registry: Registry) throws {
         guard registry.stateVersion > StateVersion.newest else { return }
         throw StartError(
-            "the cluster's commands are of version \(registry.stateVersion), and this program knows those up to "
+            "the cluster's commands are of version \(registry.stateVersion), and this program supports versions up to "
                 + "\(StateVersion.newest)",
             remedy: "start the program that the cluster's other nodes run")
     }

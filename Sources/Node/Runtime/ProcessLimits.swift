@@ -56,7 +56,7 @@ package struct ProcessLimits: Sendable {
             HTTPLimits().connections + HTTPLimits.closingConnections + PeerLimits.unidentifiedConnections
             + Self.ownFiles + shards * Self.filesPerShard
         logger.warning(
-            "the limit of open files leaves fewer places for connections: raise it (ulimit -n, LimitNOFILE)",
+            "the limit of open files reduces the connection limit: raise it (ulimit -n, LimitNOFILE)",
             metadata: ["openFiles": "\(openFiles)", "connections": "\(http)", "wanted": "\(wanted)"])
     }
 
@@ -133,7 +133,7 @@ final class AcceptingPause: ChannelDuplexHandler {
         isPaused = true
         if pauses % Self.pausesPerMinute == 0 {
             logger.warning(
-                "no new connections for a moment: the system has no file left for them",
+                "out of file descriptors: not accepting connections for a moment",
                 metadata: ["port": "\(option)", "error": "\(error)"])
         }
         pauses += 1

@@ -73,7 +73,7 @@ struct ImportDecoderTests {
             ("two columns", Self.utf8("screenName,screenname\na,b")), ("spreadsheet", [0x50, 0x4B, 3, 4, 20, 0]),
             ("gzip", [0x1F, 0x8B, 8, 0]), ("UTF-32", [0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0]),
             ("JSON", Self.utf8("{\"screenName\":\"a\"}")), ("HTML", Self.utf8("<table><tr><td>a</td></tr></table>")),
-            ("no text", [0x61, 0, 0, 0x61, 0, 0, 1, 2, 0, 0, 3, 0]),
+            ("not text", [0x61, 0, 0, 0x61, 0, 0, 1, 2, 0, 0, 3, 0]),
         ]
         for (reason, file) in files {
             let error = #expect(throws: ImportError.self) { try Self.decode(.csv, file) }

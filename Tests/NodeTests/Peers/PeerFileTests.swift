@@ -89,7 +89,7 @@ struct PeerFileTests {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
             try await TestPeer.run(2, in: cluster) { two in
-                await #expect(throws: FileTransferError.unreachable("it is no peer")) {
+                await #expect(throws: FileTransferError.unreachable("it is not a known peer")) {
                     try await one.network.sendFile(header: [], path: "/dev/null", to: two.node.description)
                 }
                 one.network.setPeers([two.node: two.address])

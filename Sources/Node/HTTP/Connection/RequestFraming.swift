@@ -15,9 +15,9 @@ enum RequestFraming {
         }
         let codings = head.headers["Transfer-Encoding"]
         if !codings.isEmpty {
-            guard head.version == .http1_1 else { return "HTTP/1.0 knows no Transfer-Encoding." }
+            guard head.version == .http1_1 else { return "HTTP/1.0 does not support Transfer-Encoding." }
             guard codings.count == 1, codings[0].lowercased() == "chunked" else {
-                return "The only Transfer-Encoding understood is a single chunked."
+                return "Only Transfer-Encoding: chunked is supported."
             }
             guard !head.headers.contains(name: "Content-Length") else {
                 return "There is both a Content-Length and a Transfer-Encoding."
@@ -35,7 +35,7 @@ enum RequestFraming {
             return "There must be exactly one Host."
         }
         if let host = hosts.first, host.utf8.contains(where: { $0 <= 0x20 || $0 == 0x2F || $0 == 0x40 || $0 >= 0x7F }) {
-            return "The Host is not a host."
+            return "The Host header is invalid."
         }
         return targetObjection(head)
     }

@@ -24,7 +24,7 @@ extension Problem {
     }
 
     package static func methodNotAllowed(allow: [String]) -> Problem {
-        var problem = Problem(.methodNotAllowed, "This path knows \(allow.joined(separator: ", ")).")
+        var problem = Problem(.methodNotAllowed, "This path allows \(allow.joined(separator: ", ")).")
         problem.allow = allow
         return problem
     }

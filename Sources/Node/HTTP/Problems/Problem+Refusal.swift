@@ -20,13 +20,13 @@ extension Problem {
             case .rateLimited(let seconds): .rateLimited("This client is throttled.", retryAfterSeconds: seconds)
             case .unavailable(let outcome, let seconds):
                 .unavailable(
-                    "No node leads this now, or it has too much to do.", retryAfterSeconds: seconds,
+                    "The shard has no leader at the moment, or its leader is overloaded.", retryAfterSeconds: seconds,
                     outcome: Outcome(outcome))
             case .timeout(let outcome): .timeout(outcome: Outcome(outcome))
             case .internalError: .internalError(trace: trace)
             // Occurs only between nodes. The forwarding node looks up the leader again.
             case .elsewhere:
-                .unavailable("Another node leads this now.", retryAfterSeconds: 1, outcome: .notApplied)
+                .unavailable("The shard's leader has changed.", retryAfterSeconds: 1, outcome: .notApplied)
             }
     }
 }

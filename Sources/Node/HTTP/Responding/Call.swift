@@ -42,7 +42,7 @@ package struct Call: Sendable {
         _ position: Int, _ shape: String, as make: (String) -> Value?
     ) throws(MalformedCall) -> Value {
         guard position < parameters.count, let value = make(parameters[position]) else {
-            throw MalformedCall(.notFound("There is nothing of that name: \(shape)."))
+            throw MalformedCall(.notFound("The name in the path is invalid: \(shape)."))
         }
         return value
     }

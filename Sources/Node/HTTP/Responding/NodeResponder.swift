@@ -187,7 +187,7 @@ struct NodeResponder: Sendable {
             name: "source", quota: RateLimits.unverifiedTokensPerSecond, windowSeconds: 1, verdict: verdict)
         exchange.policy = policy
         throw .rateLimited(
-            "Too many callers from this address are not known here.", retryAfterSeconds: policy.waitSeconds)
+            "Too many requests with unknown credentials came from this address.", retryAfterSeconds: policy.waitSeconds)
     }
 
     private func countRegistration(_ exchange: inout Exchange) throws(Problem) {
@@ -234,7 +234,7 @@ struct NodeResponder: Sendable {
         guard missing > 0 else { return }
         guard bodies.take(missing, for: exchange.peer.source) else {
             throw .unavailable(
-                "The node is reading as much as it has room for.", retryAfterSeconds: 1, outcome: .notApplied)
+                "The node's memory for request bodies is full.", retryAfterSeconds: 1, outcome: .notApplied)
         }
         exchange.heldBytes += missing
     }
@@ -285,7 +285,7 @@ struct NodeResponder: Sendable {
         // The forwarding node retries if its client is still waiting.
         if isForwarded { throw Refusal.elsewhere }
         throw Problem.unavailable(
-            "The node stood still, and this call may have waited for it.", retryAfterSeconds: 1, outcome: .notApplied)
+            "The node was paused, so this request may be out of date.", retryAfterSeconds: 1, outcome: .notApplied)
     }
 
     // MARK: The answer

@@ -16,9 +16,9 @@ package enum FileTransferError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .unreachable(let reason): "the node cannot be reached (\(reason))"
-        case .busy: "another file is under way"
+        case .busy: "another transfer is in progress"
         case .unreadable(let reason): "the file cannot be read (\(reason))"
-        case .refused: "the receiver could not keep the file"
+        case .refused: "the receiver could not store the file"
         case .tooLarge: "the file or its header is larger than the limit"
         case .cancelled: "cancelled"
         }

@@ -21,7 +21,7 @@ extension AnswerShape {
         ])
 
     private static let capability = AnswerShape(
-        "Capability", note: "maxBuckets: left out where the service's maxOutstanding holds; services: left out for all",
+        "Capability", note: "maxBuckets: absent if the service's maxOutstanding applies; services: absent means all",
         [
             .always("usersPerWindow", .count), .always("windowSeconds", .count), .sometimes("maxBuckets", .count),
             .sometimes("services", .list(.text)),
@@ -38,7 +38,7 @@ extension AnswerShape {
         ])
 
     static let event = AnswerShape(
-        "Event", note: "with the facts that belong to its kind, as further members",
+        "Event", note: "further members depend on the kind",
         [
             .always("at", .time), .always("kind", .text), .sometimes("service", .text), .sometimes("client", .text),
             .sometimes("lease", .text),

@@ -1,6 +1,6 @@
 extension AnswerShape {
     static let cluster = AnswerShape(
-        "Cluster", note: "underReplicated: shards of which a voter does not answer",
+        "Cluster", note: "underReplicated: shards with an unreachable voter",
         [
             .always("id", .text), .always("version", .count), .always("stateVersion", .count),
             .always("members", .list(.shape(member))), .always("shards", .list(.shape(shard))),
@@ -19,7 +19,7 @@ extension AnswerShape {
         ])
 
     private static let shard = AnswerShape(
-        "Shard", note: "target: the nodes that the ring wants it on",
+        "Shard", note: "target: the nodes that the ring assigns it to",
         [
             .always("id", .text), .always("leader", .orNull(.text)), .always("term", .count),
             .always("replicas", .list(.shape(replica))), .always("target", .list(.text)),
@@ -35,7 +35,7 @@ extension AnswerShape {
         ])
 
     private static let replica = AnswerShape(
-        "Replica", note: "applied: index of the last entry applied; digest: of its contents, where it was asked for",
+        "Replica", note: "applied: index of the last entry applied; digest: of its contents, if requested",
         [
             .always("node", .text), .always("role", .words(["voter", "learner"])), .always("applied", .count),
             .sometimes("digest", .text),

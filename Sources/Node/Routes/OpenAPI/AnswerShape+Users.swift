@@ -29,7 +29,9 @@ extension AnswerShape {
         ])
 
     private static let verdict = AnswerShape(
-        "Verdict", note: "what was believed from validFrom until validTo, null: still; clients and leases: who said so",
+        "Verdict",
+        note:
+            "the verdict from validFrom until validTo, which is null while it is current; clients and leases: its sources",
         [
             .always("service", .text), .always("verdict", verdictWords), .always("conditional", .flag),
             .always("validFrom", .time), .always("validTo", .orNull(.time)), .always("clients", .list(.text)),

@@ -30,7 +30,7 @@ extension AnswerShape {
     static let recheck = AnswerShape(
         "Recheck",
         note:
-            "running: tasks that wait already; unknown: names that were never added; unsuitable: users of another platform",
+            "running: tasks that were already waiting; unknown: names that were never added; unsuitable: users of another platform",
         [
             .always("requeued", .count), .always("running", .count), .always("unknown", .list(.text)),
             .always("unsuitable", .list(.text)),

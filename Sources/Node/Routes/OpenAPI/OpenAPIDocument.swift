@@ -20,7 +20,7 @@ enum OpenAPIDocument {
             $0.object("info") {
                 $0.field("title", "dmcheck")
                 $0.field("version", "1")
-                $0.field("description", "Hands out lists of users to volunteers and takes back what they find.")
+                $0.field("description", "Leases lists of users to volunteers and collects their results.")
             }
             $0.object("paths") { json in
                 for path in orderedPaths(routes) {
@@ -139,7 +139,7 @@ enum OpenAPIDocument {
         json.object("X-Dmcheck-Staleness-Seconds") {
             $0.field(
                 "description",
-                "With consistency=stale: whatever was acknowledged so many seconds before the call came is in the answer"
+                "With consistency=stale: the answer includes all writes that are older than this many seconds"
             )
             $0.object("schema") {
                 $0.field("type", "integer")
