@@ -54,9 +54,9 @@ extension TaskStore {
     }
 
     private func trustTotals(of service: Service) -> TrustTotals.OfService {
-        var totals = TrustTotals.OfService(
-            service: service.name, trustedClients: trust.trusted(for: service.name).count,
-            knownUsers: known.count(in: service.name))
+        var totals = TrustTotals.OfService(service: service.name)
+        totals.trustedClients = trust.trusted(for: service.name).count
+        totals.knownUsers = known.count(in: service.name)
         for lane in Lane.allCases { HeldUsers(store: self, service: service, lane: lane).count(into: &totals) }
         return totals
     }

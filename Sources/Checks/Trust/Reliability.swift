@@ -37,6 +37,8 @@ package struct TrustTotals: Hashable, Sendable {
         package var awaitingSecond = 0
         /// Users on which clients disagree.
         package var awaitingThird = 0
+
+        package init(service: ServiceName) { self.service = service }
     }
 
     /// The services that use sampling or known answers, by name.
@@ -112,8 +114,8 @@ extension TrustTotals.OfService: PackedRecord {
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            service: try reader.service(), trustedClients: try reader.tally(), knownUsers: try reader.tally(),
-            awaitingSecond: try reader.tally(), awaitingThird: try reader.tally())
+        service = try reader.service()
+        (trustedClients, knownUsers) = (try reader.tally(), try reader.tally())
+        (awaitingSecond, awaitingThird) = (try reader.tally(), try reader.tally())
     }
 }

@@ -72,6 +72,8 @@ struct OpenAPITests {
             ("POST", "/v1/users", "", admin, #"{"users":[{"screenName":"a"},7]}"#),
             ("GET", "/v1/users", "", admin, ""), ("GET", "/v1/users/{screenName}", "known", admin, ""),
             ("GET", "/v1/users/{screenName}/events", "known", admin, ""),
+            ("POST", "/v1/known", "", admin, #"{"users":[{"screenName":"a","verdict":"dm"},7]}"#),
+            ("GET", "/v1/trust", "", admin, ""), ("GET", "/v1/trust/groups", "", admin, ""),
             ("POST", "/v1/marks", "", admin, #"{"users":["a"]}"#),
             ("POST", "/v1/rechecks", "", admin, #"{"users":["a"]}"#), ("GET", "/v1/counts", "", admin, ""),
             ("GET", "/v1/services", "", admin, ""), ("GET", "/v1/services/{name}", "dmcheck", admin, ""),

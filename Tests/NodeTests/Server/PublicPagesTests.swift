@@ -11,6 +11,8 @@ struct PublicPagesTests {
     private struct Cluster: RequestPerforming {
         var clients: [ClientRecord] = []
         var hasEndlessClients = false
+        var isSampled = false
+        let done = Mutable(600)
         let isDown = Mutable(false)
         let reads = Mutable(0)
 
@@ -27,9 +29,10 @@ struct PublicPagesTests {
             if case .services = request { return .services(StandInCoordinator.services) }
             if case .clients = request { return .clients(Listing(items: clients, next: hasEndlessClients ? [1] : nil)) }
             var counts = ShardCounts()
-            (counts.done, counts.pending, counts.leased) = (600, 300, 100)
+            (counts.done, counts.pending, counts.leased) = (done.value, 300, 100)
             var totals = ShardStatistics()
             totals.services = [.init(service: .dmcheck, counts: counts)]
+            if isSampled { totals.trust.services = [.init(service: .dmcheck)] }
             totals.history.record(600, at: StandInRecords.now.adding(seconds: -60))
             return .statistics(ClusterStatistics(totals: totals, at: StandInRecords.now))
         }
@@ -99,6 +102,20 @@ struct PublicPagesTests {
         for path in paths { #expect(try await site.get(path).status == 200) }
         site.settings.set { $0 = ClusterSettings() }
         for path in paths { #expect(try await site.get(path).status == 404) }
+    }
+
+    @Test("with sampling the figures are rounded, and at least three minutes late")
+    func blurred() async throws {
+        let cluster = Cluster(clients: [client("ann", 171)], isSampled: true)
+        let site = Site(cluster)
+        var finished: [Int?] = []
+        for done in [611, 722, 833, 944, 955] {
+            cluster.done.set { $0 = done }
+            finished.append(try await site.get(Self.figures).json()["finished"]?.number?.integer)
+            site.milliseconds.set { $0 += 90_000 }
+        }
+        #expect(finished == [700, 700, 700, 700, 900])
+        #expect(try await site.get(Self.figures).text.contains(#""name":"ann","results":200"#))
     }
 
     @Test("every file that the pages refer to is served, and an unknown one is not")

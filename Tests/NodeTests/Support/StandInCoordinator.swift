@@ -118,6 +118,7 @@ final class StandInCoordinator: RequestPerforming {
             tally.accountMismatches = users.indices.filter { users[$0].screenName.folded == "renamed" }
             tally.added -= tally.accountMismatches.count
             return .success(.added(tally))
+        case .addKnown: return .success(.added(UserTally()))
         case .users: return .success(.users(Listing(items: StandInRecords.listed, next: nil)))
         case .user(_, let name, _):
             let record = name.folded == "known" ? StandInRecords.user(name) : nil
@@ -180,7 +181,7 @@ extension Request {
             .createInvite(let caller, _, _), .createJoinToken(let caller, _, _), .drainNode(let caller, _),
             .removeNode(let caller, _, _), .moveShard(let caller, _, _),
             .operators(let caller), .changeOperator(let caller, _), .backUp(let caller, _),
-            .cluster(let caller, _), .statistics(let caller):
+            .addKnown(let caller, _, _), .cluster(let caller, _), .statistics(let caller):
             (caller, .operator)
         }
     }
