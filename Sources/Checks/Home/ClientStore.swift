@@ -25,7 +25,7 @@ final class ClientStore {
     static let tables =
         ClientsTable.tables + SlotsTable.tables + KeysTable.tables + ActivityTable.tables + SourcesTable.tables
 
-    init(_ context: ShardContext, channels: Channels) throws {
+    init(_ context: ShardContext, channels: Channels, trust: TrustStatuses) throws {
         self.context = context
         self.channels = channels
         clients = try ClientsTable(context.connection)
@@ -34,7 +34,7 @@ final class ClientStore {
         activity = try ActivityTable(context)
         reverts = try RevertOrders(context, channels: channels, activity: activity)
         sources = try SourcesTable(context.connection)
-        reputations = try Reputations(context, channels: channels)
+        reputations = try Reputations(context, channels: channels, statuses: trust)
         lanes = LaneTurn()
         if let bytes = try context.load("home") {
             var reader = PackedReader(bytes)

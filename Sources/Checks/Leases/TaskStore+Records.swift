@@ -25,37 +25,35 @@ extension TaskStore {
 
     /// A lease as its holder sees it now, or as it was granted.
     func record(_ lease: Lease, asGranted: Bool) throws -> LeaseRecord {
-        guard let bucket = try buckets.bucket(at: lease.first) else { return record(lease, users: []) }
+        guard let bucket = try buckets.bucket(at: lease.first) else { return try record(lease, [], isResumed: false) }
         if !asGranted { return try record(lease, bucket: bucket) }
-        let granted = try users(of: lease, bucket).entries.enumerated().filter { lease.holds($0.offset) }.compactMap(
-            \.element.user)
-        var record = record(lease, users: granted)
-        record.lists = graph.terms(of: record.service, users: granted.count)
-        return record
+        let granted = try users(of: lease, bucket).entries.enumerated().filter {
+            lease.holds($0.offset) && $0.element.user != nil
+        }
+        return try record(lease, granted.map(\.element), isResumed: false)
     }
 
     /// The record of a live lease, with the users still to be reported.
     func record(_ lease: Lease, bucket: Bucket) throws -> LeaseRecord {
         let all = try bucketUsers(bucket)
-        var open: [UserReference] = []
+        var open: [BucketUsers.Entry] = []
         open.reserveCapacity(bucket.count)
-        for position in 0..<bucket.count where bucket[position].isOpen {
-            if let user = all.entries[position].user { open.append(user) }
+        for position in 0..<bucket.count where bucket[position].isOpen && all.entries[position].user != nil {
+            open.append(all.entries[position])
         }
-        var record = record(lease, users: open)
-        record.lists = graph.terms(of: record.service, users: open.count)
-        if record.lists != nil, lease.reported {
-            let entries = all.entries.enumerated().filter { bucket[$0.offset].isOpen && $0.element.user != nil }
-            record.lists?.nextParts = try graph.nextParts(of: entries.map(\.element.uid), under: lease)
-        }
-        return record
+        return try record(lease, open, isResumed: lease.reported)
     }
 
-    private func record(_ lease: Lease, users: [UserReference]) -> LeaseRecord {
-        let isMixed = context.service(service(of: lease.first)).map(measuresClients) == true
-        let users = isMixed ? BucketMixer.shuffled(users, for: lease.id) : users
-        return LeaseRecord(
-            id: lease.id, service: service(of: lease.first), grantedAt: lease.granted, deadline: lease.deadline,
-            attempt: lease.attempt, reported: lease.reported, users: users)
+    /// - Parameter isResumed: whether to show how far each list has come.
+    private func record(_ lease: Lease, _ entries: [BucketUsers.Entry], isResumed: Bool) throws -> LeaseRecord {
+        let service = service(of: lease.first)
+        let isMixed = context.service(service).map(measuresClients) == true
+        let entries = isMixed ? BucketMixer.shuffled(entries, for: lease.id) : entries
+        var record = LeaseRecord(
+            id: lease.id, service: service, grantedAt: lease.granted, deadline: lease.deadline,
+            attempt: lease.attempt, reported: lease.reported, users: entries.compactMap(\.user))
+        record.lists = graph.terms(of: service, users: entries.count)
+        if isResumed { record.lists?.nextParts = try graph.nextParts(of: entries.map(\.uid), under: lease) }
+        return record
     }
 }

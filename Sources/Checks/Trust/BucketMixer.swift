@@ -104,9 +104,11 @@ struct BucketMixer {
     }
 
     /// Shuffles the users of a lease. The order depends only on the names and the lease id, so it reveals nothing.
-    static func shuffled(_ users: [UserReference], for lease: LeaseID) -> [UserReference] {
+    static func shuffled(_ entries: [BucketUsers.Entry], for lease: LeaseID) -> [BucketUsers.Entry] {
         let seed = UInt64(truncatingIfNeeded: lease.secret)
-        let ranks = users.map { $0.screenName.folded.utf8.reduce(seed) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }.mixed }
-        return users.indices.sorted { ranks[$0] < ranks[$1] }.map { users[$0] }
+        let ranks = entries.map { entry in
+            (entry.user?.screenName.folded ?? "").utf8.reduce(seed) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }.mixed
+        }
+        return entries.indices.sorted { ranks[$0] < ranks[$1] }.map { entries[$0] }
     }
 }

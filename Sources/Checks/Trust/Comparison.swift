@@ -81,10 +81,10 @@ final class Comparison {
     func save() throws {
         for (uid, task) in shown { try store.known.show(uid, to: lease.client, as: task) }
         guard !evidence.isEmpty else { return }
-        let isCrowded = try store.confirmations.isCrowded(service)
+        let voices = try store.confirmations.voices(in: service)
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try store.leases.find(id) else { continue }
-            (found.granted, found.isCrowded) = (compared.granted, isCrowded)
+            (found.granted, found.voices) = (compared.granted, voices)
             try store.channels.emit(.compared(client: compared.client, found), to: compared.home)
         }
     }

@@ -60,21 +60,21 @@ final class Confirmations {
         return Source(rawValue: UInt64(bitPattern: selectNetwork.int(0)))
     }
 
-    /// Whether the service's recent leases went to many clients that may confirm each other. The rules against
-    /// collusion need such a crowd: they would stall a few volunteers.
-    func isCrowded(_ service: Service) throws -> Bool {
+    /// How many clients that may confirm each other have had leases lately, up to ``Limits/crowd``. The stricter rules
+    /// against collusion need a crowd: they would stall a few volunteers.
+    func voices(in service: Service) throws -> Int {
         recent.bind(1, service.name.text)
         recent.bind(2, Limits.recentLeases)
         defer { recent.reset() }
         var clients: Set<Int64> = []
         var networks: Set<Int64> = []
-        while try recent.next() {
+        var voices = 0
+        while voices < Limits.crowd, try recent.next() {
             clients.insert(recent.int(0))
             networks.insert(recent.int(1))
-            let hasNetworks = networks.count >= Limits.crowd || !service.settings.distinctNetworks
-            if clients.count >= Limits.crowd, hasNetworks { return true }
+            voices = service.settings.distinctNetworks ? min(clients.count, networks.count) : clients.count
         }
-        return false
+        return voices
     }
 
     func add(_ found: Voters, of bucket: TaskKey) throws {

@@ -50,8 +50,8 @@ package struct Evidence: Hashable, Sendable {
     let service: ServiceName
     /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
     package var granted = Timestamp(milliseconds: 0)
-    /// Whether many clients work for the service; see ``Confirmations/isCrowded(_:)``.
-    package var isCrowded = false
+    /// How many clients work for the service; see ``Confirmations/voices(in:)``.
+    package var voices = 0
     /// Results that were compared with a verdict of several clients.
     package var withVerdicts = Agreement()
     /// Results that were compared with known answers.
@@ -107,7 +107,7 @@ extension Evidence: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         service.pack(into: &writer)
         writer.time(granted)
-        writer.flag(isCrowded)
+        writer.count(voices)
         withVerdicts.pack(into: &writer)
         withKnown.pack(into: &writer)
         writer.signed(Int64(disputes))
@@ -117,7 +117,7 @@ extension Evidence: PackedRecord {
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         service = try reader.service()
-        (granted, isCrowded) = (reader.time(), reader.flag())
+        (granted, voices) = (reader.time(), try reader.tally())
         withVerdicts = try Agreement(from: &reader)
         withKnown = try Agreement(from: &reader)
         disputes = Int(Int32(clamping: reader.signed()))

@@ -68,7 +68,7 @@ struct HeldUsers {
     func offers(for order: GrantOrder, limit: Int) throws -> [Offer] {
         let entries = entries
         guard !entries.isEmpty else { return [] }
-        let isCrowded = try store.confirmations.isCrowded(service)
+        let isCrowded = try store.confirmations.voices(in: service) >= Limits.crowd
         let trusted = store.trust.trusted(for: service.name)
         // In a crowd, the results of one lease are spread over several clients.
         let portion = isCrowded ? max(1, settings.bucketSize / Limits.confirmersPerLease) : limit

@@ -21,12 +21,14 @@ final class Reputations {
 
     private let context: ShardContext
     private let channels: Channels
+    private let statuses: TrustStatuses
     private let select: Statement
     private let upsert: Statement
     private let sums: Statement
     private let lowest: Statement
 
-    init(_ context: ShardContext, channels: Channels) throws {
+    init(_ context: ShardContext, channels: Channels, statuses: TrustStatuses) throws {
+        self.statuses = statuses
         self.context = context
         self.channels = channels
         let connection = context.connection
@@ -66,7 +68,8 @@ final class Reputations {
             guard evidence.granted >= reputation.clearedAt else { return }
             let index = reputation.tracks.firstIndex { $0.service == evidence.service } ?? reputation.tracks.count
             if index == reputation.tracks.count { reputation.tracks.append(TrackRecord(service: evidence.service)) }
-            finding = reputation.tracks[index].add(evidence, to: reputation.reliability, settings: settings)
+            finding = reputation.tracks[index].add(
+                evidence, to: reputation.reliability, settings: settings, others: statuses)
         }
         return finding
     }

@@ -41,33 +41,43 @@ struct TrackRecord {
     init(service: ServiceName) { self.service = service }
 
     /// - Parameter reliability: the client's totals, which already include `evidence`.
-    mutating func add(_ evidence: Evidence, to reliability: Reliability, settings: ServiceSettings) -> Finding? {
+    mutating func add(
+        _ evidence: Evidence, to reliability: Reliability, settings: ServiceSettings, others: TrustStatuses
+    ) -> Finding? {
         file(evidence.total, at: evidence.granted)
         disputes = max(0, disputes + evidence.disputes)
         credit += evidence.total.agreed
         wrongKnown += evidence.withKnown.disagreed
+        accusers.removeAll(where: others.quarantined.contains)
         accusers.addAccusers(evidence.accusers)
         guard !isUnreliable else { return nil }
         let (excess, start) = excess(settings)
         if excess == 0 { (wrongKnown, accusers) = (0, []) }
-        let allies = reliability.partners.count {
-            $0.agreement.agreed > $0.agreement.disagreed && !accusers.contains($0.client)
-        }
+        let partners = reliability.partners.filter { !others.quarantined.contains($0.client) }
+        let allies = partners.count { $0.agreement.agreed > $0.agreement.disagreed && !accusers.contains($0.client) }
         guard excess >= Self.suspicion else {
+            let opponents = partners.count { $0.agreement.agreed < $0.agreement.disagreed }
             let isVouchedFor =
-                !evidence.isCrowded || allies >= Self.allies || reliability.known.agreed >= settings.trustAfter
+                allies >= max(opponents, evidence.voices >= Limits.crowd ? Self.allies : 1)
+                || reliability.known.agreed >= settings.trustAfter
             guard !isTrusted, isVouchedFor, credit - disputes >= settings.trustAfter else { return nil }
             isTrusted = true
             return .trusted
         }
         let wasTrusted = isTrusted
         (isTrusted, credit) = (false, 0)
-        // Two liars can outvote an honest client on many users at once. That must not be enough.
-        let witnesses = evidence.isCrowded ? Limits.accusers : min(Limits.accusers, allies + 1)
+        let witnesses = min(Limits.accusers, witnesses(against: allies, among: evidence.voices, others))
         isUnreliable =
             excess >= (isMostlyWrong ? Self.earlyProof : Self.proof) && accusers.count + wrongKnown >= witnesses
         let since = lastConfirmed(before: start, settings)
         return isUnreliable ? .unreliable(since: since) : wasTrusted ? .trustLost(since: since) : nil
+    }
+
+    /// How many clients must have outvoted this one. Two liars can outvote an honest client on many users at once, so
+    /// the number of disagreements alone proves nothing.
+    private func witnesses(against allies: Int, among voices: Int, _ others: TrustStatuses) -> Int {
+        let areTrusted = accusers.allSatisfy(others.trusted(for: service).contains)
+        return areTrusted && voices < Limits.crowd ? allies + 1 : max(allies + 2, voices / 2 + 1)
     }
 
     private var isMostlyWrong: Bool { periods.reduce(0) { $0 + $1.agreement.disagreed - $1.agreement.agreed } > 0 }

@@ -148,6 +148,36 @@ struct SamplingTests {
         #expect(try replica.query(.digest) == shards.query(.digest))
     }
 
+    @Test("lists agree when they share 95 % of their union", arguments: [94, 95])
+    func N14_lists(shared: Int) throws {
+        let crawl = try Crawl { $0.trust = .sampled }
+        try crawl.list("owner", Crawl.names(0..<shared), by: crawl.ann)
+        #expect(try crawl.listed(by: "owner").isEmpty)
+        try crawl.list("owner", Crawl.names(0..<100), by: crawl.bob)
+        #expect(try crawl.listed(by: "owner").isEmpty == (shared < 95))
+        if shared < 95 { try crawl.list("owner", Crawl.names(0..<100), by: crawl.eve) }
+        #expect(try crawl.listed(by: "owner").count == 100)
+    }
+
+    @Test("in a shuffled lease each user keeps its next part, and a known user's list is not kept")
+    func N14_listsWithKnown() throws {
+        let crawl = try Crawl(shards: 1) { $0.bucketSize = 8 }
+        let answer = KnownAnswer(user: UserReference(screenName: name("known")), verdict: .listed)
+        try crawl.shards.apply(.addKnown([answer], .followings))
+        try crawl.shards.add(Crawl.names(0..<6), service: .followings)
+        let lease = try crawl.lease("owner")
+        let begun = ["known", "owner"]
+        try crawl.report(begun.map { Crawl.part($0, ["friend"], isLast: false) }, lease)
+        guard case .lease(let shown) = try crawl.shards.query(.lease(lease.id, crawl.ann.id, crawl.ann.secret)) else {
+            preconditionFailure("the lease is live")
+        }
+        #expect(shown.lists?.nextParts == lease.users.map { begun.contains($0.screenName.folded) ? 1 : 0 })
+        #expect(try crawl.report(begun.map { Crawl.part($0, [], 1) }, lease)?.accepted == 2)
+        try crawl.settle()
+        #expect(try crawl.relations(.to(name("friend"))).map(\.from) == [name("owner")])
+        #expect(try crawl.shards.statistics(crawl.ann).agreeing == 1)
+    }
+
     private func expectRightCounts(_ campaign: Campaign) throws {
         guard case .counts(let counts) = try campaign.shards.query(.counts(.dmcheck)) else {
             preconditionFailure("counts")
