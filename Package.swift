@@ -129,7 +129,7 @@ let package = Package(
         ),
         .target(
             name: "ClusterSimulation",
-            dependencies: ["Checks", "Consensus", "Coordinator", "HashRing", "Membership", "ShardStore"],
+            dependencies: ["Checks", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "ShardStore"],
             swiftSettings: strict
         ),
         .executableTarget(
@@ -158,7 +158,8 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: strict),
-        .target(name: "ChaosChecker", path: "Tests/ChaosChecker", swiftSettings: strict),
+        .target(name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/CrawlModel", swiftSettings: strict),
+        .target(name: "ChaosChecker", dependencies: ["CrawlModel"], path: "Tests/ChaosChecker", swiftSettings: strict),
         .target(
             name: "PacketFaults",
             dependencies: [
@@ -172,7 +173,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck-chaos",
             dependencies: [
-                "ChaosChecker", "PacketFaults", "SeededRandom",
+                "ChaosChecker", "CrawlModel", "PacketFaults", "SeededRandom",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -183,7 +184,7 @@ let package = Package(
             path: "Tests/Chaos",
             swiftSettings: strict
         ),
-        .testTarget(name: "ChaosCheckerTests", dependencies: ["ChaosChecker"], swiftSettings: strict),
+        .testTarget(name: "ChaosCheckerTests", dependencies: ["ChaosChecker", "CrawlModel"], swiftSettings: strict),
         .testTarget(name: "ChaosScheduleTests", dependencies: ["dmcheck-chaos"], swiftSettings: strict),
         .testTarget(
             name: "PacketFaultsTests",

@@ -32,6 +32,8 @@ enum Limits {
     // Faults.
     static let calmSeconds = 3.0...6.0
     static let faultSeconds = 2.0...8.0
+    /// A revert is requested up to this long before each fault: about the time that a small one takes.
+    static let revertLeadMilliseconds: UInt64 = 80
     /// From the grant of a lease to the latest submit of a volunteer that waits until it has expired.
     static let latestSubmitSeconds = Double(leaseSeconds + graceSeconds) + lateBy.upperBound
     /// How long after a lease has certainly expired, in seconds.

@@ -1,8 +1,11 @@
+import CrawlModel
+
 /// Holds a history against what must always be true.
 package enum Checker {
     /// Everything that is wrong, in the order of the invariants; empty when nothing is.
     package static func violations(of history: History) -> [Violation] {
         let book = LeaseBook(history)
+        let crawl: [Violation] = history.final.crawl?.violations.map { Violation($0) } ?? []
         return LiveLeases.check(book, settings: history.settings)
             + AcknowledgedWrites.check(history)
             + Registrations.check(history)
@@ -17,6 +20,7 @@ package enum Checker {
             + Endings.check(history.final)
             + Overwriting.check(history.final)
             + Digests.check(history)
+            + crawl
             + LoneNodes.check(history)
             + InternalErrors.check(history.calls)
             + Substance.check(history.calls, book)

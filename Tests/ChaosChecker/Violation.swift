@@ -1,3 +1,5 @@
+import CrawlModel
+
 /// Something that must never be so, as a history shows it.
 package struct Violation: Codable, Sendable, Hashable {
     package enum Invariant: String, Codable, Sendable, CaseIterable {
@@ -19,6 +21,10 @@ package struct Violation: Codable, Sendable, Hashable {
         case i8 = "I8"
         /// A lease lives long after its deadline and grace period.
         case i10 = "I10"
+        /// Relations or discovered users differ from the lists that were reported.
+        case relations
+        /// A verdict differs from what it would be if a reverted client had never reported.
+        case revert
         /// A node without a majority acknowledged a write.
         case lone = "minority"
         /// A node ended by itself, did not come back, answered 500 or what nobody can read; or nothing was tested.
@@ -31,5 +37,13 @@ package struct Violation: Codable, Sendable, Hashable {
     package init(_ invariant: Invariant, _ text: String) {
         self.invariant = invariant
         self.text = text
+    }
+
+    init(_ violation: CrawlViolation) {
+        switch violation.rule {
+        case .exactlyOnce, .wholeLists, .bothDirections, .deletion, .discovery: self.init(.relations, "\(violation)")
+        case .revert: self.init(.revert, violation.text)
+        case .run: self.init(.run, violation.text)
+        }
     }
 }

@@ -32,6 +32,23 @@ enum Body {
 
     struct User: Codable { var screenName: String }
 
+    struct ShownUser: Decodable {
+        struct Task: Decodable {
+            var service: String
+            var state: String
+        }
+        struct Verdict: Decodable {
+            var service: String
+            var verdict: String
+            var validFrom: Moment
+            var validTo: Moment?
+            var clients: [String]
+            var leases: [String]
+        }
+        var tasks: [Task]
+        var verdicts: [Verdict]
+    }
+
     struct Results: Encodable {
         struct Row: Encodable {
             var screenName: String

@@ -5,6 +5,8 @@ struct Moment: Decodable {
     /// Since 1970.
     let seconds: Double
 
+    var milliseconds: Int64 { Int64((seconds * 1000).rounded()) }
+
     init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         let text = try container.decode(String.self)

@@ -1,4 +1,5 @@
 import ChaosChecker
+import CrawlModel
 import Foundation
 import NIOHTTP1
 
@@ -7,18 +8,6 @@ struct FinalStateReader {
     let operate: Operator
 
     private struct Exported: Decodable { var screenName: String }
-    private struct UserBody: Decodable {
-        struct Task: Decodable { var state: String }
-        struct Verdict: Decodable {
-            var verdict: String
-            var validFrom: Moment
-            var validTo: Moment?
-            var clients: [String]
-            var leases: [String]
-        }
-        var tasks: [Task]
-        var verdicts: [Verdict]
-    }
     private struct ClientBody: Decodable {
         struct Statistics: Decodable {
             var bucketsAssigned: Int
@@ -39,7 +28,9 @@ struct FinalStateReader {
             throw ChaosError.notSettled("the export did not come")
         }
         for line in export.body.split(separator: UInt8(ascii: "\n")) {
-            final.exported.insert(try JSONDecoder().decode(Exported.self, from: Data(line)).screenName)
+            let name = try JSONDecoder().decode(Exported.self, from: Data(line)).screenName
+            // The crawl reads its own users.
+            if !Island.contains(name) { final.exported.insert(name) }
         }
         let names = users.union(final.exported).sorted()
         for start in stride(from: 0, to: names.count, by: Limits.readers) {
@@ -80,7 +71,9 @@ struct FinalStateReader {
     private func user(_ name: String) async throws -> FinalState.User? {
         guard let reply = await operate.ask(.GET, "/v1/users/\(name)") else { return nil }
         if reply.status == 404 { return nil }
-        guard let body = reply.decoded(UserBody.self) else { throw ChaosError.notSettled("user \(name) was not shown") }
+        guard let body = reply.decoded(Body.ShownUser.self) else {
+            throw ChaosError.notSettled("user \(name) was not shown")
+        }
         return FinalState.User(
             state: body.tasks.first?.state ?? "unmarked",
             verdicts: body.verdicts.map {

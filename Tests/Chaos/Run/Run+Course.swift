@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import ChaosChecker
+import CrawlModel
 import Foundation
 import NIOHTTP1
 
@@ -15,36 +16,40 @@ extension Run {
         narrator.say("\(size) nodes, settled after \(tenths(took)) s: \(means.network.text)")
         try await configure(operate)
         let watch = Task { await cluster.watch() }
-        let load = Task { await work(operate, cluster, chronicle.recorder, board) }
+        let crawl = CrawlLoad(operate: operate, seed: seed)
+        let load = Task { await work(operate, cluster, chronicle.recorder, board, crawl) }
         let injector = Injector(
             cluster: cluster, operate: operate, board: board, means: means, size: size, recorder: chronicle.recorder,
             journal: chronicle.faults, remedies: remedies)
         do {
-            try await torment(injector)
+            try await torment(injector, crawl)
         } catch {
             narrator.incident("the injector stopped: \(error)")
         }
+        crawl.end()
         await heal(injector)
         chronicle.faults.end("broken off, then undone")
         board.end()
         narrator.say("the faults are over; the work goes on to its end")
-        await drain(operate, injector)
+        await drain(operate, injector, crawl)
         board.stop()
         await load.value
         for complaint in board.complaints { await cluster.incident(complaint) }
         narrator.say("the work has ended; reading everything")
-        await read(operate, chronicle)
+        await read(operate, chronicle, crawl.record)
         watch.cancel()
         await watch.value
         try await operate.caller.http.shutdown()
     }
 
-    private func read(_ operate: Operator, _ chronicle: Chronicle) async {
+    private func read(_ operate: Operator, _ chronicle: Chronicle, _ crawl: CrawlRecord) async {
         let calls = chronicle.recorder.all
         let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
         let clients = Set(calls.compactMap(\.client))
         do {
-            chronicle.came(to: try await FinalStateReader(operate: operate).read(users: users, clients: clients))
+            var final = try await FinalStateReader(operate: operate).read(users: users, clients: clients)
+            final.crawl = crawl
+            chronicle.came(to: final)
         } catch {
             narrator.incident("the final state was not read: \(error)")
         }
@@ -79,8 +84,11 @@ extension Run {
     }
 
     /// Everyone who makes calls, until the board says that it is over.
-    private func work(_ operate: Operator, _ cluster: LocalCluster, _ recorder: Recorder, _ board: Board) async {
+    private func work(
+        _ operate: Operator, _ cluster: LocalCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad
+    ) async {
         await withTaskGroup(of: Void.self) { group in
+            for worker in Crawl.workers { group.addTask { await crawl.run(worker: worker, board) } }
             for number in 1...Limits.volunteers {
                 group.addTask {
                     var volunteer = Volunteer(
@@ -97,11 +105,14 @@ extension Run {
     }
 
     /// Fault after fault until the time is up; after each it says what clients saw.
-    private func torment(_ injector: Injector) async throws {
+    private func torment(_ injector: Injector, _ crawl: CrawlLoad) async throws {
         let deadline = ContinuousClock.now + .seconds(60 * minutes)
         for step in Schedule(seed: seed, kinds: kinds) {
             try await Task.sleep(for: .seconds(step.calm))
             if ContinuousClock.now >= deadline || injector.board.isOver { break }
+            // The fault is meant to hit a revert that has just begun.
+            crawl.requestRevert()
+            try await Task.sleep(for: .milliseconds(step.draw % Limits.revertLeadMilliseconds))
             guard let fault = try await injector.perform(step, say: { narrator.say($0) }) else { continue }
             // What comes back late is still this fault's.
             let seen = Recovery(fault, injector.recorder.all, until: Date().timeIntervalSince1970)
@@ -123,13 +134,13 @@ extension Run {
     }
 
     /// Waits until no task waits any more, three times in a row: the operator may still be in its last call.
-    private func drain(_ operate: Operator, _ injector: Injector) async {
+    private func drain(_ operate: Operator, _ injector: Injector, _ crawl: CrawlLoad) async {
         let deadline = ContinuousClock.now + .seconds(patience)
         var empty = 0
         while ContinuousClock.now < deadline {
             await injector.insteadOfCondemned { narrator.say($0) }
             empty = await operate.counts()?.waiting == 0 ? empty + 1 : 0
-            if empty >= 3 { return }
+            if empty >= 3, crawl.isFinished { return }
             try? await Task.sleep(for: .milliseconds(500))
         }
         await injector.cluster.incident("the work had not ended \(Int(patience)) s after the last fault")

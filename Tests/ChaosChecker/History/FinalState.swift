@@ -1,3 +1,5 @@
+import CrawlModel
+
 /// What the cluster says of itself when all faults are healed and the work has ended.
 package struct FinalState: Codable, Sendable {
     package struct User: Codable, Sendable {
@@ -74,6 +76,8 @@ package struct FinalState: Codable, Sendable {
     /// Tasks that are neither done nor failed, as the counts say.
     package var waiting = 0
     package var shards: [String: [Replica]] = [:]
+    /// `nil` in runs that older programs saved.
+    package var crawl: CrawlRecord?
 
     package init() {}
 
@@ -86,6 +90,7 @@ package struct FinalState: Codable, Sendable {
         hasEnded = try container.decodeIfPresent(Bool.self, forKey: .hasEnded) ?? false
         waiting = try container.decode(Int.self, forKey: .waiting)
         shards = try container.decode([String: [Replica]].self, forKey: .shards)
+        crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
     }
 
     /// Whether every replica of every shard has said what it holds, those of one shard at one index.

@@ -1,3 +1,5 @@
+import CrawlModel
+
 /// How much of a history each invariant was held against: a check that compared nothing has shown nothing.
 package struct Coverage: Sendable {
     package struct Extent: Sendable {
@@ -18,6 +20,8 @@ package struct Coverage: Sendable {
         let judged = final.users.values.count { !$0.verdicts.isEmpty }
         let alone = calls.count { call in call.isWrite && history.faults.contains { $0.isolation?.holds(call) ?? false }
         }
+        let (relations, tally) = (final.crawl?.relations ?? 0, final.crawl?.tally ?? CrawlTally())
+        let lists = "\(tally.listsInParts) lists in parts, \(tally.abandonedLists) abandoned"
         extents = [
             .i1: Extent(compared: live, text: "\(live) of \(book.leases.count) leases"),
             .i2: Extent(compared: written, text: "\(written) acknowledged calls"),
@@ -30,6 +34,9 @@ package struct Coverage: Sendable {
                 compared: final.shards.count,
                 text: "\(final.shards.values.reduce(0) { $0 + $1.count }) replicas of \(final.shards.count) shards"),
             .i10: Extent(compared: silent, text: "\(silent) leases that nobody ended"),
+            .relations: Extent(
+                compared: relations, text: "\(relations) relations, \(lists), \(tally.deletions) deletions"),
+            .revert: Extent(compared: tally.reverts, text: "\(tally.reverts) reverts, \(tally.undos) undone"),
             .lone: Extent(compared: alone, text: "\(alone) writes"),
             .run: Extent(compared: calls.count, text: "\(calls.count) calls"),
         ]
