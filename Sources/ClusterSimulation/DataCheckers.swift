@@ -1,6 +1,7 @@
 import Checks
 import Consensus
 import Coordinator
+import CrawlModel
 import HashRing
 
 // MARK: Users
@@ -22,6 +23,8 @@ struct UserChecker {
                 findings.report("I2: \(counts.added - new.count) users that had been added were not there")
             }
             present.formUnion(new)
+        // Discovery adds the users of the crawl, which checks them itself.
+        case (.deleteUser(let name), _) where Island.contains(name.folded): break
         case (.deleteUser(let name), .done), (.deleteUser(let name), .nameDeleted):
             if present.remove(name) == nil {
                 findings.report("I5: \(name) was there when it was deleted, and nobody had added it")

@@ -12,6 +12,10 @@ package struct Scenario {
     package var shards = 4
     /// The number of agreeing observations needed for a verdict.
     package var redundancy = 1
+    /// Whether verdicts are confirmed by sampling. The first volunteer then lies about every user.
+    package var samplesTrust = false
+    /// Whether lists are reported, users discovered and liars reverted, next to the other work.
+    package var crawls = false
     /// The duration of the phase with new work and failures.
     package var length = Duration.seconds(60)
     package var failures = FailureMix()
@@ -77,6 +81,8 @@ package struct RunCounters: Hashable, Sendable {
     package var refusals = 0
     /// Calls that volunteers made without the right to do so.
     package var forbiddenCalls = 0
+    /// Volunteers that sampled trust has quarantined.
+    package var quarantines = 0
 
     init() {}
 }
@@ -203,6 +209,32 @@ extension Scenario {
         scenario.failures.flood = 1
         scenario.failures.stutter = 1
         scenario.failures.crash = 2
+        return scenario
+    }
+
+    /// Relations, discovery and reverts on three nodes that crash, pause and lose contact.
+    package static var crawl: Scenario {
+        var scenario = Scenario.rough
+        scenario.crawls = true
+        scenario.volunteers = 1
+        scenario.users = 20
+        return scenario
+    }
+
+    /// Sampled trust with one liar, under the same failures.
+    package static var trust: Scenario {
+        var scenario = Scenario.rough
+        scenario.samplesTrust = true
+        return scenario
+    }
+
+    private static var rough: Scenario {
+        var scenario = Scenario.crashes
+        scenario.encodesMessages = true
+        scenario.failures.crashOfLeader = 3
+        scenario.failures.partition = 3
+        scenario.failures.pause = 2
+        scenario.failures.clockJump = 1
         return scenario
     }
 

@@ -15,6 +15,7 @@ final class ScenarioRun {
     private let adversary: Adversary
     private let flood: Flood
     private let volunteers: [Volunteer]
+    private let crawl: SimulatedCrawl?
     private let caller: Caller
 
     init(_ scenario: Scenario, seed: UInt64) throws {
@@ -43,6 +44,7 @@ final class ScenarioRun {
                 findings: findings)
         }
         reader = Reader(caller: caller, userOperator: userOperator, findings: findings)
+        crawl = scenario.crawls ? SimulatedCrawl(caller: caller, seed: seed) : nil
         auditor.watch(cluster)
         scenario.trace?.follow(cluster)
     }
@@ -70,6 +72,22 @@ final class ScenarioRun {
         settings.unreportedUsersPerSource = 1_000_000
         settings.replaceAfterSeconds = 60
         _ = try cluster.answer(to: .putSettings(caller, settings))
+        if scenario.samplesTrust { try prepareTrust() }
+    }
+
+    /// Honest volunteers become trusted early in the run. The last two share a network.
+    private func prepareTrust() throws {
+        let change = ServiceChange(
+            schema: nil,
+            settings: [
+                .init(name: .trust, value: 1), .init(name: .trustAfter, value: 20),
+                .init(name: .spotCheckShare, value: ServiceSettings.wholeShare / 5),
+            ])
+        _ = try cluster.answer(to: .putService(caller, .dmcheck, change))
+        volunteers[0].lies = true
+        for (number, volunteer) in volunteers.enumerated() {
+            volunteer.source = Source("10.0.\(min(number, volunteers.count - 2)).\(number + 1)") ?? .local
+        }
     }
 
     // MARK: Working
@@ -80,6 +98,7 @@ final class ScenarioRun {
         cluster.add(reader)
         for volunteer in volunteers { cluster.add(volunteer, after: cluster.draw(0...500)) }
         cluster.add(adversary)
+        crawl?.start(in: cluster)
         if scenario.failures.flood > 0 { cluster.add(flood) }
         let clients = volunteers.map(\.id)
         let end = cluster.time + scenario.length
@@ -104,6 +123,7 @@ final class ScenarioRun {
         for volunteer in volunteers { volunteer.isSteady = true }
         try awaitReadiness()
         try awaitBalance()
+        try crawl?.finish(in: cluster, within: scenario.settling)
         let isOver = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
             auditor.auditExpiry(at: cluster.time)
@@ -119,7 +139,7 @@ final class ScenarioRun {
         }
         try userOperator.audit(cluster)
         try cluster.auditClients(clients, auditor, isSettled: true)
-        try auditResults()
+        if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
         try auditHistories()
         try cluster.auditReplicas(auditor)
         try auditOperations()
@@ -196,6 +216,27 @@ final class ScenarioRun {
                     report("\(invariant): \(result.name) under \(result.lease) was acknowledged and is not there")
                 }
             }
+        }
+    }
+
+    /// No lie ever became a verdict, every user has a verdict, and only the liar is quarantined.
+    private func auditTrust() throws {
+        for name in userOperator.present.subtracting(userOperator.everDeleted).sorted() {
+            let verdicts = try cluster.user(name)?.verdicts ?? []
+            if Set(verdicts.map(\.verdict)) != [Volunteer.truth(about: name)] {
+                report("trust: \(name) is \(Volunteer.truth(about: name)) and has the verdicts \(verdicts)")
+            }
+        }
+        for volunteer in volunteers {
+            let isQuarantined = try cluster.client(volunteer.id)?.state == .quarantined
+            let results = Set(volunteer.acknowledged.map(\.name)).count
+            // A few lies are not enough evidence.
+            if volunteer.lies ? !isQuarantined && results >= 40 : isQuarantined {
+                report(
+                    "trust: client \(volunteer.id) is \(isQuarantined ? "" : "not ")quarantined after \(results) results"
+                )
+            }
+            if isQuarantined { cluster.counters.quarantines += 1 }
         }
     }
 

@@ -50,6 +50,10 @@ final class Volunteer: SimulatedActor {
     private(set) var acknowledged: [(name: ScreenName, lease: LeaseID, verdict: Verdict)] = []
     /// When set, it only takes leases and reports them in full.
     var isSteady = false
+    /// When set, every verdict that it reports is wrong.
+    var lies = false
+    /// The network that it calls from.
+    var source = Source.local
 
     private var held: [HeldLease] = []
     /// Leases that it renews a few times and never reports on, like a slow client that then crashes.
@@ -144,11 +148,17 @@ final class Volunteer: SimulatedActor {
         (ended + blackboard.leases.filter { $0.client != id }).randomElement(using: &cluster.random)
     }
 
-    /// The verdict depends only on the name, so all volunteers agree about a user.
-    private func result(for name: ScreenName) -> ReportedResult {
+    /// The verdict depends only on the name, so honest volunteers agree about a user.
+    static func truth(about name: ScreenName) -> Verdict {
         let sum = name.folded.utf8.reduce(0) { $0 &+ Int($1) }
         let verdicts = Service.Schema.verdict.verdicts
-        return ReportedResult(screenName: name, verdict: verdicts[sum % verdicts.count])
+        return verdicts[sum % verdicts.count]
+    }
+
+    private func result(for name: ScreenName) -> ReportedResult {
+        let truth = Self.truth(about: name)
+        let lie: Verdict = truth == .dm ? .suspended : .dm
+        return ReportedResult(screenName: name, verdict: lies ? lie : truth)
     }
 
     // MARK: Sending
@@ -167,7 +177,8 @@ final class Volunteer: SimulatedActor {
                 .lease(
                     caller,
                     LeaseOrder(
-                        service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key))
+                        service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key,
+                        source: source))
             case .leases: .leases(caller)
             case .report(let lease, let rows):
                 .report(caller, lease, rows: rows, release: !isSteady && cluster.random.oneIn(10))

@@ -141,6 +141,25 @@ struct ScenarioTests {
         #expect(result.counters.forbiddenCalls > 5, "seed \(seed)")
     }
 
+    /// The crawl itself fails if it has tested too little.
+    @Test("relations, discovery, deletions and reverts survive failures", arguments: Seeds.some(6, from: 10_001))
+    func crawl(seed: UInt64) throws { _ = try run(.crawl, seed: seed, atLeast: Floor(grants: 20, reports: 0)) }
+
+    @Test("they also survive changes of members and all other failures", arguments: Seeds.some(2, from: 10_501))
+    func graphMoves(seed: UInt64) throws {
+        var scenario = Scenario.crawl
+        scenario.failures = Scenario.everything.failures
+        scenario.changes = Scenario.everything.changes
+        _ = try run(scenario, seed: seed, atLeast: Floor(grants: 20, reports: 0))
+    }
+
+    @Test("with sampled trust the work ends and a liar is contained", arguments: Seeds.some(4, from: 11_001))
+    func trust(seed: UInt64) throws {
+        let result = try run(.trust, seed: seed, atLeast: Floor(grants: 30, reports: 100))
+        // With other seeds the liar may report too little to be quarantined.
+        if seed == 11_001 { #expect(result.counters.quarantines == 1) }
+    }
+
     /// With seed 9002 a node whose clock runs ahead is contradicted by three, of which two are gone a little later: it believed
     /// itself again then, led, and stamped what it wrote with a time to come.
     @Test("all of it at once", arguments: Seeds.some(8, from: 9001))

@@ -48,8 +48,6 @@ package struct Crawl: Sendable {
         }
     }
 
-    /// Whether the services exist.
-    package var isPrepared: Bool { phase != .preparing }
     /// A crawl also ends at its first wrong answer, because the ledger cannot be trusted after it.
     package var isFinished: Bool { phase == .finished || !record.wrongAnswers.isEmpty }
 

@@ -74,7 +74,7 @@ final class CrawlLoad: Sendable {
         case .revert(let client):
             return await send(
                 .POST, "clients/\(client)/revert",
-                ["from": "2000-01-01T00:00:00.000Z", "to": "2100-01-01T00:00:00.000Z"])
+                [:])
         case .undo(let revert): return await send(.POST, "reverts/\(revert)/undo")
         case .progress(let revert): return await send(.GET, "reverts/\(revert)")
         case .counts(let service): return await send(.GET, "counts?service=\(service.rawValue)")
