@@ -101,6 +101,7 @@ extension Request {
         case .revert(let client): self = .revert(caller, ClientWork(client: id(client)))
         case .undo(let revert): self = .undoRevert(caller, valid(RevertID(revert)))
         case .progress(let revert): self = .showRevert(caller, valid(RevertID(revert)))
+        case .reverts(let client): self = .reverts(caller, id(client), PageRequest())
         case .counts(let service): self = .counts(caller, service.name)
         case .user(let user): self = .user(caller, name(user), asOf: nil)
         case .relations(let user, let direction, let cursor, let limit):
@@ -114,7 +115,7 @@ extension Request {
 extension ReportedResult {
     fileprivate init(_ row: CrawlCall.Row, about user: ScreenName) {
         switch row {
-        case .verdict(let word): self.init(screenName: user, verdict: valid(Verdict.allCases.first { $0.word == word }))
+        case .verdict(let word): self.init(screenName: user, verdict: valid(Verdict.allCases.first { $0.name == word }))
         case .part(let number, let names, let isLast):
             let related = names.map { UserReference(screenName: valid(ScreenName($0))) }
             self.init(
@@ -135,6 +136,7 @@ extension CrawlAnswer {
         case .success(.reported(let receipt)):
             self = .receipt(accepted: receipt.accepted, replayed: receipt.replayed, discarded: receipt.discarded)
         case .success(.revert(let revert)): self = .revert(id: "\(revert.order.id)", isDone: revert.isDone)
+        case .success(.reverts(let page)): self = .reverts(count: page.items.count)
         case .success(.counts(let counts)): self = .waiting(counts.pending + counts.bucketed + counts.leased)
         case .success(.user(let user)): self = .user(Account(user))
         case .success(.relations(let page)):
@@ -159,7 +161,7 @@ extension Account {
             tasks: Dictionary(user.tasks.map { ("\($0.service)", "\($0.state)") }) { first, _ in first },
             verdicts: user.verdicts.map {
                 Verdict(
-                    service: "\($0.service)", verdict: $0.verdict.word, leases: $0.leases.map(\.description),
+                    service: "\($0.service)", verdict: $0.verdict.name, leases: $0.leases.map(\.description),
                     validFrom: $0.validFrom.milliseconds, validTo: $0.validTo?.milliseconds)
             })
     }

@@ -105,6 +105,8 @@ struct CrawlRulesTests {
     func deletion() {
         #expect(finds(.deletion, "is there") { $0.accounts[gone] = Account(tasks: [:]) })
         #expect(finds(.deletion, "relations with") { $0.relate(gone, 10, 20) })
+        let closed = Account.Relation(other: gone, lease: "first", validFrom: 10, validTo: 20)
+        #expect(CrawlRules(ledger).checkOpenRelations(seed, [closed]).map(\.rule) == [.deletion])
     }
 
     @Test("discovery stops too early or too late")
@@ -121,6 +123,7 @@ struct CrawlRulesTests {
         setHistory([("first", 10, 20), ("lie", 20, 30), ("first", 30, nil)])
         #expect(finds(.revert, "not checked again") { _ in })
         #expect(finds(.revert, "instead of lie") { $0.ledger.reverted = [] })
+        #expect(!finds(.revert, "instead of") { ($0.ledger.reverted, $0.ledger.possiblyReverted) = ([], [liar]) })
     }
 
     @Test("a saved chaos run fails if its crawl did too little, did not end, or broke a rule")

@@ -18,9 +18,9 @@ package struct Crawl: Sendable {
     /// The operator, the liar, and the honest volunteers.
     package static let workers = 0..<5
     private static let firstClient = 2_000_000
-    /// Shards learn of lists from events, and no call says when all have arrived. So a reading that shows violations is
+    /// A late copy of a recheck can start new work during the final reading. So a reading that shows violations is
     /// repeated after a pause. They count if this many readings show some.
-    private static let mostReadings = 4
+    private static let mostReadings = 3
     private static let pauseBetweenReadings = Duration.seconds(4)
     /// Smaller than many answers, so that cursors are tested.
     private static let pageSize = 7
@@ -93,7 +93,12 @@ package struct Crawl: Sendable {
 
     /// Handles the answer to the worker's call. Returns the pause before its next one.
     package mutating func take(_ answer: CrawlAnswer, for worker: Int) -> Duration {
-        if case .retry = answer { return pause(100...400) }
+        switch (open[worker]?.call, answer) {
+        // A node that was cut off may not know the services yet.
+        case (_, .retry), (.add, .notFound), (.lease, .notFound), (.recheck, .notFound), (.counts, .notFound):
+            return pause(100...400)
+        default: break
+        }
         guard let (call, isFinalRead) = open.removeValue(forKey: worker) else { return .zero }
         let fits =
             switch worker {

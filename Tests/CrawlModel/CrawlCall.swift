@@ -16,6 +16,7 @@ package enum CrawlCall: Hashable, Sendable {
     case revert(client: Int)
     case undo(revert: String)
     case progress(revert: String)
+    case reverts(client: Int)
     case counts(CrawlService)
     case user(String)
     case relations(String, Direction, cursor: [UInt8]?, limit: Int)
@@ -34,6 +35,7 @@ package enum CrawlAnswer: Sendable {
     case leases([(id: String, users: [String])])
     case receipt(accepted: Int, replayed: Int, discarded: Int)
     case revert(id: String, isDone: Bool)
+    case reverts(count: Int)
     /// The number of tasks that are neither done nor failed.
     case waiting(Int)
     case user(Account)

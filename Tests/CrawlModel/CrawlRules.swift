@@ -33,13 +33,16 @@ package struct CrawlRules {
                 + "\(replayed) replayed and \(discarded) discarded")
     }
 
-    /// At any moment, a user's open relations are one whole list.
+    /// At any moment, a user's open relations are one whole list, without the names that were deleted.
     package func checkOpenRelations(_ user: String, _ outgoing: [Account.Relation]) -> [CrawlViolation] {
         let open = certain(outgoing.filter { $0.validTo == nil }.map(\.other))
         let isWhole = open.isEmpty || ledger.reports(about: user, .lists).contains { certain($0.related) == open }
         return expect(
             isWhole || ledger.possiblyDeleted.contains(user), .wholeLists,
             "\(user) is related to \(open), and nobody sent that list")
+            + expect(
+                ledger.deleted.isDisjoint(with: outgoing.map(\.other)), .deletion,
+                "\(user) is related to a name whose deletion was acknowledged: \(outgoing.map(\.other))")
     }
 
     // MARK: Verdicts and reverts
@@ -90,14 +93,16 @@ package struct CrawlRules {
     ) -> [CrawlViolation] {
         let stored = Set(history.flatMap(\.leases))
         let lost = acknowledged.map(\.lease).filter { !stored.contains($0) }
-        let newest = ledger.reports(about: name, service).last {
+        let candidates = ledger.reports(about: name, service).filter {
             stored.contains($0.lease) && !ledger.reverted.contains($0.client)
         }
-        let current = history.last { $0.validTo == nil }?.leases.last
+        let newest = candidates.lastIndex { !ledger.possiblyReverted.contains($0.client) }
+        let allowed = newest.map { candidates[$0...].map(\.lease) } ?? []
+        let current = history.last { $0.validTo == nil }?.leases.last ?? "no lease"
         return expect(lost.isEmpty, .exactlyOnce, "acknowledged reports about \(name) are not there: \(lost)")
             + expect(
-                newest == nil || current == newest?.lease, .revert,
-                "\(name) has the verdict of \(current ?? "no lease") instead of \(newest?.lease ?? "")")
+                allowed.isEmpty || allowed.contains(current), .revert,
+                "\(name) has the verdict of \(current) instead of \(allowed.joined(separator: " or "))")
     }
 
     /// A user that lost its verdict to a revert was checked again.

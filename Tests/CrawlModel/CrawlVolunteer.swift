@@ -133,6 +133,8 @@ struct Liar {
         case undoing(revert: String)
         case waiting(revert: String)
         case reading(revert: String, users: [String])
+        /// Makes sure that the client was not reverted again while its users were read.
+        case confirming
         case finished
     }
 
@@ -145,6 +147,8 @@ struct Liar {
     private var isUndone = false
     /// The reports about the user that is being read, as they were when the read began.
     private var known: [Ledger.Report] = []
+    /// What the reads have shown to be wrong.
+    private var found: [CrawlViolation] = []
 
     init(client: Int, willBeUndone: Bool, seed: UInt64) {
         volunteer = CrawlVolunteer(client: client, lies: true, seed: seed)
@@ -170,6 +174,7 @@ struct Liar {
         case .reading(_, let users):
             known = record.ledger.reports[users[0]] ?? []
             return .user(users[0])
+        case .confirming: return .reverts(client: volunteer.client)
         case .reverting, .finished: return nil
         }
     }
@@ -195,12 +200,16 @@ struct Liar {
             let users = volunteer.reported.sorted().prefix(willBeUndone && !isUndone ? 1 : .max)
             phase = .reading(revert: revert, users: Array(users))
         case (.reading(let revert, let users), .user(let account)):
-            record.wrongAnswers += CrawlRules(record.ledger).checkVerdicts(users[0], account, known: known)
+            found += CrawlRules(record.ledger).checkVerdicts(users[0], account, known: known)
             if users.count > 1 {
                 phase = .reading(revert: revert, users: Array(users.dropFirst()))
             } else {
-                phase = willBeUndone && !isUndone ? .undoing(revert: revert) : .finished
+                phase = willBeUndone && !isUndone ? .undoing(revert: revert) : .confirming
             }
+        case (.confirming, .reverts(let count)):
+            if count == 1 || !isUndone { record.wrongAnswers += found }
+            if isUndone { record.ledger.possiblyReverted.insert(volunteer.client) }
+            phase = .finished
         case (.reading, .notFound): return take(.user(Account()), &record)
         default: return false
         }

@@ -1,7 +1,7 @@
 /// What the crawl has told the cluster, and how much of it is certain.
 ///
 /// The crawl repeats each call until it gets a definite answer, and never adds a deleted user again. A copy of a call
-/// that arrives late therefore changes nothing, and the model needs no clock.
+/// that arrives late therefore changes nothing (but see ``possiblyReverted``), and the model needs no clock.
 package struct Ledger: Codable, Sendable {
     /// A verdict, or a list whose last part was sent.
     package struct Report: Codable, Sendable {
@@ -33,6 +33,8 @@ package struct Ledger: Codable, Sendable {
     package var liars: Set<Int> = []
     /// Clients whose revert has finished and was not undone.
     package var reverted: Set<Int> = []
+    /// Clients whose revert was undone some time ago. A late copy of the call to revert may have begun a new one.
+    package var possiblyReverted: Set<Int> = []
 
     package init() {}
 

@@ -77,6 +77,7 @@ final class CrawlLoad: Sendable {
                 [:])
         case .undo(let revert): return await send(.POST, "reverts/\(revert)/undo")
         case .progress(let revert): return await send(.GET, "reverts/\(revert)")
+        case .reverts(let client): return await send(.GET, "clients/\(client)/reverts")
         case .counts(let service): return await send(.GET, "counts?service=\(service.rawValue)")
         case .user(let name): return await send(.GET, "users/\(name)")
         case .relations(let name, let direction, let cursor, let limit):
@@ -115,6 +116,7 @@ final class CrawlLoad: Sendable {
             }
         case .revert, .undo, .progress:
             reply.decoded(RevertBody.self).map { .revert(id: $0.id, isDone: $0.state == "done") }
+        case .reverts: reply.decoded(Body.Listing<RevertBody>.self).map { .reverts(count: $0.items.count) }
         case .counts: reply.decoded(Body.Counts.self).map { .waiting($0.waiting) }
         case .user: reply.decoded(Body.ShownUser.self).map { .user($0.account) }
         case .relations:
