@@ -2,7 +2,7 @@
 /// can find real faults.
 ///
 /// Faults are off in programs unless they are built with the package trait of the same name. Each fault omits or
-/// mistimes one required step in one place.
+/// mistimes one required step in one place. New faults of the state machine belong in ``Saboteur``, not in its rules.
 package enum PlantedFault: UInt64, CaseIterable, Sendable {
     // Coordinator
 
@@ -67,6 +67,29 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
     case keepVerdicts
     /// A recheck loses the user's earlier tasks and their observations.
     case forgetHistory
+
+    // Relations and reverts
+
+    /// A repeated part is answered as accepted.
+    case acceptPartsAgain
+    /// Only the last part of a list is stored.
+    case loseEarlierParts
+    /// The partial lists of a lease that is given back count as whole.
+    case completeOnGiveBack
+    /// A new list closes no relation.
+    case keepRelationsOpen
+    /// Closed relations from other shards are not shown at their target.
+    case loseIncoming
+    /// A deleted name stays in the lists of other shards.
+    case deleteInOneShard
+    /// Some shards do not add the users that were found.
+    case loseDiscoveries
+    /// Every discovered user has depth 1.
+    case forgetDepth
+    /// A revert covers only the client's last second.
+    case revertTooLittle
+    /// An undo is acknowledged and not carried out.
+    case ignoreUndo
 }
 
 /// The set of enabled faults; empty in production.

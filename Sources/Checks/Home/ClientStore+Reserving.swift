@@ -138,7 +138,7 @@ extension ClientStore {
             client.lastAccessAt = context.now
             if client.status == .throttled { client.status = .active }
         }
-        if let key = reservation.key, !answer.slots.isEmpty, !context.faults.contains(.forgetKeys) {
+        if let key = reservation.key, !answer.slots.isEmpty {
             let earlier = reservation.continues ? try keys.find(key.key, of: client.id) : nil
             let row = KeysTable.Row(
                 body: key.body, at: earlier?.at ?? context.now, slots: (earlier?.slots ?? []) + answer.slots.map(\.slot)

@@ -13,11 +13,10 @@ extension TaskStore {
     /// impostor. Only the home shard can tell which.
     func holding(_ id: LeaseID, _ client: ClientID, _ secret: SecretHash) throws -> Holding {
         guard let lease = try leases.find(id) else { return .refused(.leaseGone) }
-        let isAnyones = context.faults.contains(.acceptStrangers)
-        guard lease.client == client || isAnyones else {
+        guard lease.client == client else {
             return .refused(lease.isForgotten(at: now) ? .leaseGone : .notYours)
         }
-        guard lease.secret.matches(secret) || isAnyones else { return .refused(.leaseGone) }
+        guard lease.secret.matches(secret) else { return .refused(.leaseGone) }
         if lease.state == .live || context.faults.contains(.acceptEnded),
             let bucket = try buckets.bucket(at: lease.first)
         {
@@ -103,8 +102,7 @@ extension TaskStore {
 
     /// Until when a dead lease accepts results.
     func graceEnd(_ lease: Lease) -> Timestamp {
-        if context.faults.contains(.expireEarly) { return lease.deadline }
-        return lease.deadline.adding(seconds: settings(service(of: lease.first)).graceSeconds)
+        lease.deadline.adding(seconds: settings(service(of: lease.first)).graceSeconds)
     }
 
     private func countDead(_ lease: inout Lease) throws {

@@ -85,9 +85,7 @@ final class ShardContext {
     }
 
     /// The random number for choices in apply. It depends only on the entry, so all replicas choose alike.
-    var choice: UInt64 {
-        faults.contains(.localDraw) ? connection.statements : UInt64(truncatingIfNeeded: seed.rawValue)
-    }
+    var choice: UInt64 { UInt64(truncatingIfNeeded: seed.rawValue) }
 
     /// The entry's random number `index`, for an entry that needs many.
     func draw(_ index: Int, below limit: Int) -> Int {

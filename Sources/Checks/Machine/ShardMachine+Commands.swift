@@ -56,14 +56,13 @@ extension ShardMachine {
         if context.hasVersion3 || !events.contains(where: \.needsVersion3),
             let covered = channels.covered(source, first: first, count: events.count)
         {
-            let known = context.faults.contains(.repeatEvents) ? 0 : covered
-            for event in events.dropFirst(known) { try take(event, from: source) }
+            for event in events.dropFirst(covered) { try take(event, from: source) }
             if !events.isEmpty { channels.take(source, through: first + UInt64(events.count) - 1) }
         }
         return .inbox(source: source, through: channels.taken(source))
     }
 
-    private func take(_ event: OutboxEvent, from source: ShardID) throws {
+    func take(_ event: OutboxEvent, from source: ShardID) throws {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
         case .trustChanged(let client, let status): try users.trust.set(status, of: client)

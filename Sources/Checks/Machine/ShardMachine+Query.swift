@@ -6,6 +6,10 @@ extension ShardMachine {
     package func query(_ query: Query, at moment: Timestamp? = nil) throws -> QueryResult {
         context.asked = moment
         defer { context.asked = nil }
+        return try saboteur?.answer(query) ?? answer(query)
+    }
+
+    func answer(_ query: Query) throws -> QueryResult {
         if let answer = try home.query(query) { return answer }
         switch query {
         case .openWork:

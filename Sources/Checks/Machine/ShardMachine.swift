@@ -57,6 +57,9 @@ package final class ShardMachine {
     /// Whether a durable job waits.
     var hasJobs: Bool { users.jobs.count > 0 || users.graph.hasWork || revertJobs.hasWork }
 
+    /// `nil` unless a test has planted a fault.
+    var saboteur: Saboteur? { context.faults.isEmpty ? nil : Saboteur(self) }
+
     /// Statements run on the shard's file since it was opened (N7).
     package var statements: UInt64 { file.connection.statements }
 
@@ -78,7 +81,7 @@ package final class ShardMachine {
                 if let bytes = entry.command {
                     let envelope = try CommandEnvelope(encoded: bytes)
                     context.begin(stamp: envelope.stamp, seed: envelope.seed)
-                    let outcome = try apply(envelope.command)
+                    let outcome = try saboteur?.apply(envelope.command) ?? apply(envelope.command)
                     try users.graph.finishEntry(in: users)
                     try users.formDue()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))

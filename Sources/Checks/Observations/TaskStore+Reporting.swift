@@ -10,7 +10,6 @@ extension TaskStore {
             return .refused(.wrongSchema)
         case .ended(let lease):
             guard let receipt = try repeated(rows, under: lease) else { return .refused(.leaseGone) }
-            try countAgain(receipt.replayed, of: lease)
             return .reported(receipt)
         case .held(var lease, let held):
             let report = try judge(rows, under: lease, held, isPreview: false)
@@ -25,7 +24,6 @@ extension TaskStore {
                 try leases.save(lease)
             case .open: break
             }
-            try countAgain(receipt.replayed, of: lease)
             return .reported(receipt)
         }
     }
@@ -41,10 +39,6 @@ extension TaskStore {
             return .refused(.wrongSchema)
         case .ended(let lease):
             guard let receipt = try repeated(rows, under: lease) else { return .refused(.leaseGone) }
-            if context.faults.contains(.countReplays) {
-                return .mayReport(
-                    ReportPreview(receipt: ReportReceipt(), rows: Array(rows.indices), isOver: false))
-            }
             return .mayReport(ReportPreview(receipt: receipt, rows: [], isOver: true))
         case .held(let lease, let bucket):
             let report = try judge(rows, under: lease, bucket, isPreview: true)
@@ -96,15 +90,6 @@ extension TaskStore {
             }
         }
         return receipt
-    }
-
-    /// Implements ``PlantedFault/countReplays``.
-    private func countAgain(_ replayed: Int, of lease: Lease) throws {
-        guard context.faults.contains(.countReplays), replayed > 0 else { return }
-        try channels.emit(
-            .resultsAccepted(
-                client: lease.client, counts: [VerdictCount(verdict: .dm, count: replayed)], conclusive: 0,
-                agreeing: 0, judged: 0, at: now), to: lease.home)
     }
 
     /// Evaluates the rows one by one. Only the intake writes, and not in a preview.

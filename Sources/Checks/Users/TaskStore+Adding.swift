@@ -155,8 +155,7 @@ extension TaskStore {
             if marking.lane == .urgent { try raise(last, user: user) }
             return false
         }
-        let previous = context.faults.contains(.forgetHistory) ? nil : user.last
-        let key = try append(uid: user.uid, to: queue, previous: previous)
+        let key = try append(uid: user.uid, to: queue, previous: user.last)
         try users.setLast(user.uid, key)
         queues.count(marking.service) {
             $0[status.state] -= 1

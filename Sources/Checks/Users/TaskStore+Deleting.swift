@@ -14,10 +14,8 @@ extension TaskStore {
             if seen.insert(service).inserted { try uncount(user, task.key, service) }
         }
         for task in chain { try erase(task) }
-        if !context.faults.contains(.keepName) { try users.empty(user.uid) }
-        if !context.faults.contains(.forgetTombstone) {
-            try tombstones.add(name, uid: user.uid, generation: user.generation, at: now)
-        }
+        try users.empty(user.uid)
+        try tombstones.add(name, uid: user.uid, generation: user.generation, at: now)
         try mismatches.erase(user.uid)
         if user.possiblyRenamed { totals.possiblyRenamed -= 1 }
         totals.addUsers(-1, of: name.platform)

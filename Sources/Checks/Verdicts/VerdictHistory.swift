@@ -49,16 +49,14 @@ private struct VerdictHistory {
 
     private let service: ServiceName
     private let only: Verdict?
-    private let faults: PlantedFaults
     private(set) var records: [VerdictRecord] = []
     private var quorum = Quorum()
     private var check = 0
 
     /// O(observations), for each revert or undo that concerns the user.
-    init(_ tasks: [ObservedTask], service: ServiceName, only: Verdict?, faults: PlantedFaults) {
+    init(_ tasks: [ObservedTask], service: ServiceName, only: Verdict?) {
         self.service = service
         self.only = only
-        self.faults = faults
         var votes: [Vote] = []
         var checks = 0
         for task in tasks where task.service == service {
@@ -82,8 +80,7 @@ private struct VerdictHistory {
             only == nil || only == observation.row.verdict
         else { return }
         // A verdict closes all earlier ones, including conditional ones.
-        let ending = faults.contains(.keepVerdicts) ? [] : records.indices.filter { records[$0].validTo == nil }
-        for index in ending { records[index].validTo = observation.at }
+        for index in records.indices where records[index].validTo == nil { records[index].validTo = observation.at }
         records.append(
             VerdictRecord(
                 service: service, verdict: observation.row.verdict, conditional: false,
@@ -106,7 +103,7 @@ private struct VerdictHistory {
 
     /// After a revert or its undo: closes the verdicts that no longer hold, and opens those that hold instead.
     private mutating func decideAgain(from votes: ArraySlice<Vote>, at moment: Timestamp) {
-        var recount = VerdictHistory([], service: service, only: only, faults: faults)
+        var recount = VerdictHistory([], service: service, only: only)
         for vote in votes where !vote.observation.isReverted(at: moment) { recount.add(vote) }
         (quorum, check) = (recount.quorum, recount.check)
         let before = records.indices.filter { records[$0].validTo == nil }
@@ -129,7 +126,7 @@ extension TaskStore {
         let tasks = try observedTasks(upTo: user.last, service: service)
         var seen: Set<ServiceName> = []
         let records = tasks.filter { seen.insert($0.service).inserted }
-            .flatMap { VerdictHistory(tasks, service: $0.service, only: only, faults: context.faults).records }
+            .flatMap { VerdictHistory(tasks, service: $0.service, only: only).records }
         return records.enumerated()
             .sorted { ($0.element.validFrom, $0.offset) < ($1.element.validFrom, $1.offset) }.map(\.element)
     }

@@ -2,6 +2,19 @@ import Checks
 import ClusterSimulation
 
 extension PlantedFault {
+    /// The rule of the crawl that must find it. A crawl that merely does not end has found nothing.
+    var rule: String? {
+        switch self {
+        case .acceptPartsAgain: "exactly once"
+        case .loseEarlierParts, .completeOnGiveBack, .keepRelationsOpen: "whole lists"
+        case .loseIncoming: "both directions"
+        case .deleteInOneShard: "deletion"
+        case .loseDiscoveries, .forgetDepth: "discovery"
+        case .revertTooLittle, .ignoreUndo: "revert"
+        default: nil
+        }
+    }
+
     /// Where it does harm, by name: what must happen for it to show.
     var scenario: (name: String, scenario: Scenario) {
         switch self {
@@ -15,6 +28,9 @@ extension PlantedFault {
         case .skipFence, .forgetCancel, .answerBeforeCancels, .endLaterRegistrations:
             ("comings and goings", .comingsAndGoings)
         case .promoteEarly, .inheritVotes, .drainForgetsRegistry, .placeByGossip: ("changes", .planted(.changes))
+        case .acceptPartsAgain, .loseEarlierParts, .completeOnGiveBack, .keepRelationsOpen, .loseIncoming,
+            .deleteInOneShard, .loseDiscoveries, .forgetDepth, .revertTooLittle, .ignoreUndo:
+            ("crawl", .planted(.crawl))
         case .forgetRenewals: ("silence", .planted(.silence))
         case .trustOwnClock: ("clocks", .planted(.clocks))
         }

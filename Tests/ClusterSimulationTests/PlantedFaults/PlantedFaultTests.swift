@@ -31,7 +31,8 @@ struct PlantedFaultTests {
         faulty.faults = [fault]
         let first = Self.hints[fault] ?? 1
         for seed in [first] + (1...Self.lastSeed).filter({ $0 != first }) {
-            guard let violation = Self.violations(faulty, seed: seed).first else { continue }
+            let violations = Self.violations(faulty, seed: seed)
+            guard let violation = violations.first(where: { $0.hasPrefix(fault.rule ?? "") }) else { continue }
             print("| \(fault) | \(name) | seed \(seed) | \(violation.prefix { $0 != "\n" }.prefix(150)) |")
             #expect(Self.violations(control, seed: seed) == [], "\(name) without a fault, seed \(seed)")
             return
