@@ -128,7 +128,7 @@ public struct UserRecord: Decodable, Hashable, Sendable {
     public let verdicts: [VerdictPeriod]
     /// The newest 100 relations.
     public let relations: [Relation]?
-    /// The distance from an imported user, if discovery added this one.
+    /// The distance from an imported user, which has depth 0.
     public let depth: Int?
 }
 

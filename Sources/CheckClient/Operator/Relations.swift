@@ -22,7 +22,7 @@ public struct Relation: Decodable, Hashable, Sendable {
 public struct DiscoveryCounts: Decodable, Hashable, Sendable {
     /// Names that are not processed yet.
     public let underWay: Int
-    /// Users that discovery has marked.
+    /// Users that discovery has added or marked.
     public let discovered: Int
     /// Names that were not marked, by reason.
     public let leftOut: [String: Int]

@@ -25,9 +25,12 @@ struct ListProgress: Codable, Hashable, Sendable {
 
     /// The rows to report for the checker's next row; `nil` if that row is out of order.
     mutating func rows(for result: CheckResult, maxConnections: Int) -> [CheckResult]? {
-        guard let list = result.list, result.verdict == .listed else { return [result] }
+        guard var list = result.list, result.verdict == .listed else { return [result] }
         guard list.number ?? partsRead == partsRead else { return nil }
         partsRead += 1
+        // The cluster does not count repeated names, or the user's own, toward `maxConnections`.
+        var names: Set = [result.screenName.lowercased()]
+        list.related = list.related.filter { names.insert($0.screenName.lowercased()).inserted }
         count += list.related.count
         guard count <= maxConnections else {
             return [CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .skipped)]

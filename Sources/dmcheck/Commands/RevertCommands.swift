@@ -45,7 +45,11 @@ struct UnrevertCommand: AsyncParsableCommand {
 
     func run() async throws {
         let revert = try await cluster.connected { try await findRevert(with: $0) }
-        try await progress.follow(.undoRevert(revert), cluster)
+        do {
+            try await progress.follow(.undoRevert(revert), cluster)
+        } catch let error as ClientError where error.slug == "not-found" {
+            throw CommandFailure("\(id) is neither a revert nor a client; see dmcheck client reverts ID")
+        }
     }
 
     private func findRevert(with client: ClusterClient) async throws -> String {

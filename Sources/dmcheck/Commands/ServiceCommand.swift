@@ -38,7 +38,8 @@ struct ServiceCommand: AsyncParsableCommand {
                 dmcheck service set followings maxDepth=3 discoverFor=followings,dmcheck
                 dmcheck service set followers-bluesky --schema users --platform bluesky
 
-                "discoverFor=" turns discovery off. "dmcheck service show" lists all settings.
+                "discoverFor=" adds found users without marking them; maxDepth=0 adds none. \
+                "dmcheck service show" lists all settings.
                 """)
 
         @Argument(help: "The service's name.")

@@ -53,11 +53,11 @@ struct ListReportingTests {
         #expect(lists.parts == [3, 4] && lists.outcomes == [.listed])
     }
 
-    @Test("a list beyond maxConnections is skipped without being sent")
+    @Test("a list beyond maxConnections is skipped without being sent; the user's own name does not count")
     func tooLong() {
-        var lists = ListWorld("ann", "bob", maxConnections: 10)
+        var lists = ListWorld("ann", "u3", maxConnections: 10)
         for part in 0..<3 { lists.write("ann", part * 6..<part * 6 + 6, isLast: part == 2) }
-        lists.write("bob", 0..<10)
+        lists.write("u3", 0..<11)
         lists.deliver()
         #expect(lists.outcomes == [.skipped, .listed] && lists.related.count == 10)
         #expect(lists.world.notices.filter(\.isWarning) == [])
