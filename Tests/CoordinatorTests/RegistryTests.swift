@@ -15,8 +15,8 @@ struct RegistryTests {
         }
         #expect(
             services.map(\.name.text) == ["dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample"])
-        #expect(services.map(\.state) == [.active, .active, .paused])
-        #expect(services.map(\.platform) == [.x, .bluesky, .x])
+        #expect(services.map(\.state) == [.active, .active, .active, .active, .paused])
+        #expect(services.map(\.platform) == [.x, .bluesky, .x, .x, .x])
         guard case .success(.settings(let settings)) = try test.answer(to: .settings(test.operatorCaller)) else {
             Issue.record("no settings")
             return

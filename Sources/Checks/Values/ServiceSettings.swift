@@ -124,7 +124,7 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
         case .epochSeconds: ("epochSeconds", \.epochSeconds, .integer(1...Self.year), 1)
         case .coolDownSeconds: ("coolDownSeconds", \.coolDownSeconds, .integer(0...Self.year), 1)
         case .redundancy: ("redundancy", \.redundancy, .integer(1...16), 1)
-        case .maxDepth: ("maxDepth", \.maxDepth, .integer(0...100), 1)
+        case .maxDepth: ("maxDepth", \.maxDepth, .integer(0...1_000_000_000), 1)
         case .dailyBudget: ("dailyBudget", \.dailyBudget, .integer(1...1_000_000_000), 1)
         case .maxConnections: ("maxConnections", \.maxConnections, .integer(1...1_000_000_000), 1)
         case .trust: ("trust", \.storedTrust, .word(ServiceSettings.Trust.allCases.map(\.rawValue)), 3)
