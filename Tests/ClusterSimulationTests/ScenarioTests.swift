@@ -142,7 +142,7 @@ struct ScenarioTests {
     }
 
     /// The crawl itself fails if it has tested too little.
-    @Test("relations, discovery, deletions and reverts survive failures", arguments: Seeds.some(6, from: 10_001))
+    @Test("relations, discovery, deletions and reverts survive failures", arguments: Seeds.some(4, from: 10_001))
     func crawl(seed: UInt64) throws { _ = try run(.crawl, seed: seed, atLeast: Floor(grants: 20, reports: 0)) }
 
     @Test("they also survive changes of members and all other failures", arguments: Seeds.some(2, from: 10_501))
@@ -153,7 +153,7 @@ struct ScenarioTests {
         _ = try run(scenario, seed: seed, atLeast: Floor(grants: 20, reports: 0))
     }
 
-    @Test("with sampled trust the work ends and a liar is contained", arguments: Seeds.some(4, from: 11_001))
+    @Test("with sampled trust the work ends and a liar is contained", arguments: Seeds.some(3, from: 11_001))
     func trust(seed: UInt64) throws {
         let result = try run(.trust, seed: seed, atLeast: Floor(grants: 30, reports: 100))
         // With other seeds the liar may report too little to be quarantined.

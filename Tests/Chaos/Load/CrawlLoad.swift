@@ -98,8 +98,8 @@ final class CrawlLoad: Sendable {
     // MARK: Answers
 
     private static func answer(_ reply: Reply, to call: CrawlCall) -> CrawlAnswer {
-        // A node that was paused in the middle of a request answers 408.
-        guard let status = reply.status, ![408, 429, 503, 504].contains(status) else { return .retry }
+        // A node that was paused in the middle of a request answers 408. One that is behind may not know the operator.
+        guard let status = reply.status, ![401, 408, 429, 503, 504].contains(status) else { return .retry }
         if status == 404 { return .notFound }
         if status == 410 { return .leaseGone }
         return success(reply, of: call)

@@ -1,6 +1,7 @@
 import Checks
 import ClusterSimulation
 import Foundation
+import Synchronization
 import Testing
 
 @Suite("Planted faults")
@@ -19,6 +20,9 @@ struct PlantedFaultTests {
     /// The seed to try first, for faults that few seeds show. An outdated entry only makes the search slower.
     private static let hints: [PlantedFault: UInt64] = [.answerBeforeCancels: 11, .forgetTombstone: 11]
 
+    /// The scenarios and seeds whose control has begun. Many faults share one.
+    private static let controls = Mutex<Set<String>>([])
+
     static let wanted = PlantedFault.allCases.filter { fault in
         ProcessInfo.processInfo.environment["DMCHECK_PLANTED_FAULT"].map { $0 == "\(fault)" }
             ?? !elusive.contains(fault)
@@ -34,6 +38,7 @@ struct PlantedFaultTests {
             let violations = Self.violations(faulty, seed: seed)
             guard let violation = violations.first(where: { $0.hasPrefix(fault.rule ?? "") }) else { continue }
             print("| \(fault) | \(name) | seed \(seed) | \(violation.prefix { $0 != "\n" }.prefix(150)) |")
+            guard Self.controls.withLock({ $0.insert("\(name) \(seed)").inserted }) else { return }
             #expect(Self.violations(control, seed: seed) == [], "\(name) without a fault, seed \(seed)")
             return
         }
