@@ -132,10 +132,11 @@ let package = Package(
             dependencies: ["Checks", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "ShardStore"],
             swiftSettings: strict
         ),
+        .target(name: "LocalCluster", swiftSettings: strict),
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "Node",
+                "CheckClient", "LocalCluster", "Node",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),
@@ -147,7 +148,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck-bench",
             dependencies: [
-                "SeededRandom",
+                "LocalCluster", "SeededRandom",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 "CSQLite",
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -173,7 +174,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck-chaos",
             dependencies: [
-                "ChaosChecker", "CrawlModel", "PacketFaults", "SeededRandom",
+                "ChaosChecker", "CrawlModel", "LocalCluster", "PacketFaults", "SeededRandom",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -260,6 +261,7 @@ let package = Package(
         .target(
             name: "TestSupport",
             dependencies: [
+                "LocalCluster",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),

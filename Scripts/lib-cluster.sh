@@ -1,113 +1,80 @@
 # shellcheck shell=bash
-# What a local cluster is asked and told, through its operator's commands.
+# Connects the scripts to `dmcheck local` (Sources/LocalCluster), which manages a cluster on this machine.
+# Arguments are checked here, so that help and usage errors need no build.
 
-source "$(dirname "${BASH_SOURCE[0]}")/lib-nodes.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+binary=''
 
-# Nodes with a few thousand users are balanced in seconds; this is for much data and a busy machine.
-settle_seconds=600
+# Sets `dir`, `numbers` (2 for n2) and `flag`: read_arguments none|one|many 'FLAG ...' "$@". The first says how many nodes.
+read_arguments() {
+    local nodes=$1 flags=$2
+    shift 2
+    dir=$default_dir numbers=() flag=()
+    while (($#)); do
+        case $nodes:$1 in
+            *:--help | *:-h) show_help ;;
+            *:--dir) dir=$(value_of "$@"); shift ;;
+            *:-* | none:*) [[ -n $1 && " $flags " == *" $1 "* ]] || wrong_usage "unknown argument '$1'"; flag=("$1") ;;
+            *)
+                [[ $nodes == many || ${#numbers[@]} -eq 0 ]] || wrong_usage "one node at a time"
+                [[ $1 =~ ^n[1-9][0-9]{0,2}$ ]] || wrong_usage "a node's name is n1, n2, ...; not '$1'"
+                numbers+=("${1#n}")
+                ;;
+        esac
+        shift
+    done
+    [[ $nodes == none || ${#numbers[@]} -gt 0 ]] || wrong_usage "which node?"
+    dir=$(absolute "$dir")
+}
 
-# Runs an operator's command against the members that `endpoints` names.
+check_cluster_dir() { [[ -f $1/base-port ]] || fail "no cluster in $1 (Scripts/cluster-up makes one)"; }
+
+check_base_port() {
+    [[ $1 =~ ^[1-9][0-9]{3,4}$ && $(($1 + 10 * $2 + 1)) -le 65535 ]] || wrong_usage "'$1' is not a base port for $2 nodes"
+}
+
+# Sets `tool` to a program that has the command `local`: the one built here, DMCHECK_BIN, or the one that made the cluster.
+find_tool() {
+    for tool in "$root/.build/release/dmcheck" "${DMCHECK_BIN:-}" "$(cat "${dir:-}/.program" 2>/dev/null)"; do
+        if "$tool" local pids --dir /dev/null &>/dev/null; then return 0; fi
+    done
+    return 1
+}
+
+# Replaces this shell with `dmcheck local ACTION ...`. The nodes run DMCHECK_BIN, which may be an older version.
+exec_local() {
+    if ! find_tool; then
+        [[ ! $1 =~ kill-node|cluster-down|cluster-status ]] || fail "dmcheck is not built; build it, or set DMCHECK_BIN"
+        build_product dmcheck
+        tool=$root/.build/release/dmcheck
+    fi
+    DMCHECK_BIN=${binary:-${DMCHECK_BIN:-$tool}} exec "$tool" local "$@"
+}
+
+# Runs an action with the arguments that read_arguments has read.
+hand_over() {
+    check_cluster_dir "$dir"
+    [[ $1 =~ kill-node|cluster-down || -z ${DMCHECK_BIN:-} || -x $DMCHECK_BIN ]] || fail "no program at $DMCHECK_BIN"
+    exec_local "$1" --dir "$dir" "${numbers[@]}" "${flag[@]}"
+}
+
+# For scripts that run a cluster of their own. The first argument is its folder, or for free_base_port a number of nodes.
+free_base_port() (exec_local free-base-port --count "$1")
+bring_up() (exec_local cluster-up --dir "$1" --count "$2" >/dev/null)
+stop_nodes() (exec_local cluster-down --dir "$1" ${2:+"${2#n}"} >/dev/null) # all, or the named one
+node_pids() (exec_local pids --dir "$1")
+url_of() { echo "https://127.0.0.1:$(($(<"$1/base-port") + 10 * ${2#n}))"; }
+members_of() { awk -F: -v base="$(<"$1/base-port")" '{ print "n" ($3 - base) / 10 }' "$1/endpoints"; }
+
+# Runs an operator's command against the members: operate DIR COMMAND ...
 operate() {
-    local dir=$1 endpoint urls=()
-    shift
-    while read -r endpoint; do urls+=(--url "$endpoint"); done <"$dir/endpoints"
-    "$binary" "$@" "${urls[@]}" --ca "$dir/ca.pem" --token-file "$dir/operator.token"
+    local endpoint urls=()
+    while read -r endpoint; do urls+=(--url "$endpoint"); done <"$1/endpoints"
+    "$binary" "${@:2}" "${urls[@]}" --ca "$1/ca.pem" --token-file "$1/operator.token"
 }
 
-# What clients and operators need of a cluster, beside its nodes' folders. The scripts have an operator of their own: the
-# founding node's is revoked together with that node.
-publish_cluster() {
-    cp "$1/n1/data/certs/ca.pem" "$1/ca.pem"
-    (umask 077 && "$binary" operator create scripts --data "$1/n1/data" >"$1/operator.token")
-    url_of "$1" n1 >"$1/endpoints"
-}
-
-# Readers of `endpoints` see the old list or the new one.
-write_endpoints() {
-    local dir=$1 node
-    shift
-    for node in "$@"; do url_of "$dir" "$node"; done >"$dir/endpoints.new"
-    mv "$dir/endpoints.new" "$dir/endpoints"
-}
-
-add_endpoint() {
-    local members
-    mapfile -t members < <({ members_of "$1"; echo "$2"; } | sort -Vu)
-    write_endpoints "$1" "${members[@]}"
-}
-
-drop_endpoint() {
-    local members
-    mapfile -t members < <(members_of "$1" | grep -vx "$2")
-    write_endpoints "$1" "${members[@]}"
-}
-
-# What the cluster says of itself, as one line of JSON.
-cluster_view() { operate "$1" node list --json; }
-
-# Whether a view has a member of that name, and in that state if one is said: has_member VIEW NAME [STATE].
-has_member() { grep -qE "\"name\":\"$2\"[^}]*\"state\":\"${3:-[a-z]*}\"" <<<"$1"; }
-
-# Makes a token for so many nodes, in a file that only its owner reads: new_token DIR USES. Sets `token_file`.
-new_token() {
-    token_file=$1/join.token
-    (umask 077 && operate "$1" join-token create --uses "$2" --expires 1h >"$token_file.new")
-    mv "$token_file.new" "$token_file"
-}
-
-# Starts a new node that asks every member to let it in.
-launch_newcomer() {
-    local dir=$1 name=$2 member join=()
-    for member in $(members_of "$dir"); do join+=(--join "127.0.0.1:$(peer_port "$dir" "$member")"); done
-    launch_node "$dir" "$name" "${join[@]}" --join-token-file "$token_file"
-}
-
-# Whether every shard is led and where it should be, nobody is on the way in, and these members are in: is_settled VIEW NAME ...
-is_settled() {
-    local view=$1 name
-    shift
-    [[ $view == *'"balanced":true'* && $view == *'"healthy":true'* && $view != *'"state":"joining"'* ]] || return 1
-    for name in "$@"; do has_member "$view" "$name" active || return 1; done
-}
-
-# Waits until the cluster is settled with these members: wait_settled DIR NAME ... On a terminal it shows what the cluster
-# says of itself as that changes.
-wait_settled() {
-    local dir=$1 deadline=$((SECONDS + settle_seconds)) view line last=
-    shift
-    while true; do
-        if view=$(cluster_view "$dir" 2>/dev/null) && is_settled "$view" "$@"; then break; fi
-        if [[ -t 2 ]]; then
-            line=$(operate "$dir" node list 2>&1 | tail -n 2 | tr '\n' ' ')
-            [[ $line == "$last" ]] || write_over "$line" >&2
-            last=$line
-        fi
-        if ((SECONDS >= deadline)); then
-            operate "$dir" node list >&2 || true
-            fail "the cluster is not settled after $settle_seconds s; the logs are $dir/n*/log"
-        fi
-        sleep 0.5
-    done
-    [[ ! -t 2 || -z $last ]] || write_over '' >&2
-}
-
-# Founds a cluster of N nodes: n1 first, the others together with a token that n1 made. A line for each step.
-bring_up() {
-    local dir=$1 nodes=$2 number members
-    launch_node "$dir" n1
-    wait_ready "$dir" n1
-    publish_cluster "$dir"
-    say "n1 has founded a cluster: $(url_of "$dir" n1)"
-    ((nodes > 1)) || return 0
-    new_token "$dir" $((nodes - 1))
-    for ((number = 2; number <= nodes; number++)); do launch_newcomer "$dir" "n$number"; done
-    for ((number = 2; number <= nodes; number++)); do
-        wait_ready "$dir" "n$number"
-        add_endpoint "$dir" "n$number"
-        say "n$number has joined: $(url_of "$dir" "n$number")"
-    done
-    rm -f "$token_file"
-    mapfile -t members < <(members_of "$dir")
-    wait_settled "$dir" "${members[@]}"
-    say "$nodes nodes, healthy and balanced"
+# Ends a child of this shell, by force after 30 seconds.
+stop_process() {
+    kill -TERM "$1" 2>/dev/null || return 0
+    timeout 30 tail --pid "$1" --sleep-interval 0.1 --follow /dev/null || kill -KILL "$1" 2>/dev/null || true
 }

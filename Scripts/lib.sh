@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# What every script of this folder shares: how it speaks, and the build. lib-nodes.sh adds the nodes of a local cluster as
-# files and processes, lib-cluster.sh what such a cluster says and does.
+# What every script of this folder shares: how it speaks, and the build. lib-cluster.sh adds local clusters.
 
 set -euo pipefail
 
@@ -76,7 +75,7 @@ build() {
     if [[ -z ${DMCHECK_BIN:-} ]]; then
         for product in dmcheck "$@"; do build_product "$product"; done
     fi
-    locate_binary
+    binary=${DMCHECK_BIN:-$root/.build/release/dmcheck}
     [[ -x $binary ]] || fail "no program at $binary"
 }
 
@@ -120,14 +119,6 @@ show_build() {
     done
     [[ -z $terminal ]] || write_over '' >&2
 }
-
-# Sets `binary`, and builds only if there is none yet.
-find_binary() {
-    locate_binary
-    [[ -x $binary ]] || build
-}
-
-locate_binary() { binary=${DMCHECK_BIN:-$root/.build/release/dmcheck}; }
 
 # The value of an option: value_of "$@".
 value_of() {

@@ -19,7 +19,7 @@ struct Dmcheck: AsyncParsableCommand {
             StartCommand.self, WorkCommand.self, JoinTokenCommand.self, NodeCommand.self, ShardCommand.self,
             UsersCommand.self, ClientCommand.self, ServiceCommand.self, InviteCommand.self, SettingsCommand.self,
             CountsCommand.self, LimitsCommand.self, StatsCommand.self, ExportCommand.self, BackupCommand.self,
-            RestoreCommand.self, OperatorCommand.self, LoginCommand.self,
+            RestoreCommand.self, OperatorCommand.self, LoginCommand.self, LocalCommand.self,
         ])
 
     /// Parses and runs the command, and exits with the documented code.

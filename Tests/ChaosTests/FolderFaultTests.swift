@@ -8,7 +8,7 @@ import Testing
 struct FolderFaultTests {
     /// Starts the node and expects it to refuse with a line that says these words.
     private func refuses(
-        _ node: NodeProcess, arguments: [String] = [], saying words: [String],
+        _ node: SingleNode, arguments: [String] = [], saying words: [String],
         sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
         let served = try await node.start(arguments: arguments).served
@@ -24,8 +24,8 @@ struct FolderFaultTests {
 
     @Test("locked by another process")
     func locked() async throws {
-        try await NodeProcess.run { node, api in
-            let second = NodeProcess(folder: node.folder, port: try NodeProcess.freePort())
+        try await SingleNode.run { node, api in
+            let second = SingleNode(folder: node.folder, port: try SingleNode.freePort())
             try await refuses(second, saying: ["in use by another dmcheck", "--data"])
             #expect(try await api.call(.GET, "/readyz").status == 200)
         }
@@ -41,20 +41,20 @@ struct FolderFaultTests {
             try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
         }
         let before = [try mode(folder), try mode(folder + "/letter")]
-        let port = try NodeProcess.freePort()
-        try await refuses(NodeProcess(folder: folder, port: port), saying: ["holds letter", "--data"])
-        try await refuses(NodeProcess(folder: folder + "/letter", port: port), saying: ["is not a folder", "--data"])
+        let port = try SingleNode.freePort()
+        try await refuses(SingleNode(folder: folder, port: port), saying: ["contains letter", "--data"])
+        try await refuses(SingleNode(folder: folder + "/letter", port: port), saying: ["is not a folder", "--data"])
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == ["letter"])
         #expect([try mode(folder), try mode(folder + "/letter")] == before)
     }
 
     @Test("a port that is taken: the folder does not become a node's")
     func takenPort() async throws {
-        try await NodeProcess.run { node, _ in
+        try await SingleNode.run { node, _ in
             let folder = node.folder + "-second"
             defer { try? FileManager.default.removeItem(atPath: folder) }
             try await refuses(
-                NodeProcess(folder: folder, port: node.port), saying: ["port", "\(node.port)", "in use", "--http"])
+                SingleNode(folder: folder, port: node.port), saying: ["port", "\(node.port)", "in use", "--http"])
             #expect(!FileManager.default.fileExists(atPath: folder + "/node.db"))
             #expect(!FileManager.default.fileExists(atPath: folder + "/operator.token"))
         }
@@ -62,8 +62,8 @@ struct FolderFaultTests {
 
     @Test("node.json of another node or cluster")
     func otherCluster() async throws {
-        try await NodeProcess.run { node, _ in
-            try await NodeProcess.run { other, _ in
+        try await SingleNode.run { node, _ in
+            try await SingleNode.run { other, _ in
                 node.kill()
                 other.kill()
                 let own = try Data(contentsOf: URL(fileURLWithPath: node.folder + "/node.json"))
@@ -78,7 +78,7 @@ struct FolderFaultTests {
 
     @Test("a lost node.db is never replaced by a new one")
     func lostLog() async throws {
-        try await NodeProcess.run { node, _ in
+        try await SingleNode.run { node, _ in
             node.kill()
             for name in ["node.db", "node.db-wal", "node.db-shm"] {
                 try? FileManager.default.removeItem(atPath: node.folder + "/" + name)
@@ -90,7 +90,7 @@ struct FolderFaultTests {
 
     @Test("a corrupt file", arguments: ["node.db", "shards/0001-1.db", "shards/0003-1.db"])
     func corrupt(file: String) async throws {
-        try await NodeProcess.run { node, api in
+        try await SingleNode.run { node, api in
             _ = try await api.operate(.POST, "/v1/users", ["users": [["screenName": "somebody"]]])
             #expect(node.terminate() == 0)
             let url = URL(fileURLWithPath: node.folder + "/" + file)
@@ -109,7 +109,7 @@ struct FolderFaultTests {
     @Test("a read-only folder", .enabled(if: getuid() != 0 || SmallDisk.isPermitted))
     func readOnly() async throws {
         try await SmallDisk.with(kibibytes: 16_384) { disk in
-            let node = NodeProcess(folder: disk.path + "/data", port: try NodeProcess.freePort())
+            let node = SingleNode(folder: disk.path + "/data", port: try SingleNode.freePort())
             #expect(try await node.start().served)
             node.kill()
             try disk.remount("ro")
@@ -125,7 +125,7 @@ struct FolderFaultTests {
         .enabled(if: SmallDisk.isPermitted))
     func fullDisk() async throws {
         try await SmallDisk.with(kibibytes: 8192) { disk in
-            let node = NodeProcess(folder: disk.path + "/data", port: try NodeProcess.freePort(), shards: 2)
+            let node = SingleNode(folder: disk.path + "/data", port: try SingleNode.freePort(), shards: 2)
             try #require(try await node.start().served)
             let api = try node.api()
             var acknowledged = 0

@@ -16,7 +16,7 @@ struct FuzzTests {
     @Test("the corpus and seeded mutations of it")
     func corpus() async throws {
         let seed = ProcessInfo.processInfo.environment["DMCHECK_SEED"].flatMap(UInt64.init) ?? .random(in: 0 ... .max)
-        try await NodeProcess.run(arguments: ["--insecure-http"]) { node, api in
+        try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             try await Self.prepare(api)
             let calls = try await Self.calls(of: api)
             #expect(calls.count >= 39)
@@ -104,12 +104,5 @@ struct FuzzTests {
             state.append(try await api.operate(.GET, path).json)
         }
         return state
-    }
-}
-
-/// Runs what blocks on a thread of its own, so that it holds up no other test.
-func onThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
-    await withCheckedContinuation { continuation in
-        Thread.detachNewThread { continuation.resume(returning: body()) }
     }
 }

@@ -16,7 +16,7 @@ struct KillLoopTests {
             ProcessInfo.processInfo.environment["DMCHECK_SEED"].flatMap(UInt64.init) ?? .random(in: 0 ... .max)
         var random = SplitMix64(seed: seed)
         print("seed \(seed)")
-        try await NodeProcess.run { node, api in
+        try await SingleNode.run { node, api in
             _ = try await api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 100_000])
             _ = try await api.operate(
                 .PUT, "/v1/services/dmcheck", ["bucketSize": 10, "coolDownSeconds": 0, "maxOutstanding": 100])
@@ -53,7 +53,7 @@ struct KillLoopTests {
             "beginUnregister", "cancel", "slotCancelled", "finishUnregister",
         ])
     func U14_to_U18_eachStep(step: String, command: String) async throws {
-        try await NodeProcess.run(shards: 2) { node, api in
+        try await SingleNode.run(shards: 2) { node, api in
             _ = try await api.operate(.PUT, "/v1/services/dmcheck", ["bucketSize": 5, "coolDownSeconds": 0])
             node.kill()
             try #require(try await node.start(crashAt: "\(step):\(command)").served)
@@ -61,7 +61,7 @@ struct KillLoopTests {
             let work = Workload(api: api, ledger: ledger)
             let exchange = Task { try await work.oneOfEach() }
             // The exchange stops at the planned crash; the node comes back without one, and everything is repeated.
-            #expect(node.waitUntilExit() == SIGKILL, "the crash point \(step):\(command) was not reached")
+            #expect(node.waitUntilExit() == 128 + SIGKILL, "the crash point \(step):\(command) was not reached")
             try #require(try await node.start().served)
             work.resume()
             work.finish()

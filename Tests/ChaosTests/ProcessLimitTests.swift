@@ -16,7 +16,7 @@ struct ProcessLimitTests {
 
     @Test("more silent connections than files: newcomers are served, and what is sent is stored")
     func fewOpenFiles() async throws {
-        try await NodeProcess.run(arguments: ["--insecure-http"], openFiles: 300) { node, api in
+        try await SingleNode.run(arguments: ["--insecure-http"], openFiles: 300) { node, api in
             #expect(node.complaint.contains("the limit of open files"))
             let port = node.port
             let answered = await onThread {
@@ -38,7 +38,7 @@ struct ProcessLimitTests {
     #if os(Linux)
         @Test("it raises its limit of open files, and leaves no core dump with keys in it")
         func limits() async throws {
-            try await NodeProcess.run { node, _ in
+            try await SingleNode.run { node, _ in
                 let limits = node.limits.split(separator: "\n").map { $0.split(separator: " ") }
                 #expect(limits.first { $0.starts(with: ["Max", "core"]) }?.dropFirst(4).prefix(2) == ["0", "0"])
                 let files = try #require(limits.first { $0.starts(with: ["Max", "open", "files"]) })

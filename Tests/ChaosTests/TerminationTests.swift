@@ -11,7 +11,7 @@ struct TerminationTests {
 
     @Test("under load, again and again: nothing acknowledged is missing, nothing is left to be recovered")
     func underLoad() async throws {
-        try await NodeProcess.run { node, api in
+        try await SingleNode.run { node, api in
             _ = try await api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 100_000])
             _ = try await api.operate(
                 .PUT, "/v1/services/dmcheck", ["bucketSize": 10, "coolDownSeconds": 0, "maxOutstanding": 100])
@@ -44,7 +44,7 @@ struct TerminationTests {
 
     @Test("a report of which half has arrived is answered, and what it says is there afterwards")
     func reportUnderWay() async throws {
-        try await NodeProcess.run(arguments: ["--insecure-http"]) { node, api in
+        try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             let (volunteer, lease) = try await Self.lease(api)
             let rows: [JSON] = lease.names.map { ["screenName": .string($0), "verdict": "dm"] }
             let body = try JSONEncoder().encode(JSON.object(["results": .array(rows)]))
@@ -76,7 +76,7 @@ struct TerminationTests {
 
     @Test("a client that waits for work is told at once that nothing has happened, and to ask again")
     func longPoll() async throws {
-        try await NodeProcess.run(arguments: ["--insecure-http"]) { node, api in
+        try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             let volunteer = Volunteer(api, 1)
             try await volunteer.register()
             let request = Self.poll(by: volunteer, "Expect: 100-continue\r\n")
@@ -99,7 +99,7 @@ struct TerminationTests {
     /// The node hears that nobody listens before, while or after it begins to wait; in each case it does not wait.
     @Test("a client that closes its side right after it asked to wait is answered at once", .timeLimit(.minutes(1)))
     func closedLongPoll() async throws {
-        try await NodeProcess.run(arguments: ["--insecure-http"]) { node, api in
+        try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             let volunteer = Volunteer(api, 1)
             try await volunteer.register()
             let request = Self.poll(by: volunteer)

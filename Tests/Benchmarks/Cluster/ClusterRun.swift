@@ -59,9 +59,7 @@ struct ClusterRun {
             "POST", "/v1/join-tokens", body: Array(#"{"uses":1,"expiresInSeconds":600}"#.utf8), expecting: [200, 201])
         await operating.close()
         let file = "\(run.folder)/\(name).token"
-        _ = FileManager.default.createFile(
-            atPath: file, contents: Data(try run.decode(JoinToken.self, made).token.utf8),
-            attributes: [.posixPermissions: 0o600])
+        try Files.write([run.decode(JoinToken.self, made).token], to: file, isSecret: true)
         try await start(name, joining: ["--join", "127.0.0.1:\(port(of: "n1") + 1)", "--join-token-file", file])
     }
 

@@ -53,11 +53,10 @@ extension Run {
         guard FileManager.default.isExecutableFile(atPath: strace) else { return nil }
         let output = "\(folder)/strace"
         let trace = try ChildProcess(
-            "/usr/bin/timeout",
             [
-                "--kill-after=2", "\(Limits.idleSeconds)", strace, "-f", "-qq",
+                "timeout", "--kill-after=2", "\(Limits.idleSeconds)", strace, "-f", "-qq",
                 "-e", "trace=fsync,fdatasync,sync_file_range,msync", "-o", output, "-p", "\(node.identifier)",
-            ], output: "/dev/null")
+            ])
         // timeout answers 124 when the time was up, which here is success; 125 or more, or strace's own 1, is not.
         guard trace.wait() == 124 else { return nil }
         let lines = (try? String(contentsOfFile: output, encoding: .utf8))?.split(separator: "\n") ?? []

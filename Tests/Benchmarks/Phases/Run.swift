@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOCore
 
 /// One whole measurement: a node on an empty folder, a million users, volunteers, a crash, a restart, silence.
@@ -86,9 +87,8 @@ struct Run {
     func ready(_ node: NodeProcess) async throws {
         let clock = ContinuousClock()
         let deadline = clock.now.advanced(by: .seconds(Limits.readySeconds))
-        let log = NodeProcess.log(in: node.folder)
         while clock.now < deadline {
-            guard node.isRunning else { throw NodeProcess.Failure.ended(log: log) }
+            guard node.isRunning else { throw LocalFailure("the node ended; its log: \(node.log)") }
             if FileManager.default.fileExists(atPath: node.authority), let connection = try? await connect(node) {
                 let answer = try? await connection.call("GET", "/readyz")
                 await connection.close()
@@ -96,7 +96,7 @@ struct Run {
             }
             try await pause(.milliseconds(5))
         }
-        throw NodeProcess.Failure.notReady(seconds: Limits.readySeconds, log: log)
+        throw LocalFailure("the node is not ready after \(Limits.readySeconds) s; its log: \(node.log)")
     }
 
     /// Lets real time pass: what is measured here happens in another process.

@@ -25,8 +25,8 @@ extension Injector {
             nodes[pair.0].flatMap { sender in nodes[pair.1].map { (sender.number, $0.number) } }
         }
         return try await cluster.network.during(
-            numbers, begin: { network, pair throws(ChaosError) in try await network.cut(from: pair.0, to: pair.1) },
-            end: { network, pair throws(ChaosError) in try await network.mend(from: pair.0, to: pair.1) }
+            numbers, begin: { network, pair in try await network.cut(from: pair.0, to: pair.1) },
+            end: { network, pair in try await network.mend(from: pair.0, to: pair.1) }
         ) {
             let from = Date().timeIntervalSince1970
             try await Task.sleep(for: .seconds(seconds))

@@ -32,8 +32,8 @@ extension Injector {
         tell("packets between \(victim) and all others \(words), for \(tenths(step.seconds)) s")
         fates.behave(conduct, seed: random.next())
         try await cluster.network.during(
-            numbers, begin: { network, pair throws(ChaosError) in try await network.divert(from: pair.0, to: pair.1) },
-            end: { network, pair throws(ChaosError) in try await network.straighten(from: pair.0, to: pair.1) }
+            numbers, begin: { network, pair in try await network.divert(from: pair.0, to: pair.1) },
+            end: { network, pair in try await network.straighten(from: pair.0, to: pair.1) }
         ) { try await Task.sleep(for: .seconds(step.seconds)) }
         return "\(fates.carried) packets; " + (await back(running))
     }

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 
 /// A small file system in memory in the place of a node's data folder, for a node that does not run.
 struct SmallDisk: Sendable {

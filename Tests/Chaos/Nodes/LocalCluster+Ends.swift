@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 
 /// Nodes that are about to end by themselves.
 extension LocalCluster {

@@ -1,5 +1,6 @@
 import ChaosChecker
 import Foundation
+import LocalCluster
 import NIOHTTP1
 
 /// A real cluster on this machine: processes, folders and the network between them.
@@ -61,7 +62,7 @@ actor LocalCluster {
         try FileManager.default.copyItem(atPath: authority, toPath: "\(folder)/ca.pem")
         // An operator of the run's own: the first node's is revoked when that node is removed.
         while (try? await ChildProcess.run(
-            [program, "operator", "create", "chaos", "--data", node.data], output: tokenFile)) == nil
+            [program, "operator", "create", "chaos", "--data", node.data], output: .file(tokenFile))) == nil
         {
             guard ContinuousClock.now < deadline else {
                 throw ChaosError.notSettled("the first node made no operator")
@@ -88,7 +89,7 @@ actor LocalCluster {
             [
                 program, "join-token", "create", "--uses", String(count), "--expires", "1h", "--ca", "\(folder)/ca.pem",
                 "--token-file", "\(folder)/operator.token",
-            ] + urls, output: token)
+            ] + urls, output: .file(token))
         let members = ordered.flatMap { ["--join", $0.peer] }
         var made: [Node] = []
         for _ in 0..<count {
@@ -123,8 +124,7 @@ actor LocalCluster {
         let began = ContinuousClock.now
         guard let status = await child.ended(within: Limits.stopSeconds) else {
             incident("\(name) did not end \(Int(Limits.stopSeconds)) s after SIGTERM")
-            child.signal(SIGKILL)
-            child.wait()
+            child.kill()
             return nil
         }
         if status != 0 { incident("\(name) ended with status \(status) after SIGTERM") }
@@ -136,8 +136,7 @@ actor LocalCluster {
         directory.remove(name)
         condemned.remove(name)
         guard let node = nodes.removeValue(forKey: name) else { return }
-        node.child?.signal(SIGKILL)
-        node.child?.wait()
+        node.child?.kill()
         for folder in removed.keep(node) { narrator.say("  \(folder) makes room for what comes after it") }
     }
 
@@ -202,8 +201,7 @@ actor LocalCluster {
         for child in ending {
             let left = (deadline - ContinuousClock.now) / .seconds(1)
             if await child.ended(within: left) != nil { continue }
-            child.signal(SIGKILL)
-            child.wait()
+            child.kill()
         }
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 
 /// Network namespaces, one a node, and the routing between them in this process's own.
 enum Namespaces {
@@ -25,7 +26,7 @@ enum Namespaces {
     /// Makes that of a node, with a link to this one.
     ///
     /// - Parameter host: the node's address, the second of its network of four.
-    static func prepare(_ number: Int, host: String) async throws(ChaosError) {
+    static func prepare(_ number: Int, host: String) async throws {
         let (space, link) = ("n\(number)", "v\(number)")
         let hub = host.dropLast() + "1"
         try await ip("netns", "add", space)
@@ -41,20 +42,18 @@ enum Namespaces {
     static func entry(_ number: Int) -> [String] { ["nsenter", "--net=/run/netns/n\(number)", "--"] }
 
     /// Adds or deletes a rule about what goes from one node to another.
-    static func rule(_ verb: String, from sender: String, to receiver: String, _ action: [String])
-        async throws(ChaosError)
-    {
+    static func rule(_ verb: String, from sender: String, to receiver: String, _ action: [String]) async throws {
         try await ChildProcess.run(["ip", "rule", verb, "from", sender, "to", receiver] + action)
     }
 
     /// Routes for a tunnel: into it what a rule sends there, past that rule what has come out of it.
-    static func prepareTunnel(_ device: String) async throws(ChaosError) {
+    static func prepareTunnel(_ device: String) async throws {
         try await ip("link", "set", device, "up")
         try await ip("route", "add", "default", "dev", device, "table", table)
         try await ip("rule", "add", "iif", device, "pref", "80", "lookup", "main")
     }
 
-    private static func ip(_ arguments: String...) async throws(ChaosError) {
+    private static func ip(_ arguments: String...) async throws {
         try await ChildProcess.run(["ip"] + arguments)
     }
 }

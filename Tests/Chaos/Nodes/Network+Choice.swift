@@ -1,5 +1,3 @@
-import NIOCore
-import NIOPosix
 import PacketFaults
 
 extension Network {
@@ -23,19 +21,5 @@ extension Network {
         }
         let proxy = PeerProxy()
         return (.proxy(proxy, basePort: basePort, because: reason), proxy.fates)
-    }
-
-    /// Fails where the ports of a node that shares 127.0.0.1 are in use, or there are none left.
-    func probePorts(_ number: Int) async throws(ChaosError) {
-        for port in [httpPort(number), peerPort(number)] {
-            do {
-                try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                    .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-                    .bind(to: SocketAddress(ipAddress: host(number), port: port)).get().close()
-            } catch {
-                throw .noAddress(
-                    node: number, "port \(port) cannot be used (\(error)); each new node takes the next ten")
-            }
-        }
     }
 }

@@ -1,5 +1,5 @@
 extension Network {
-    typealias Change = @Sendable (Network, (Int, Int)) async throws(ChaosError) -> Void
+    typealias Change = @Sendable (Network, (Int, Int)) async throws -> Void
 
     /// Changes something between pairs of nodes for as long as the body takes. It is undone however that ends, for each pair for
     /// which it was begun.
@@ -17,7 +17,7 @@ extension Network {
         } catch {
             outcome = .failure(error)
         }
-        var failure: ChaosError?
+        var failure: (any Error)?
         for pair in begun {
             do { try await end(self, pair) } catch { failure = error }
         }

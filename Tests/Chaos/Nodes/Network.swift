@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOCore
 import PacketFaults
 
@@ -60,17 +61,21 @@ enum Network: Sendable {
     }
 
     /// Makes the place where that node is to run.
-    func prepare(_ number: Int) async throws(ChaosError) {
-        guard number <= Self.mostNodes else { throw .noAddress(node: number, "there are \(Self.mostNodes)") }
+    func prepare(_ number: Int) async throws {
+        guard number <= Self.mostNodes else { throw ChaosError.noAddress(node: number, "there are \(Self.mostNodes)") }
         switch self {
-        case .loopback: try await probePorts(number)
+        case .loopback:
+            for port in [httpPort(number), peerPort(number)] where port > 65_535 || Ports.inUse.contains(port) {
+                throw ChaosError.noAddress(
+                    node: number, "port \(port) cannot be used; each new node takes the next ten")
+            }
         case .proxy(let proxy, _, _):
             do {
                 try await proxy.admit(
                     number, advertised: SocketAddress(ipAddress: host(number), port: peerPort(number)),
                     real: SocketAddress(ipAddress: peerHost(number), port: peerPort(number)))
             } catch {
-                throw .noAddress(node: number, "\(host(number)):\(peerPort(number)) cannot be used: \(error)")
+                throw ChaosError.noAddress(node: number, "\(host(number)):\(peerPort(number)) cannot be used: \(error)")
             }
         case .namespaces: try await Namespaces.prepare(number, host: host(number))
         }
@@ -87,7 +92,7 @@ enum Network: Sendable {
     }
 
     /// From now on nothing that `sender` sends reaches `receiver`.
-    func cut(from sender: Int, to receiver: Int) async throws(ChaosError) {
+    func cut(from sender: Int, to receiver: Int) async throws {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.cut(from: sender, to: receiver)
@@ -95,7 +100,7 @@ enum Network: Sendable {
         }
     }
 
-    func mend(from sender: Int, to receiver: Int) async throws(ChaosError) {
+    func mend(from sender: Int, to receiver: Int) async throws {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.mend(from: sender, to: receiver)
@@ -104,7 +109,7 @@ enum Network: Sendable {
     }
 
     /// From now on what becomes of what `sender` sends to `receiver` is drawn packet by packet.
-    func divert(from sender: Int, to receiver: Int) async throws(ChaosError) {
+    func divert(from sender: Int, to receiver: Int) async throws {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.divert(from: sender, to: receiver)
@@ -112,7 +117,7 @@ enum Network: Sendable {
         }
     }
 
-    func straighten(from sender: Int, to receiver: Int) async throws(ChaosError) {
+    func straighten(from sender: Int, to receiver: Int) async throws {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.straighten(from: sender, to: receiver)

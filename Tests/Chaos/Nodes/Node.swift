@@ -1,5 +1,6 @@
 import ChaosChecker
 import Foundation
+import LocalCluster
 
 /// One node: its folder, where it runs, and the process that serves it now.
 struct Node: Sendable {
@@ -10,7 +11,7 @@ struct Node: Sendable {
     }
 
     let number: Int
-    let folder: String
+    private let process: NodeProcess
     let network: Network
     private(set) var child: ChildProcess?
     private(set) var state = State.down
@@ -20,38 +21,28 @@ struct Node: Sendable {
     init(_ number: Int, in cluster: String, network: Network) {
         self.number = number
         self.network = network
-        folder = "\(cluster)/n\(number)"
+        process = NodeProcess(
+            name: "n\(number)", folder: "\(cluster)/n\(number)", host: network.host(number),
+            port: network.httpPort(number), peer: "\(network.peerHost(number)):\(network.peerPort(number))")
     }
 
-    var name: String { "n\(number)" }
-    var data: String { "\(folder)/data" }
+    var name: String { process.name }
+    var folder: String { process.folder }
+    var data: String { process.data }
+    var log: String { process.log }
+    /// The last line of its log.
+    var lastWords: String { Files.lines(log).last ?? "" }
     /// Where its peers look for it.
     var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
-    var endpoint: Endpoint {
-        Endpoint(name: name, url: "https://\(network.host(number)):\(network.httpPort(number))")
-    }
+    var endpoint: Endpoint { Endpoint(name: name, url: process.base) }
 
     /// - Parameter through: what goes before the program, in the place where it runs.
-    mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws(ChaosError) {
-        try? FileManager.default.createDirectory(
-            atPath: data, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        child = try ChildProcess(
-            network.entry(number) + through + [
-                program, "start", "--name", name, "--data", data, "--http",
-                "\(network.host(number)):\(network.httpPort(number))", "--peer",
-                "\(network.peerHost(number)):\(network.peerPort(number))", "--advertise", network.host(number),
-            ] + options, output: log)
+    mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
+        let command = network.entry(number) + through + [program]
+        try process.launch(["--advertise", network.host(number)] + options, command: command)
+        child = process.child
         if let child { network.node(number, is: child.identifier) }
         state = .running
-    }
-
-    var log: String { "\(folder)/log" }
-
-    /// What it said last.
-    var lastWords: String {
-        let text =
-            FileManager.default.contents(atPath: log).map { String(decoding: $0.suffix(8192), as: UTF8.self) } ?? ""
-        return text.split(separator: "\n").last.map(String.init) ?? ""
     }
 
     mutating func doom() { if state == .running { state = .doomed } }
@@ -65,10 +56,8 @@ struct Node: Sendable {
 
     /// `kill -9`; returns when its ports and its lock are free.
     mutating func kill() {
-        child?.signal(SIGKILL)
-        child?.wait()
-        child = nil
-        state = .down
+        child?.kill()
+        hasEnded()
     }
 
     mutating func pause() {

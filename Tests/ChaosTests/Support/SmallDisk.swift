@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// A small file system in memory, where the machine lets the tests mount one.
@@ -19,13 +20,7 @@ struct SmallDisk {
     }
 
     private static func run(_ arguments: [String], tool: String = "mount") throws {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = [tool] + arguments
-        process.standardError = FileHandle.nullDevice
-        try process.run()
-        process.waitUntilExit()
-        try #require(process.terminationStatus == 0, "\(tool) \(arguments)")
+        try #require(ChildProcess([tool] + arguments).wait() == 0, "\(tool) \(arguments)")
     }
 
     func remount(_ option: String) throws { try Self.run(["-o", "remount,\(option)", path]) }

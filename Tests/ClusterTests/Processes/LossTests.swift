@@ -11,7 +11,7 @@ extension RealNodes {
             try await LocalCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     let victim = try await cluster.view().busiest
-                    await (try cluster.process(victim)).kill()
+                    try cluster.process(victim).kill()
                     try await load.goOn(20)
                     print("leader killed: \(load.summary)")
                     // Scripts/bench --cluster holds the figure against its goal, on a machine that does nothing else.
@@ -69,7 +69,7 @@ extension RealNodes {
                 }
                 let well = try await api.operate(.GET, "/v1/counts?consistency=stale")
                 #expect(try bound(of: well) <= 5)
-                for name in ["n2", "n3"] { try await cluster.process(name).kill() }
+                for name in ["n2", "n3"] { try cluster.process(name).kill() }
                 let killed = ContinuousClock.now
                 try await eventually(within: .seconds(10), "n1 knows that it is alone") {
                     try await api.operate(.GET, "/v1/counts").status == 503

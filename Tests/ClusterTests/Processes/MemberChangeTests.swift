@@ -35,7 +35,7 @@ extension RealNodes {
             try await LocalCluster.run(spare: 1) { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     let lost = try cluster.process("n3")
-                    await lost.kill()
+                    lost.kill()
                     try lost.wipe()
                     try await load.goOn()
                     try await cluster.add()

@@ -14,15 +14,12 @@ extension LocalCluster {
             .POST, "/v1/join-tokens", ["uses": .number(Double(count)), "expiresInSeconds": 600])
         let token = try #require(answer.json["token"].string, "\(answer.text)")
         let file = "\(folder)/join.token"
-        try token.write(toFile: file, atomically: true, encoding: .utf8)
-        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file)
+        try Files.write([token], to: file, isSecret: true)
         let seed = try process(inviting).peer
         let added = try nodes.withLock { nodes in
             // A removed node's name is not used again: its identity is never let in.
             let last = nodes.compactMap { Int($0.name.dropFirst()) }.max() ?? 0
-            let added = (last + 1...last + count).map { number in
-                MemberProcess(name: "n\(number)", folder: "\(folder)/n\(number)", port: basePort + 10 * number)
-            }
+            let added = (last + 1...last + count).map { NodeProcess($0, in: folder, basePort: basePort) }
             nodes += added
             for node in added { try node.launch(["--join", seed, "--join-token-file", file]) }
             return added.map(\.name)
@@ -39,7 +36,7 @@ extension LocalCluster {
         try await eventually(within: limit, "\(name) has left") {
             try await !view(from: asked).members.contains(name)
         }
-        await (try process(name)).kill()
+        try process(name).kill()
         nodes.withLock { $0.removeAll { $0.name == name } }
     }
 

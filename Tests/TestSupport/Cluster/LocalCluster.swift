@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Foundation
+import LocalCluster
 import NIOCore
 import NIOHTTP1
 import NIOSSL
@@ -13,9 +14,9 @@ package final class LocalCluster: Sendable {
     let operatorToken: String
     let basePort: Int
     /// Every node that has been started here, member or not, by its number.
-    let nodes: Mutex<[MemberProcess]>
+    let nodes: Mutex<[NodeProcess]>
 
-    private init(folder: String, http: HTTPClient, operatorToken: String, basePort: Int, founder: MemberProcess) {
+    private init(folder: String, http: HTTPClient, operatorToken: String, basePort: Int, founder: NodeProcess) {
         self.folder = folder
         self.http = http
         self.operatorToken = operatorToken
@@ -31,7 +32,7 @@ package final class LocalCluster: Sendable {
     ) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let cluster = try await found(in: folder, basePort: try PortRange.free(for: nodes + spare), shards: shards)
+        let cluster = try await found(in: folder, basePort: try Ports.freeBase(for: nodes + spare), shards: shards)
         let outcome: Result<Void, any Error>
         do {
             try await cluster.add(nodes - 1)
@@ -39,49 +40,45 @@ package final class LocalCluster: Sendable {
             try await body(cluster)
             outcome = .success(())
         } catch {
-            print(cluster.processes.map(\.lastWords).joined(separator: "\n"))
+            print(cluster.processes.map { "\($0.name): \($0.lastWords)" }.joined(separator: "\n"))
             outcome = .failure(error)
         }
-        for process in cluster.processes { await process.kill() }
+        for process in cluster.processes { process.kill() }
         try await cluster.http.shutdown()
         try outcome.get()
     }
 
     private static func found(in folder: String, basePort: Int, shards: Int) async throws -> LocalCluster {
-        let founder = MemberProcess(name: "n1", folder: "\(folder)/n1", port: basePort + 10)
+        let founder = NodeProcess(1, in: folder, basePort: basePort)
         try founder.launch(["--shards", String(shards)])
         do {
-            let token = "\(founder.data)/operator.token"
-            let authority = "\(founder.data)/certs/ca.pem"
             try await eventually("n1 founds a cluster") {
                 try #require(founder.isRunning, "\(founder.lastWords)")
-                return [token, authority].allSatisfy { FileManager.default.fileExists(atPath: $0) }
+                return (try? founder.token()) != nil && FileManager.default.fileExists(atPath: founder.authority)
             }
             var tls = TLSConfiguration.makeClientConfiguration()
-            tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
+            tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(founder.authority))
             var settings = HTTPClient.Configuration(tlsConfiguration: tls)
             settings.httpVersion = .http1Only
             settings.timeout.connect = .seconds(2)
             // Whoever calls decides whether, and where, it is tried again.
             settings.connectionPool.retryConnectionEstablishment = false
             settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 128
-            let text = try String(contentsOfFile: token, encoding: .utf8)
             let cluster = LocalCluster(
                 folder: folder, http: HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings),
-                operatorToken: text.trimmingCharacters(in: .whitespacesAndNewlines), basePort: basePort,
-                founder: founder)
+                operatorToken: try founder.token(), basePort: basePort, founder: founder)
             try await cluster.waitUntilReady("n1")
             return cluster
         } catch {
-            await founder.kill()
+            founder.kill()
             throw error
         }
     }
 
-    package var processes: [MemberProcess] { nodes.withLock { $0 } }
+    package var processes: [NodeProcess] { nodes.withLock { $0 } }
     package var names: [String] { processes.map(\.name) }
 
-    package func process(_ name: String) throws -> MemberProcess {
+    package func process(_ name: String) throws -> NodeProcess {
         try #require(processes.first { $0.name == name }, "no node \(name)")
     }
 

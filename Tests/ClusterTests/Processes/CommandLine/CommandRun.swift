@@ -21,35 +21,21 @@ struct CommandRun: Sendable {
 
     /// A command that runs.
     struct Started: Sendable {
-        private let process: Process
+        private let process: ChildProcess
         private let said: String
 
         init(_ arguments: [String], scratch: String, environment: [String: String] = [:]) throws {
-            let said = "\(scratch)/\(UUID().uuidString)"
-            self.said = said
-            let streams = try [".out", ".err"].map { end in
-                try #require(FileManager.default.createFile(atPath: said + end, contents: nil))
-                return try #require(FileHandle(forWritingAtPath: said + end))
-            }
-            process = Process()
-            process.executableURL = MemberProcess.program
-            process.arguments = arguments
-            process.environment = ProcessInfo.processInfo.environment.filter { !$0.key.hasPrefix("DMCHECK_") }
-                .merging(environment) { $1 }
-            process.standardInput = FileHandle.nullDevice
-            process.standardOutput = streams[0]
-            process.standardError = streams[1]
-            try process.run()
+            said = "\(scratch)/\(UUID().uuidString)"
+            let inherited = ProcessInfo.processInfo.environment.keys.filter { $0.hasPrefix("DMCHECK_") }
+            let wrapper = ["env"] + inherited.flatMap { ["-u", $0] } + environment.map { "\($0)=\($1)" }
+            process = try ChildProcess(
+                wrapper + [NodeProcess.program] + arguments, output: .file(said + ".out"), errors: .file(said + ".err"))
         }
 
-        func signal(_ number: Int32) { kill(process.processIdentifier, number) }
+        func signal(_ number: Int32) { process.signal(number) }
 
         func ended() async -> CommandRun {
-            let process = process
-            let status = await onThread {
-                process.waitUntilExit()
-                return process.terminationStatus
-            }
+            let status = await onThread { process.wait() }
             func text(_ end: String) -> String {
                 String(decoding: FileManager.default.contents(atPath: said + end) ?? Data(), as: UTF8.self)
             }

@@ -86,7 +86,7 @@ extension RealNodes {
 
                 let files = try ["n1", "n2"].map { try cluster.process($0).data + "/certs/ca.pem" }
                 let old = FileManager.default.contents(atPath: files[0])
-                try await cluster.process("n3").kill()
+                try cluster.process("n3").kill()
                 try await shell.operate("node remove n3 --compromised")
                 try await eventually(within: .seconds(120), "the authority is replaced") {
                     files.allSatisfy { FileManager.default.contents(atPath: $0) != old }
@@ -105,7 +105,7 @@ extension RealNodes {
                 try await shell.work(link, checking: "first")
                 // Another cluster takes the node's place.
                 let node = try cluster.process("n1")
-                await node.kill()
+                node.kill()
                 try node.wipe()
                 try node.launch(shell.issuePublicCertificate() + ["--shards", "1"])
                 let before = try await shell.operate("client list --json")

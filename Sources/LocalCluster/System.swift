@@ -1,0 +1,61 @@
+import Foundation
+
+/// A failure with the exit status that it calls for. The description is empty if it has been reported already.
+package struct LocalFailure: Error, CustomStringConvertible {
+    package let description: String
+    package let status: Int32
+
+    package init(_ description: String, status: Int32 = 1) { (self.description, self.status) = (description, status) }
+}
+
+/// The TCP and UDP ports of this machine. Node I of a cluster uses base + 10 I and the next one.
+package enum Ports {
+    /// Connections that have just ended do not count: they keep nobody from listening.
+    package static var inUse: Set<Int> {
+        var ports: Set<Int> = []
+        let listening = "0A"
+        for table in ["tcp", "tcp6", "udp", "udp6"] {
+            for line in Files.lines("/proc/net/\(table)") {
+                let fields = line.split(separator: " ", maxSplits: 4)
+                guard fields.count > 3, let port = Int(fields[1].suffix(4), radix: 16) else { continue }
+                if table.hasPrefix("udp") || fields[3] == listening { ports.insert(port) }
+            }
+        }
+        return ports
+    }
+
+    /// A base with free ports for so many nodes, below the range that outgoing connections use.
+    package static func freeBase(for nodes: Int) throws -> Int {
+        let used = inUse
+        let bases = stride(from: 10_000, to: 30_000, by: 10).shuffled()
+        for base in bases where used.isDisjoint(with: base + 10...base + 10 * nodes + 1) { return base }
+        throw LocalFailure("no free ports between 10000 and 30000")
+    }
+}
+
+/// Text files, including those of `/proc`. A missing file or folder reads as empty.
+package enum Files {
+    package static func lines(_ path: String) -> [String] {
+        FileHandle(forReadingAtPath: path).map(text)?.split(separator: "\n").map(String.init) ?? []
+    }
+
+    static func text(from handle: FileHandle) -> String {
+        String(decoding: (try? handle.readToEnd()) ?? Data(), as: UTF8.self)
+    }
+
+    static func names(in path: String) -> [String] {
+        (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+    }
+    static func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
+    static func remove(_ path: String) throws { if exists(path) { try FileManager.default.removeItem(atPath: path) } }
+
+    /// Replaces a file. Readers see the old contents or the new ones.
+    package static func write(_ lines: [String], to path: String, isSecret: Bool = false) throws {
+        let text = lines.map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }.joined()
+        let draft = "\(path).\(getpid())"
+        let file = open(draft, O_WRONLY | O_CREAT | O_TRUNC, isSecret ? 0o600 : 0o666)
+        defer { close(file) }
+        guard file >= 0, Foundation.write(file, text, text.utf8.count) == text.utf8.count, rename(draft, path) == 0
+        else { throw LocalFailure("cannot write \(path): \(String(cString: strerror(errno)))") }
+    }
+}
