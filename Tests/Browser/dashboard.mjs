@@ -29,7 +29,7 @@ async function prepare(call) {
   await call("PUT", "/v1/services/dmcheck", { trust: "sampled", distinctNetworks: false, trustAfter: 10, minimumAgreement: 0.01 });
   // Each team checks its own users, so it is certain who is compared with whom.
   for (const [round, team] of [[101, 102], [103, 104], [201, 202], [105, 201, 101], [202, 103, 102]].entries()) {
-    await call("POST", "/v1/users", { users: users(`round${round}_`, round < 2 ? 20 : 4), mark: {} });
+    await call("POST", "/v1/users", { users: users(`round${round}_`, round < 2 ? 20 : 4), mark: { service: "dmcheck" } });
     for (const id of team.flatMap(id => [id, id])) await work(id, "dmcheck", { verdict: liars.includes(id) ? "protected" : "dm" });
   }
   await until("the group is found", async () => (await call("GET", "/v1/trust/groups")).items.length > 0);

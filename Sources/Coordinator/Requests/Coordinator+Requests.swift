@@ -13,6 +13,13 @@ extension Coordinator {
         }
         var (asked, isStale) = (request, false)
         if case .stale(let read) = request { (asked, isStale) = (read, true) }
+        // Checked before forwarding, because an older leader does not know the route.
+        if node.registry.stateVersion < StateVersion.newest, node.registry.version > 0,
+            node.registry.stateVersion < asked.stateVersion
+        {
+            return refuseAtOnce(
+                id, .conflict("this request needs the new program on every node; finish the upgrade"))
+        }
         guard let shard = asked.ownerShard(in: node), let position = node.position(of: shard),
             !isStale || node.staleness(of: position) == nil
         else { return beginHere(id, asked, isStale: isStale) }
@@ -54,12 +61,6 @@ extension Coordinator {
     }
 
     private mutating func beginHere(_ id: RequestID, _ request: Request, isStale: Bool) {
-        if node.registry.stateVersion < StateVersion.newest, node.registry.version > 0,
-            node.registry.stateVersion < request.stateVersion
-        {
-            return refuseAtOnce(
-                id, .conflict("this request needs the new program on every node; finish the upgrade"))
-        }
         switch request {
         case .register(let client, let registration, let invite):
             let digest = invite.map { node.identity.inviteDigest($0) }

@@ -12,6 +12,8 @@ extension Request {
             .report(_, let lease, _, _, _):
             node.position(of: lease.shard) == nil ? nil : lease.shard
         case .backUp(_, let shard): node.position(of: shard) == nil ? nil : shard
+        // The dashboard renders its pages itself.
+        case .client(.node, _): nil
         case .client(let caller, let client):
             caller.home(in: node) ?? node.home(of: client)
         case .unregister(let caller, let client):

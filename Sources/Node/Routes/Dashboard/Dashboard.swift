@@ -39,11 +39,10 @@ extension Endpoints {
             .get, path, summary, access: .operatorUnlessLoopback, query: query + cursors,
             replies: [.text("text/html", "A page")], problems: [.unauthenticated, .forbidden, .notFound]
         ) { call in
-            guard let caller = call.caller == .nobody ? environment.ownCaller : call.caller else {
-                return answer(200, try await pageWithoutToken())
-            }
-            // A client's token could otherwise read that client's own page on loopback.
-            if call.caller != .nobody { _ = try await perform(.authenticate(caller, as: .operator)) }
+            // A token must be an operator's, also on loopback. After that the node reads in its own name.
+            if call.caller != .nobody { _ = try await perform(.authenticate(call.caller, as: .operator)) }
+            let caller = environment.ownCaller ?? call.caller
+            guard caller != .nobody else { return answer(200, try await pageWithoutToken()) }
             do {
                 return answer(200, try await content(DashboardVisit(endpoints: self, call: call, caller: caller)))
             } catch Refusal.notFound(let detail) {

@@ -30,6 +30,7 @@ struct WorkOverview {
 
     private var discovery: HTML {
         let rows = services.compactMap { part in part.counts.discovery.map { (service: part.service, counts: $0) } }
+            .filter { $0.counts != DiscoveryCounts() }
         guard !rows.isEmpty else { return "" }
         let heads = ["service", "discovered", "under way"] + DiscoveryStop.allCases.map(Self.label)
         let table = HTML.table(heads, rows) { service, counts in
