@@ -56,8 +56,8 @@ package enum Limits {
     static let confirmersPerLease = 6
     /// How long a spot check may wait for others to share a lease with, in seconds.
     static let spotCheckSeconds = 10
-    /// New users that a grant moves so that a spot check need not wait.
-    static let cheapMoves = 32
+    /// A lease of up to this many users is cheap to mix, so spot checks do not wait for each other.
+    static let smallLease = 32
     /// The largest share of known answers in a lease, in millionths.
     static let knownShare = 250_000
     /// Known answers that a grant may pass over because they were shown before.

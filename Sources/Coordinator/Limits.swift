@@ -70,6 +70,8 @@ package enum Limits {
     static let acknowledgedEvents = 64
     /// The batching delay of acknowledgements. They only free outbox rows.
     static let acknowledgementDelay = Duration.milliseconds(100)
+    /// How long a passed spot check waits for another event to share a log entry with.
+    static let routineDelay = Duration.seconds(1)
     /// The retry delay of a failed delivery.
     static let deliveryRetry = Duration.milliseconds(200)
 

@@ -23,14 +23,23 @@ extension TaskStore {
             ? try bucketUsers(bucket) : try readUsers(from: lease.first, count: lease.count, neighboursFrom: 0)
     }
 
+    /// The positions of a lease in the order in which its holder sees them. Where buckets are mixed, that is a shuffle
+    /// with a seed that no client can compute.
+    func shownOrder(of lease: Lease, count: Int) -> [Int] {
+        var order = Array(0..<count)
+        guard context.service(service(of: lease.first)).map(measuresClients) == true else { return order }
+        let seed = UInt64(truncatingIfNeeded: tombstones.shortHash(lease.id.bytes))
+        for index in order.indices { order.swapAt(index, Int((seed &+ UInt64(index)).mixed % UInt64(index + 1))) }
+        return order
+    }
+
     /// A lease as its holder sees it now, or as it was granted.
     func record(_ lease: Lease, asGranted: Bool) throws -> LeaseRecord {
         guard let bucket = try buckets.bucket(at: lease.first) else { return try record(lease, [], isResumed: false) }
         if !asGranted { return try record(lease, bucket: bucket) }
-        let granted = try users(of: lease, bucket).entries.enumerated().filter {
-            lease.holds($0.offset) && $0.element.user != nil
-        }
-        return try record(lease, granted.map(\.element), isResumed: false)
+        let all = try users(of: lease, bucket).entries
+        let granted = shownOrder(of: lease, count: all.count).filter { lease.holds($0) && all[$0].user != nil }
+        return try record(lease, granted.map { all[$0] }, isResumed: false)
     }
 
     /// The record of a live lease, with the users still to be reported.
@@ -38,7 +47,8 @@ extension TaskStore {
         let all = try bucketUsers(bucket)
         var open: [BucketUsers.Entry] = []
         open.reserveCapacity(bucket.count)
-        for position in 0..<bucket.count where bucket[position].isOpen && all.entries[position].user != nil {
+        for position in shownOrder(of: lease, count: bucket.count)
+        where bucket[position].isOpen && all.entries[position].user != nil {
             open.append(all.entries[position])
         }
         return try record(lease, open, isResumed: lease.reported)
@@ -47,8 +57,6 @@ extension TaskStore {
     /// - Parameter isResumed: whether to show how far each list has come.
     private func record(_ lease: Lease, _ entries: [BucketUsers.Entry], isResumed: Bool) throws -> LeaseRecord {
         let service = service(of: lease.first)
-        let isMixed = context.service(service).map(measuresClients) == true
-        let entries = isMixed ? BucketMixer.shuffled(entries, for: lease.id) : entries
         var record = LeaseRecord(
             id: lease.id, service: service, grantedAt: lease.granted, deadline: lease.deadline,
             attempt: lease.attempt, reported: lease.reported, users: entries.compactMap(\.user))

@@ -42,6 +42,8 @@ struct ReportInProgress {
     /// Reads the earlier observations. `nil` if there can be none.
     var reader: VoteReader?
     var comparison: Comparison?
+    /// The positions in the order that the client was shown, which reports usually follow.
+    var order: [Int] = []
 
     init(lease: Lease, bucket: Bucket, users: BucketUsers, service: ServiceName, intake: any ResultIntake) {
         self.intake = intake

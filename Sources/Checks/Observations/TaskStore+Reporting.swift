@@ -101,6 +101,7 @@ extension TaskStore {
         var report = ReportInProgress(
             lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service,
             intake: schema.intake(for: lease, in: self, isPreview: isPreview))
+        report.order = shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, in: self)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
         for (row, result) in rows.enumerated() {
@@ -116,7 +117,8 @@ extension TaskStore {
     }
 
     private func judge(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
-        guard let position = report.users.position(of: result.screenName, hint: row),
+        let hint = row < report.order.count ? report.order[row] : row
+        guard let position = report.users.position(of: result.screenName, hint: hint),
             report.lease.holds(position)
         else {
             if try wasDeleted(result.screenName, from: report.lease, report.users) {

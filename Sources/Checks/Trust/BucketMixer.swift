@@ -29,8 +29,8 @@ struct BucketMixer {
         let known = try knownAnswers()
         let offers = try held.offers(for: order, limit: max(1, size - known.count))
         guard base != nil || !offers.isEmpty else { return nil }
-        // Moving a user costs a few rows. So on a busy shard, spot checks wait until they nearly fill a lease.
-        let isCheap = size - offers.reduce(0) { $0 + $1.count } <= Limits.cheapMoves
+        // Moving a user costs a few rows. So on a busy shard, spot checks wait until they fill a lease.
+        let isCheap = size <= Limits.smallLease || offers.reduce(0) { $0 + $1.count } >= size
         let isDue = !offers.isEmpty && isCheap || offers.contains(where: \.isDue)
         if let base, known.isEmpty, !isDue, base.waiting >= size || offers.isEmpty && !canTopUp(base) { return base }
 
@@ -103,12 +103,4 @@ struct BucketMixer {
             && !store.history(of: user, service: service.name).contains { $0.clients.contains(order.client) }
     }
 
-    /// Shuffles the users of a lease. The order depends only on the names and the lease id, so it reveals nothing.
-    static func shuffled(_ entries: [BucketUsers.Entry], for lease: LeaseID) -> [BucketUsers.Entry] {
-        let seed = UInt64(truncatingIfNeeded: lease.secret)
-        let ranks = entries.map { entry in
-            (entry.user?.screenName.folded ?? "").utf8.reduce(seed) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }.mixed
-        }
-        return entries.indices.sorted { ranks[$0] < ranks[$1] }.map { entries[$0] }
-    }
 }

@@ -36,19 +36,19 @@ final class Comparison {
         let weightless = others.count { !counts($0) && !$0.row.isConditional && $0.row.agrees(with: row) }
         let standsAlone =
             !isSampled
-            || isTrusted && row.isConclusive && !others.contains { counts($0) && $0.row.isConclusive }
+            || isTrusted && !others.contains { counts($0) && !$0.row.isConditional }
                 && store.context.draw(row.position, below: ServiceSettings.wholeShare)
                     >= service.settings.spotCheckShare
         let needed = isQuarantined ? others.count + 2 : max(redundancy, standsAlone ? 1 : 2) + weightless
         return min(needed, ObservationRows.Row.mostNeeded)
     }
 
-    /// Records how an observation compares with the earlier ones. `unknown` and conditional results are no evidence.
+    /// Records how an observation compares with the earlier ones. Conditional results are no evidence.
     func compare(_ own: Observation, with others: [Observation], decides: Bool) {
-        let earlier = others.filter(\.row.isConclusive)
-        guard !earlier.isEmpty else { return }
-        let all = own.row.isConclusive ? earlier + [own] : earlier
-        for vote in earlier where own.row.isConclusive {
+        let earlier = others.filter { !$0.row.isConditional }
+        guard !earlier.isEmpty, !own.row.isConditional else { return }
+        let all = earlier + [own]
+        for vote in earlier {
             let agreement = Agreement(compared: 1, agreed: vote.row.agrees(with: own.row) ? 1 : 0)
             note(own.lease) { $0.partners.add(agreement, with: vote.client) }
             note(vote.lease) { $0.partners.add(agreement, with: own.client) }
@@ -57,11 +57,12 @@ final class Comparison {
         if all.isDisputed, !decides { for vote in all { note(vote.lease) { $0.disputes += 1 } } }
         guard decides else { return }
         let winners = all.filter { counts($0) && $0.row.agrees(with: own.row) }.map(\.client)
-        for vote in all where winners.count > 1 {
+        // `unknown` proves no answer wrong. And a client that says it too often is not lying, so nobody accuses it.
+        for vote in all where winners.count > 1 && (own.row.isConclusive || !vote.row.isConclusive) {
             let agrees = vote.row.agrees(with: own.row)
             note(vote.lease) {
                 $0.withVerdicts.count(agrees: agrees)
-                if !agrees { $0.accusers.addAccusers(winners) }
+                if !agrees, vote.row.isConclusive { $0.accusers.addAccusers(winners) }
             }
         }
     }
@@ -85,6 +86,8 @@ final class Comparison {
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try store.leases.find(id) else { continue }
             (found.granted, found.voices) = (compared.granted, voices)
+            found.isRoutine =
+                found.total.disagreed == 0 && store.trust.trusted(for: service.name).contains(compared.client)
             try store.channels.emit(.compared(client: compared.client, found), to: compared.home)
         }
     }

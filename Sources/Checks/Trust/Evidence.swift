@@ -52,6 +52,8 @@ package struct Evidence: Hashable, Sendable {
     package var granted = Timestamp(milliseconds: 0)
     /// How many clients work for the service; see ``Confirmations/voices(in:)``.
     package var voices = 0
+    /// Whether it only confirms a trusted client, so that its delivery can wait.
+    package var isRoutine = false
     /// Results that were compared with a verdict of several clients.
     package var withVerdicts = Agreement()
     /// Results that were compared with known answers.
@@ -108,6 +110,7 @@ extension Evidence: PackedRecord {
         service.pack(into: &writer)
         writer.time(granted)
         writer.count(voices)
+        writer.flag(isRoutine)
         withVerdicts.pack(into: &writer)
         withKnown.pack(into: &writer)
         writer.signed(Int64(disputes))
@@ -117,7 +120,7 @@ extension Evidence: PackedRecord {
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         service = try reader.service()
-        (granted, voices) = (reader.time(), try reader.tally())
+        (granted, voices, isRoutine) = (reader.time(), try reader.tally(), reader.flag())
         withVerdicts = try Agreement(from: &reader)
         withKnown = try Agreement(from: &reader)
         disputes = Int(Int32(clamping: reader.signed()))

@@ -39,7 +39,7 @@ struct HeldUsers {
             }
             var voters = Voters(
                 all: try votes.map { try voter($0, &networks) },
-                isDisputed: counting.filter(\.row.isConclusive).isDisputed)
+                isDisputed: counting.filter { !$0.row.isConditional }.isDisputed)
             if bucket[position].isMismatched {
                 let uid = try store.bucketUsers(bucket).entries[position].uid
                 voters.all += try store.currentMismatches(of: uid).map { Voters.Voter(client: $0.client) }
@@ -68,10 +68,14 @@ struct HeldUsers {
     func offers(for order: GrantOrder, limit: Int) throws -> [Offer] {
         let entries = entries
         guard !entries.isEmpty else { return [] }
-        let isCrowded = try store.confirmations.voices(in: service) >= Limits.crowd
+
         let trusted = store.trust.trusted(for: service.name)
         // In a crowd, the results of one lease are spread over several clients.
-        let portion = isCrowded ? max(1, settings.bucketSize / Limits.confirmersPerLease) : limit
+        let portion = max(1, settings.bucketSize / Limits.confirmersPerLease)
+        let doesCrowdMatter = entries.contains {
+            $0.waiting > portion || store.confirmations.voters[$0.first]?.isDisputed == true
+        }
+        let isCrowded = try doesCrowdMatter && store.confirmations.voices(in: service) >= Limits.crowd
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
@@ -86,7 +90,7 @@ struct HeldUsers {
             {
                 continue
             }
-            let count = min(entry.waiting, portion, room)
+            let count = min(entry.waiting, isCrowded ? portion : room, room)
             let isDue = voters.isDisputed || trustedVoters == 0 || seconds >= Limits.spotCheckSeconds
             offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
             room -= count

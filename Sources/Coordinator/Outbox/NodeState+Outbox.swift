@@ -12,7 +12,12 @@ extension NodeState {
             guard groups[position].isEstablishedLeader else { continue }
             let pair = OutboxPair(source: source, target: event.target)
             outboxes.emit(event.event, number: event.number, on: pair)
-            if servesHere(source) { deliver(pair) }
+            guard servesHere(source) else { continue }
+            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
+                timers.add(.delivery(pair), due: now.monotonic + Limits.routineDelay)
+            } else {
+                deliver(pair)
+            }
         }
     }
 

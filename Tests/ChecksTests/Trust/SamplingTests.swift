@@ -84,16 +84,27 @@ struct SamplingTests {
         #expect(try campaign.shards.user("u0")?.tasks.first?.failure == (isTurnedOff ? nil : .noAgreement))
     }
 
-    @Test(
-        "unknown and conditional results go to another client, and count against nobody",
-        arguments: [Verdict.unknown, .dm])
-    func N14_inconclusive(verdict: Verdict) throws {
+    @Test("a client that only says unknown loses its trust and its unconfirmed verdicts, but is not quarantined")
+    func N14_unknown() throws {
+        let campaign = try Campaign(shards: 1) { $0.spotCheckShare = 300_000 }
+        let three = try campaign.volunteers(1...3)
+        try campaign.add(200)
+        try campaign.finish(three)
+        #expect(try campaign.isTrusted(three[0]))
+        try campaign.add(50)
+        for _ in 0..<5 { try campaign.work(three[0], saying: .unknown) }
+        try campaign.finish([three[1], three[2]])
+        #expect(try campaign.isAllTrue() && !campaign.isTrusted(three[0]) && !campaign.isQuarantined(three[0]))
+    }
+
+    @Test("a conditional result goes to another client, and counts against nobody")
+    func N14_followsChecker() throws {
         let campaign = try Campaign(shards: 1) { $0.spotCheckShare = 0 }
         let pair = try campaign.volunteers(1...2)
         try campaign.add(20)
         try campaign.finish(pair)
         try campaign.add(10)
-        try campaign.shards.report(pair[0], #require(try campaign.lease(pair[0])), verdict, followsChecker: true)
+        try campaign.shards.report(pair[0], #require(try campaign.lease(pair[0])), followsChecker: true)
         #expect(try campaign.work(pair[0]).isEmpty && campaign.work(pair[1]).count == 10)
         #expect(try campaign.isAllTrue())
         #expect(try campaign.record(pair[0])?.reliability?.agreement == Agreement(compared: 20, agreed: 20))
