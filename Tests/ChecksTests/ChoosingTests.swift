@@ -48,6 +48,20 @@ struct ChoosingTests {
         #expect(chiSquare < 43.8, "seed \(seed), chi-square \(chiSquare)")
     }
 
+    @Test("a small usage window does not select the bucket that an accomplice has made small")
+    func N12_windowSelectsNothing() throws {
+        var settings = ServiceSettings()
+        settings.bucketSize = 2
+        let hits = try (1...100).count { (seed: UInt64) in
+            let shards = try Shards(seed: seed, settings: settings)
+            try shards.add((0..<20).map { "user\($0)" })
+            let lease = try #require(try grant(shards, Volunteer(1)))
+            try shards.report(Volunteer(1), lease, only: [lease.users[0].screenName.folded], release: true)
+            return try grant(shards, Volunteer(2), allowance: 1)?.users == [lease.users[1]]
+        }
+        #expect(hits < 23, "chance is 10 of 100")
+    }
+
     @Test("the oldest epoch is emptied before a younger one is touched")
     func T_7_5_3_olderPoolFirst() throws {
         var settings = ServiceSettings()

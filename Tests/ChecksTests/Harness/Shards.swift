@@ -37,6 +37,11 @@ final class Shards {
         machines[id] = try ShardMachine(path: path(id), shard: id, keys: Self.keys)
     }
 
+    /// Replaces a shard by an earlier copy, as a restore does.
+    func load(_ snapshot: [UInt8], into id: ShardID) throws {
+        machines[id] = try ShardMachine(snapshot: snapshot, shard: id, keys: Self.keys)
+    }
+
     func close() { machines = [:] }
 
     subscript(_ number: Int) -> ShardMachine { machine(ids[number - 1]) }
