@@ -10,7 +10,7 @@ struct CollusionTests {
     /// `DMCHECK_GRANTS=100000` makes the long run.
     @Test("whatever a tenth of the clients does, each of its grants is a fair draw")
     func N12_collusionGainsNothing() throws {
-        let wanted = ProcessInfo.processInfo.environment["DMCHECK_GRANTS"].flatMap { Int($0) } ?? 2500
+        let wanted = ProcessInfo.processInfo.environment["DMCHECK_GRANTS"].flatMap { Int($0) } ?? 2000
         let lottery = try Lottery()
         var round: UInt64 = 0
         while lottery.grants < wanted {

@@ -63,9 +63,12 @@ extension TaskStore {
     }
 
     private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {
+        // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
+        // gets the bucket that an accomplice has made small (N12).
+        let preferredSize = context.hasVersion3 ? Int.max : allowance
         guard
             let entry = ready[queue]?.choose(
-                allowance: allowance, seed: context.choice,
+                allowance: preferredSize, seed: context.choice,
                 excluded: { exclusions.excludes(order.client, $0.first, $0.count, at: now) }),
             let bucket = try buckets.bucket(at: entry.first)
         else { return nil }

@@ -76,10 +76,13 @@ extension Shards {
         advance(seconds: 1)
         try register(volunteer, Capability(usersPerWindow: 10_000_000))
         var users = 0
-        while let lease = try lease(volunteer).first {
-            try report(volunteer, lease, verdict)
-            try deliver()
-            users += lease.users.count
+        // Only every fourth request is sure to look at the normal lane.
+        for _ in 0..<8 {
+            while let lease = try lease(volunteer).first {
+                try report(volunteer, lease, verdict)
+                try deliver()
+                users += lease.users.count
+            }
         }
         return users
     }

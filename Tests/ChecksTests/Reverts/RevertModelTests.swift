@@ -155,7 +155,7 @@ private final class RevertRun {
         try #require(try shards.usersByVerdict() == byVerdict)
     }
 
-    /// Everybody who ever said `dm` is reverted. New clients then finish the list, and the past stays as it was.
+    /// Everybody is reverted. New clients then finish the list, and the past stays as it was.
     func finish() throws {
         for (volunteer, lease) in held { try giveBack(volunteer, lease) }
         for volunteer in volunteers { try shards.revert(volunteer) }
