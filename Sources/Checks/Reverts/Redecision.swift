@@ -89,7 +89,17 @@ struct Redecision {
         var bucket = edit.bucket
         if edit.isReopened { restart(&bucket) }
         if isUndo || bucket.waiting > 0 { try exclude(edit.voters, from: bucket) }
+        if store.queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket) }
         if bucket.state == .ready { try store.readyChanged(&bucket) } else { try store.buckets.save(bucket) }
+    }
+
+    /// A held bucket stands for a set of voters, which has changed. Its users return to the ordinary buckets, where the
+    /// next grant holds those again that still have votes.
+    private func release(_ held: inout Bucket) throws {
+        var builder = try BucketBuilder(.mixed, store.queues[held.queue].marking, in: store)
+        builder.bucket.epoch = store.currentEpoch(of: service)
+        try builder.move(held.outcomes.indices.filter { held[$0].isWaiting }, from: &held)
+        _ = try builder.finish()
     }
 
     /// Gives a bucket the chances of a new one.

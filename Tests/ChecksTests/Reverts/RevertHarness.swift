@@ -77,12 +77,13 @@ extension Shards {
         try register(volunteer, Capability(usersPerWindow: 10_000_000))
         var users = 0
         // Only every fourth request is sure to look at the normal lane.
-        for _ in 0..<8 {
-            while let lease = try lease(volunteer).first {
-                try report(volunteer, lease, verdict)
-                try deliver()
-                users += lease.users.count
-            }
+        var misses = 0
+        while misses < 4 {
+            misses += 1
+            guard let lease = try lease(volunteer).first else { continue }
+            try report(volunteer, lease, verdict)
+            try deliver()
+            (users, misses) = (users + lease.users.count, 0)
         }
         return users
     }

@@ -6,9 +6,9 @@ import Testing
 @Suite("Reverts against a model")
 struct RevertModelTests {
     @Test(
-        "after any mix of work, reverts and undos, the verdicts are those of the results that count", arguments: 1...24)
+        "after any mix of work, reverts and undos, the verdicts are those of the results that count", arguments: 1...27)
     func F11_model(seed: Int) throws {
-        let run = try RevertRun(seed: UInt64(seed), redundancy: 1 + seed % 3)
+        let run = try RevertRun(seed: UInt64(seed), redundancy: 1 + seed % 3, trust: seed > 18 ? .sampled : .off)
         for step in 1...300 {
             try run.step()
             if step.isMultiple(of: 10) { try run.compare() }
@@ -39,10 +39,12 @@ private final class RevertRun {
     /// By user, what was believed at earlier times.
     private var past: [String: [(at: Timestamp, verdicts: [Verdict])]] = [:]
 
-    init(seed: UInt64, redundancy: Int) throws {
+    init(seed: UInt64, redundancy: Int, trust: ServiceSettings.Trust) throws {
         var settings = ServiceSettings()
         (settings.bucketSize, settings.redundancy, settings.coolDownSeconds) = (5, redundancy, 20)
-        self.redundancy = redundancy
+        // No client is trusted or quarantined in so short a run, so sampling asks two for every user.
+        (settings.trust, settings.trustAfter, settings.minimumAgreement) = (trust, 10_000, 0)
+        self.redundancy = max(redundancy, trust == .sampled ? 2 : 1)
         shards = try Shards(2, seed: seed, settings: settings)
         random = SplitMix64(seed: ~seed)
         // Small windows split buckets.
