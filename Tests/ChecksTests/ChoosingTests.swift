@@ -165,6 +165,18 @@ struct ChoosingTests {
         #expect(try grant(shards, Volunteer(2))?.users.count == 178)
     }
 
+    @Test("a user can be reported in a bucket that also holds its older, moved task")
+    func twiceInOneBucket() throws {
+        let shards = try Shards()
+        let one = Volunteer(1)
+        try shards.add(["a", "b"])
+        try shards.checkAgain("b", lane: .urgent)
+        try shards.report(one, try #require(try grant(shards, one, lane: .urgent)))
+        try shards.checkAgain("b")
+        try shards.report(one, try #require(try grant(shards, one)))
+        #expect(try shards.counts().done == 2)
+    }
+
     @Test("while both lanes wait three of any four successive grants are urgent, the first among them")
     func N5_threeOfFour() throws {
         var settings = ServiceSettings()

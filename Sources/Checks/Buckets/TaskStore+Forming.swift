@@ -92,8 +92,10 @@ extension TaskStore {
         guard !exclusions.isEmpty else { return [] }
         var found: [(client: ClientID, until: Int64)] = []
         var next = try latest(from: task.previous, service: service(of: task.key))
+        var moved = true
         while let key = next {
-            let moved = try status(of: key).outcome == .moved
+            // A task that was moved during an earlier check has no votes that still count.
+            moved = try (moved || !context.hasVersion3) && status(of: key).outcome == .moved
             found += exclusions.excluded(from: key, 1, at: now).filter { moved || $0.until != Exclusions.forEver }
             next = try latest(from: tasks.task(key)?.previous, service: service(of: task.key))
         }

@@ -69,7 +69,7 @@ extension TaskStore {
         for (row, result) in rows.enumerated() where result.countsInReceipt {
             if result.schema != schema {
                 receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .malformedRow))
-            } else if let position = users.position(of: result.screenName, hint: row) {
+            } else if let position = users.position(of: result.screenName, hint: hint(row, in: lease)) {
                 if taken[position] == nil, try isMismatch(result, under: lease, uid: users.entries[position].uid) {
                     receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .accountMismatch))
                     continue
@@ -117,7 +117,7 @@ extension TaskStore {
     }
 
     private func judge(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
-        let hint = row < report.order.count ? report.order[row] : row
+        let hint = self.hint(row < report.order.count ? report.order[row] : row, in: report.lease)
         guard let position = report.users.position(of: result.screenName, hint: hint),
             report.lease.holds(position)
         else {
@@ -252,6 +252,10 @@ extension TaskStore {
                 to: lease.home)
         }
     }
+
+    /// Where to look first for a row's user. A position that was not granted can hold an older, moved task of the same
+    /// user. Programs before state version 3 look there too.
+    private func hint(_ row: Int, in lease: Lease) -> Int { lease.holds(row) || !context.hasVersion3 ? row : .max }
 
     /// Whether `name` belongs to a user of this lease that has been deleted.
     private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
