@@ -19,7 +19,6 @@ extension Request {
         case .unregister(let caller, let client):
             caller.home(in: node) ?? node.home(of: client)
         case .quarantine(_, let client, _), .reinstate(_, let client), .reset(_, let client): node.home(of: client)
-        case .revert(_, let work): node.home(of: work.client)
         default: nil
         }
     }
