@@ -6,7 +6,7 @@
 /// - A verdict's raw value plus 0x10: a conditional verdict; waits for another client.
 /// - 0x17: an account mismatch; waits for another client.
 /// - 0x18: a mismatch that is outdated because the account id was corrected.
-/// - 0x1E: a known answer. It is no task of the list, and counts as deleted once it is reported or its lease ends.
+/// - 0x1E: a known answer. It is no task of the list, and counts as deleted once it has a result or its lease ends.
 /// - 0x1F: reopened by a revert while the bucket is leased; waits for the next lease.
 /// - 0x20: moved. 0x21: deleted.
 /// - 0x22 plus the raw value of a ``TaskFailure``: failed.
@@ -58,6 +58,9 @@ struct PositionOutcome: Equatable {
     /// Whether a revert opened the position again under the live lease, which must not report it.
     var isReopened: Bool { core == Self.reopenedCode }
 
+    /// Whether the position is a known answer without a result. It is ``reported`` after an account mismatch.
+    var isKnown: Bool { core == Self.known.byte }
+
     /// The final verdict, if there is one.
     var verdict: Verdict? { Verdict(rawValue: core) }
 
@@ -82,6 +85,7 @@ struct PositionOutcome: Equatable {
     /// Clears a mismatch. The position keeps waiting.
     mutating func dismissMismatch() {
         if isMismatched || isOutdated { byte &= Self.raisedBit }
+        if isKnown { reported = false }
     }
 
     /// Clears the state of the ended lease, so that the position can be leased again.

@@ -3,7 +3,7 @@ extension TaskStore {
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
         let service = service(of: lease.first)
         let settings = settings(service)
-        for position in bucket.outcomes.indices where bucket[position] == .known { bucket[position] = .deleted }
+        for position in bucket.outcomes.indices where bucket[position].isKnown { bucket[position] = .deleted }
         var observed = isObserved(bucket, how)
         if observed { bucket.observed = true }
         let left = bucket.waiting

@@ -131,7 +131,7 @@ extension TaskStore {
         // A client may correct which account it has seen.
         let outcome = report.bucket[position]
         let uid = report.users.entries[position].uid
-        guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated else {
+        guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated || outcome.isKnown else {
             let taken = try report.taken(position, by: self)
             if try report.intake.isRepeated(result, uid: uid, taken: taken) {
                 report.receipt.replayed += 1

@@ -90,13 +90,12 @@ final class AccountMismatches {
 extension TaskStore {
     /// Notes that a client found another account under a user's name (N14).
     func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
-        guard let user = try users.find(uid: found.uid) else { return }
-        if found.flagsUser, !user.possiblyRenamed {
+        if found.flagsUser, let user = try users.find(uid: found.uid), !user.possiblyRenamed {
             try users.flagRenamed(user.uid)
             totals.possiblyRenamed += 1
         }
         try mismatches.add(
-            AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: now), to: user.uid)
+            AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: now), to: found.uid)
     }
 
     /// Evaluates a row with a differing account id. The position counts as reported and waits for another client. When
@@ -105,11 +104,12 @@ extension TaskStore {
     /// If the id was corrected after the lease was granted, the client compared against the old id. Its mismatch then
     /// does not count, and the user keeps waiting.
     func judgeMismatch(_ account: AccountID, _ position: Int, _ report: inout ReportInProgress) throws {
-        guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
         let uid = report.users.entries[position].uid
         let lease = report.lease
         let isCurrent = Self.isCurrent(lease, since: try mismatches.correction(of: uid)?.at)
         report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: account, flagsUser: isCurrent))
+        // The client may correct a known user like any other. Otherwise the refusal would reveal it.
+        guard !report.bucket[position].isKnown else { return report.bucket[position].reported = true }
         guard isCurrent else { return report.bucket[position].makeOutdated() }
         let others = try currentMismatches(of: uid).count { mismatch in
             try mismatch.client != lease.client && mismatch.account == account

@@ -32,6 +32,7 @@ extension TaskStore {
             for key in try known.delete(uid, in: service.name) {
                 if let task = try tasks.task(key), task.uid == uid { try erase(task) }
             }
+            try mismatches.erase(uid)
             // Generation 0: the name was never counted as a user.
             try tombstones.add(name, uid: uid, generation: 0, at: now)
             wasKnown = true

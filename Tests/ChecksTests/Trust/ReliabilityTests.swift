@@ -131,6 +131,32 @@ struct ReliabilityTests {
         #expect(try campaign.record(alone[0])?.reliability?.known.compared == 2)
     }
 
+    @Test("a wrong account id neither reveals a known user nor avoids the comparison", arguments: [true, false])
+    func N14_knownMismatch(isCorrected: Bool) throws {
+        let campaign = try Campaign(shards: 1)
+        let (shards, volunteer) = (campaign.shards, try campaign.volunteers(1...1)[0])
+        let pair = ["known", "listed"].map { UserReference(screenName: name($0), accountID: AccountID("7")) }
+        try shards.apply(.addKnown([KnownAnswer(user: pair[0], verdict: .dm)], .dmcheck))
+        try shards.apply(.addUsers([pair[1]], mark: Marking(service: .dmcheck, lane: .normal)))
+        try campaign.add(1)
+        let lease = try #require(try campaign.lease(volunteer))
+        func expectAlike(account: String) throws {
+            let rows = pair.map {
+                ReportedResult(screenName: $0.screenName, accountID: AccountID(account), verdict: .dm)
+            }
+            let command = Command.report(lease.id, volunteer.id, volunteer.secret, rows: rows, release: false)
+            let receipt: ReportReceipt? =
+                if case .reported(let receipt) = try shards.apply(command) { receipt } else { nil }
+            #expect(receipt?.rejected.map(\.reason) == (account == "7" ? [] : [.accountMismatch, .accountMismatch]))
+        }
+        for account in ["8", "8", isCorrected ? "7" : "8"] { try expectAlike(account: account) }
+        try shards.report(volunteer, lease, .dm, only: ["u0"])
+        try expectAlike(account: isCorrected ? "7" : "8")
+        try campaign.settle()
+        #expect(try (campaign.record(volunteer)?.reliability?.known.compared ?? 0) == (isCorrected ? 1 : 0))
+        #expect(try shards.counts().leased == 0 && shards.counts().bucketed == 2)
+    }
+
     @Test("a known user is replayed and deleted like any other")
     func F9_knownDeleted() throws {
         let campaign = try Campaign(shards: 1)
