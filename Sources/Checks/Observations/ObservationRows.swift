@@ -4,7 +4,7 @@
 /// - A varint: the distance from the previous position, minus one.
 /// - A byte: the verdict in the low three bits, 0x08 for `followsChecker`, 0x10 for `checkedAt`, 0x20 for a note,
 ///   0x40 for the fourth bit of the verdict.
-/// - If 0x80 is set, a second byte: `needed` minus one in the high four bits.
+/// - If 0x80 is set, a second byte: 0x10 for `needsSecond`, 0x20 if the `ignored` clients follow.
 /// - If present, `checkedAt` as an offset from the report's time, then the note.
 /// - For the verdict `listed`: its ``ListSummary``.
 struct ObservationRows {
@@ -14,13 +14,12 @@ struct ObservationRows {
         var followsChecker: Bool
         var checkedAt: Timestamp?
         var note: String?
-        /// The agreeing observations, this one included, with which it makes a verdict. The bucket's redundancy applies
-        /// if it is higher.
-        var needed = 1
+        /// Whether it makes no verdict alone, whatever the bucket's redundancy is.
+        var needsSecond = false
+        /// The voters that were quarantined when it was reported. They do not help it to make a verdict.
+        var ignored: [ClientID] = []
         /// Set if the verdict is `listed`.
         var list: ListSummary?
-
-        static let mostNeeded = 16
 
         var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
         var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
@@ -47,9 +46,10 @@ struct ObservationRows {
             if row.followsChecker { byte |= 0x08 }
             if row.checkedAt != nil { byte |= 0x10 }
             if row.note != nil { byte |= 0x20 }
-            let more = UInt8(row.needed - 1) << 4
+            let more: UInt8 = (row.needsSecond ? 0x10 : 0) | (row.ignored.isEmpty ? 0 : 0x20)
             writer.byte(more == 0 ? byte : byte | 0x80)
             if more != 0 { writer.byte(more) }
+            if !row.ignored.isEmpty { row.ignored.pack(into: &writer) }
             if let moment = row.checkedAt { writer.signed(at.milliseconds &- moment.milliseconds) }
             if let note = row.note { writer.text(note) }
             if row.verdict == .listed { row.list.pack(into: &writer) }
@@ -67,13 +67,14 @@ struct ObservationRows {
             next = position + 1
             let byte = reader.byte()
             let more = byte & 0x80 == 0 ? 0 : reader.byte()
+            guard let ignored = more & 0x20 == 0 ? [] : try? [ClientID](from: &reader) else { break }
             let moment = byte & 0x10 == 0 ? nil : Timestamp(milliseconds: at.milliseconds &- reader.signed())
             let note = byte & 0x20 == 0 ? nil : reader.text()
             guard let verdict = Verdict(rawValue: byte & 0x07 | (byte & 0x40) >> 3), !reader.failed else { break }
             rows.append(
                 Row(
                     position: position, verdict: verdict, followsChecker: byte & 0x08 != 0, checkedAt: moment,
-                    note: note, needed: Int(more >> 4) + 1,
+                    note: note, needsSecond: more & 0x10 != 0, ignored: ignored,
                     list: verdict == .listed ? try? ListSummary?(from: &reader) : nil))
         }
         return rows

@@ -15,9 +15,12 @@ struct Quorum {
     /// - Returns: the agreeing observations, with this one last, if they make a verdict.
     mutating func add(_ observation: Observation, redundancy: Int) -> [Observation]? {
         replaceVote(by: observation)
-        guard !observation.row.isConditional else { return nil }
-        let agreeing = votes.filter { !$0.row.isConditional && $0.row.agrees(with: observation.row) }
-        return agreeing.count >= max(redundancy, observation.row.needed) ? agreeing : nil
+        let row = observation.row
+        guard !row.isConditional, !row.ignored.contains(observation.client) else { return nil }
+        let agreeing = votes.filter {
+            !$0.row.isConditional && $0.row.agrees(with: row) && !row.ignored.contains($0.client)
+        }
+        return agreeing.count >= max(redundancy, row.needsSecond ? 2 : 1) ? agreeing : nil
     }
 
     private mutating func replaceVote(by observation: Observation) {

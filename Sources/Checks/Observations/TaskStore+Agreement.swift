@@ -67,15 +67,15 @@ extension TaskStore {
         return said
     }
 
-    /// Whether `row` completes a verdict: enough distinct clients agree. Sets how many that are.
+    /// Whether `row` completes a verdict: enough distinct clients agree. Sets the terms for that in the row.
     func decides(_ row: inout ObservationRows.Row, after votes: [Observation], _ report: inout ReportInProgress) -> Bool
     {
         let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
         let others = votes.filter { $0.client != client }
-        if let comparison = report.comparison {
-            row.needed = comparison.needed(for: row, after: others, redundancy: redundancy)
+        report.comparison?.setTerms(of: &row, after: others)
+        guard !others.isEmpty else {
+            return redundancy <= 1 && !row.needsSecond && row.ignored.isEmpty && !row.isConditional
         }
-        guard !others.isEmpty else { return max(redundancy, row.needed) <= 1 && !row.isConditional }
         var quorum = Quorum(others)
         let own = Observation(client: client, lease: report.lease.id, home: report.lease.home, at: now, row: row)
         let isDecided = quorum.add(own, redundancy: redundancy) != nil

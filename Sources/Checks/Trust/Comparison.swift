@@ -28,19 +28,17 @@ final class Comparison {
         hasKnown = store.known.count(in: service.name) > 0
     }
 
-    /// The number of agreeing observations, this one included, with which `row` makes a verdict. Observations of
-    /// quarantined clients raise the number, so they have no weight.
+    /// Stores in `row` what it needs to make a verdict, so that later changes of trust do not change the history.
     ///
     /// The spot check is drawn here, when the client can no longer change its answer.
-    func needed(for row: ObservationRows.Row, after others: [Observation], redundancy: Int) -> Int {
-        let weightless = others.count { !counts($0) && !$0.row.isConditional && $0.row.agrees(with: row) }
+    func setTerms(of row: inout ObservationRows.Row, after others: [Observation]) {
+        row.ignored = isQuarantined ? [lease.client] : others.compactMap { counts($0) ? nil : $0.client }
         let standsAlone =
             !isSampled
             || isTrusted && !others.contains { counts($0) && !$0.row.isConditional }
                 && store.context.draw(row.position, below: ServiceSettings.wholeShare)
                     >= service.settings.spotCheckShare
-        let needed = isQuarantined ? others.count + 2 : max(redundancy, standsAlone ? 1 : 2) + weightless
-        return min(needed, ObservationRows.Row.mostNeeded)
+        row.needsSecond = !standsAlone
     }
 
     /// Records how an observation compares with the earlier ones. Conditional results are no evidence.

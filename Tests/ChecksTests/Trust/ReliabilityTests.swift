@@ -97,6 +97,19 @@ struct ReliabilityTests {
         #expect(try campaign.isTrusted(three[0]) && campaign.isAllTrue())
     }
 
+    @Test("a verdict that was made without a quarantined client does not name it, and survives its revert")
+    func F11_quarantinedAndReverted() throws {
+        let campaign = try Campaign(shards: 1)
+        let three = try campaign.volunteers(1...3)
+        try campaign.add(10)
+        try campaign.work(three[0])
+        try campaign.order(.quarantine(three[0].id, reason: "test"), about: three[0])
+        try campaign.finish([three[1], three[2]])
+        #expect(try campaign.export().allSatisfy { $0.clients == [three[1].id, three[2].id] })
+        try campaign.order(.revert(ClientWork(client: three[0].id)), about: three[0])
+        #expect(try campaign.isAllTrue())
+    }
+
     private let known = (0..<20).map { name("known\($0)") }
 
     @Test(
