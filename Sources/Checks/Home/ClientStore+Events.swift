@@ -2,7 +2,11 @@
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .trustChanged, .graph, .revert: break
+        case .graph, .revert: break
+        case .trustChanged(let client, let status):
+            for id in [client] + status.allies where status.isQuarantined {
+                if let start = try reputations.startOfCollusion(of: id) { try requeueUnconfirmed(of: id, since: start) }
+            }
         case .leaseDead(_, let slot, let lease, _): try leaseDied(slot, lease)
         case .leaseEnded(_, let slot, let lease, let ending, let users, _):
             try leaseEnded(slot, lease, ending, users: users)

@@ -65,7 +65,9 @@ extension ShardMachine {
     func take(_ event: OutboxEvent, from source: ShardID) throws {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
-        case .trustChanged(let client, let status): try users.trust.set(status, of: client)
+        case .trustChanged(let client, let status):
+            try users.trust.set(status, of: client)
+            try home.take(event)
         case .graph(let event): try users.graph.take(event, from: source, in: users)
         case .revert(.order(let order)): try revertJobs.start(order)
         case .revert(.distrust(let work)): try revertJobs.distrust(work)

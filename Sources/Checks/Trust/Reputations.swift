@@ -10,7 +10,11 @@ final class Reputations {
         /// Leases from before this time no longer count for or against the client.
         var clearedAt = Timestamp(milliseconds: 0)
 
-        var status: TrustStatus { TrustStatus(isQuarantined: isQuarantined, trustedFor: reliability.trustedFor) }
+        var status: TrustStatus {
+            let allies = isQuarantined ? reliability.partners.filter { $0.agreement.agreed > 0 } : []
+            return TrustStatus(
+                isQuarantined: isQuarantined, trustedFor: reliability.trustedFor, allies: allies.map(\.client))
+        }
     }
 
     static let table = """
@@ -74,6 +78,16 @@ final class Reputations {
         return finding
     }
 
+    /// For an unreliable client of this shard that was confirmed mostly by quarantined ones: when its record begins.
+    /// None of its work since then counts as confirmed.
+    func startOfCollusion(of client: ClientID) throws -> Timestamp? {
+        guard let reputation = try find(client), reputation.tracks.contains(where: \.isUnreliable) else { return nil }
+        let support = reputation.reliability.partners.reduce(reputation.reliability.known.agreed) {
+            $0 + (statuses.quarantined.contains($1.client) ? -$1.agreement.agreed : $1.agreement.agreed)
+        }
+        return support < 0 ? reputation.clearedAt : nil
+    }
+
     func setInvite(_ invite: InviteID, of client: ClientID) throws {
         if context.hasVersion3 { try update(client) { $0.reliability.invite = invite } }
     }
@@ -113,7 +127,8 @@ final class Reputations {
         upsert.bind(3, reputation.reliability.agreement.agreed)
         upsert.bind(4, record: reputation)
         try upsert.run()
-        guard reputation.status != before else { return }
+        guard reputation.isQuarantined != before.isQuarantined || reputation.reliability.trustedFor != before.trustedFor
+        else { return }
         for shard in context.shards { try channels.emit(.trustChanged(client: client, reputation.status), to: shard) }
     }
 }

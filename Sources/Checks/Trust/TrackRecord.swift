@@ -19,7 +19,7 @@ struct TrackRecord {
 
     let service: ServiceName
     private(set) var isTrusted = false
-    private var isUnreliable = false
+    private(set) var isUnreliable = false
     /// Results that wait for a third client.
     private(set) var disputes = 0
     /// Results that agreed since the client was last under suspicion.

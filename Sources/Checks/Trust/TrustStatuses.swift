@@ -5,10 +5,13 @@ import ShardStore
 package struct TrustStatus: Hashable, Sendable {
     let isQuarantined: Bool
     let trustedFor: [ServiceName]
+    /// The partners that a quarantined client has agreed with.
+    let allies: [ClientID]
 
-    package init(isQuarantined: Bool, trustedFor: [ServiceName]) {
+    package init(isQuarantined: Bool, trustedFor: [ServiceName], allies: [ClientID] = []) {
         self.isQuarantined = isQuarantined
         self.trustedFor = trustedFor
+        self.allies = allies
     }
 }
 
@@ -16,10 +19,13 @@ extension TrustStatus: PackedRecord {
     func pack(into writer: inout PackedWriter) {
         writer.flag(isQuarantined)
         trustedFor.pack(into: &writer)
+        allies.pack(into: &writer)
     }
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(isQuarantined: reader.flag(), trustedFor: try [ServiceName](from: &reader))
+        self.init(
+            isQuarantined: reader.flag(), trustedFor: try [ServiceName](from: &reader),
+            allies: try [ClientID](from: &reader))
     }
 }
 

@@ -110,6 +110,21 @@ struct ReliabilityTests {
         #expect(try campaign.isAllTrue())
     }
 
+    @Test("colluders who made each other trusted have no confirmed past")
+    func N14_confirmedByAccomplice() throws {
+        let campaign = try Campaign { $0.spotCheckShare = 500_000 }
+        let (honest, liars) = (try campaign.volunteers(1...5), try campaign.volunteers(8...9))
+        try campaign.add(150)
+        try campaign.finish([], liars: liars)
+        #expect(try liars.allSatisfy(campaign.isTrusted))
+        try campaign.add(200)
+        try campaign.finish(honest)
+        try campaign.add(400)
+        try campaign.finish(honest, liars: liars)
+        #expect(try (honest + liars).filter(campaign.isQuarantined) == liars)
+        #expect(try campaign.isAllTrue())
+    }
+
     private let known = (0..<20).map { name("known\($0)") }
 
     @Test(
