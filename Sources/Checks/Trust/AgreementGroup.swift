@@ -11,15 +11,25 @@ package struct AgreementGroup: Sendable {
     package var outside = Agreement()
     /// The invites that several members registered with, most used first.
     package var invites: [(invite: InviteID, clients: Int)]
+    private var known = Agreement()
 
-    /// Finds the groups, largest first. The majority of the clients is not a group.
+    /// Finds the groups, largest first. Clients that outnumber their opponents are not a group, unless quarantines
+    /// or known answers speak against them.
     package static func all(among records: [ClientRecord]) -> [AgreementGroup] {
         let compared = records.filter { $0.reliability?.partners.isEmpty == false }.sorted { $0.id < $1.id }
-        return Clustering(compared).clusters.filter { $0.members.count > 1 }
-            .map { AgreementGroup($0, of: compared) }
-            .filter { $0.outside.disagreed > $0.outside.agreed }
-            .filter { $0.clients.count * 2 <= compared.count || $0.quarantined * 2 > $0.clients.count }
+        let clusters = Clustering(compared).clusters
+        let active = clusters.map { $0.members.count { compared[$0].state != .quarantined } }
+        return clusters.filter { $0.members.count > 1 }
+            .compactMap { cluster -> AgreementGroup? in
+                let group = AgreementGroup(cluster, of: compared)
+                return group.isSuspect(opponents: cluster.neighbours.keys.reduce(0) { $0 + active[$1] }) ? group : nil
+            }
             .sorted { ($1.clients.count, $0.clients[0]) < ($0.clients.count, $1.clients[0]) }
+    }
+
+    private func isSuspect(opponents: Int) -> Bool {
+        outside.disagreed > outside.agreed
+            && (clients.count <= opponents || quarantined * 2 > clients.count || known.disagreed > known.agreed)
     }
 
     private init(_ cluster: Clustering.Cluster, of records: [ClientRecord]) {
@@ -31,7 +41,8 @@ package struct AgreementGroup: Sendable {
             .sorted { ($1.clients, $0.invite.rawValue) < ($0.clients, $1.invite.rawValue) }
         inside = cluster.inside
         for agreement in cluster.neighbours.values { outside += agreement }
-        for member in members { outside += member.reliability?.known ?? Agreement() }
+        for member in members { known += member.reliability?.known ?? Agreement() }
+        outside += known
     }
 }
 

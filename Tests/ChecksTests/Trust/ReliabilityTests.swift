@@ -125,6 +125,17 @@ struct ReliabilityTests {
         #expect(try campaign.isAllTrue())
     }
 
+    @Test("clients that outvoted a liar are no group, however many others work at another time")
+    func N14_noGroup() throws {
+        let campaign = try Campaign()
+        let all = try campaign.volunteers(1...7)
+        try campaign.add(60)
+        try campaign.finish([all[0], all[1]], liars: [all[2]])
+        try campaign.add(100)
+        try campaign.finish(all.suffix(4))
+        #expect(try AgreementGroup.all(among: all.compactMap(campaign.record)).isEmpty)
+    }
+
     private let known = (0..<20).map { name("known\($0)") }
 
     @Test(
