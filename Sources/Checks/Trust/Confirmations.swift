@@ -10,7 +10,7 @@ struct Voters: Hashable {
     }
 
     var all: [Voter]
-    /// Whether they disagree.
+    /// Whether they disagree, or several of their results are conditional.
     var isDisputed: Bool
 }
 

@@ -37,9 +37,14 @@ struct HeldUsers {
                 store.fail(&bucket, .noAgreement, positions: position..<position + 1)
                 continue
             }
+            // Conditional results are never evidence. If they repeat, they are doubted: otherwise one person under a few
+            // names could make every user fail.
+            let isDoubted = counting.count(where: \.row.isConditional) > 1
             var voters = Voters(
-                all: try votes.map { try voter($0, &networks) },
-                isDisputed: counting.filter { !$0.row.isConditional }.isDisputed)
+                all: try votes.map {
+                    isDoubted || !$0.row.isConditional ? try voter($0, &networks) : .init(client: $0.client)
+                },
+                isDisputed: isDoubted || counting.filter { !$0.row.isConditional }.isDisputed)
             if bucket[position].isMismatched {
                 let uid = try store.bucketUsers(bucket).entries[position].uid
                 voters.all += try store.currentMismatches(of: uid).map { Voters.Voter(client: $0.client) }
@@ -55,7 +60,6 @@ struct HeldUsers {
     }
 
     private func voter(_ vote: Observation, _ networks: inout [LeaseID: Source?]) throws -> Voters.Voter {
-        guard !vote.row.isConditional else { return Voters.Voter(client: vote.client) }
         if let network = networks[vote.lease] { return Voters.Voter(client: vote.client, network: network) }
         let network = try store.leases.find(vote.lease).flatMap {
             try store.confirmations.network(of: $0, in: service.name)

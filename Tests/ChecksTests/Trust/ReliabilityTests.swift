@@ -136,6 +136,23 @@ struct ReliabilityTests {
         #expect(try AgreementGroup.all(among: all.compactMap(campaign.record)).isEmpty)
     }
 
+    @Test("many names cannot make users fail with conditional results", arguments: [true, false])
+    func I6_conditionalFlood(isOneNetwork: Bool) throws {
+        let campaign = try Campaign(shards: 1)
+        let honest = try campaign.volunteers(1...2)
+        try campaign.add(isOneNetwork ? 1 : 20)
+        try campaign.finish(honest)
+        try campaign.add(10)
+        for var name in try campaign.volunteers(11...20) {
+            if isOneNetwork { name.source = try #require(Source("198.51.100.1")) }
+            if let lease = try campaign.lease(name) {
+                try campaign.shards.report(name, lease, .dm, followsChecker: true)
+            }
+        }
+        try campaign.finish(honest)
+        #expect(try campaign.isAllTrue())
+    }
+
     private let known = (0..<20).map { name("known\($0)") }
 
     @Test(
