@@ -14,7 +14,7 @@ extension Run {
             quiet = shards + rest == size ? quiet + 1 : 0
             size = shards + rest
             // A connection that nobody uses is closed by the node.
-            if quiet % 4 == 3 { _ = try await syncs(connection) }
+            try await connection.call("GET", "/healthz")
             try await pause(.seconds(1))
         }
         return size
