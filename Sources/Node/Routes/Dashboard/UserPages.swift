@@ -91,7 +91,7 @@ struct UserPages {
     }
 
     private static func summary(_ record: UserRecord) -> HTML {
-        let how = record.depth.map { "Discovered at depth \($0)" } ?? "Added"
+        let how = record.depth.flatMap { $0 > 0 ? "Discovered at depth \($0)" : nil } ?? "Added"
         let account = record.user.accountID.map { " Account id \($0.text)." } ?? ""
         return "<p class=\"none\">\(how) on \(HTML.time(record.addedAt)).\(account)</p>"
     }

@@ -30,12 +30,12 @@ struct WorkOverview {
 
     private var discovery: HTML {
         let rows = services.compactMap { part in part.counts.discovery.map { (service: part.service, counts: $0) } }
-            .filter { $0.counts != DiscoveryCounts() }
+            .filter { _, counts in counts.discovered > 0 || DiscoveryStop.allCases.contains { counts[$0] > 0 } }
         guard !rows.isEmpty else { return "" }
-        let heads = ["service", "discovered", "under way"] + DiscoveryStop.allCases.map(Self.label)
+        let heads = ["service", "discovered"] + DiscoveryStop.allCases.map(Self.label)
         let table = HTML.table(heads, rows) { service, counts in
             let leftOut: [HTML] = DiscoveryStop.allCases.map { "\(counts[$0])" }
-            return ["\(service.text)", "\(counts.discovered)", "\(counts.underWay)"] + leftOut
+            return ["\(service.text)", "\(counts.discovered)"] + leftOut
         }
         let note = HTML.note(
             "The last four columns show what was left out. A name counts once for each list that has it.")
