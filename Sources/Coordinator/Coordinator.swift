@@ -1,6 +1,5 @@
 import Checks
 import Consensus
-import DequeModule
 import HashRing
 
 /// The decision logic of a node: a synchronous state machine that takes inputs with the time and returns effects.
@@ -13,8 +12,8 @@ import HashRing
 /// this node leads a shard, and a remote call otherwise. Proposals are batched once per call, so a burst of inputs
 /// costs one persist effect per group.
 package struct Coordinator: Sendable {
-    var node: NodeState
-    var operations: [OperationID: any Operation] = [:]
+    private var context: NodeContext
+    private var operations: [OperationID: any Operation] = [:]
 
     /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
     /// Call ``start(now:using:)`` next.
@@ -29,31 +28,15 @@ package struct Coordinator: Sendable {
         let keys = restored.groups.map(\.key)
         precondition(keys.first == .registry && keys == keys.sorted(), "a node holds group 0 and shards, in order")
         let seeds = restored.groups.map { _ in random.next() as UInt64 }
-        node = NodeState(restored, faults: faults, seeds: seeds, gossipSeed: random.next(), now: now)
-        guard let image = restored.registry else { return }
-        guard let registry = try? Registry(image: image.bytes) else {
-            preconditionFailure("the registry's image is of a later version than this program, or damaged")
-        }
-        node.registry = registry
-        // A new member uses its join image only until its replica has caught up from the log.
-        if image.applied > .zero { node.replicated = registry }
-        node.registryImage = image.applied
+        let node = NodeState(restored, faults: faults, seeds: seeds, gossipSeed: random.next(), now: now)
+        context = NodeContext(node: node)
     }
 
     /// Starts the node. It campaigns at once in groups where it is the only voter, and waits for a leader in the
     /// others.
     package mutating func start(now: Moment, using random: inout some RandomNumberGenerator) -> [Effect] {
-        node.read(now)
-        if node.registry.version > 0 {
-            node.effects.append(.settingsChanged(node.registry.settings))
-            node.followRegistry(since: Registry())
-        }
-        for position in node.groups.indices where node.groups[position].raft != nil {
-            // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
-            if node.groups[position].isAlone { node.groups[position].raft?.campaign(now: now.monotonic) }
-            node.touch(position)
-        }
-        node.startClocks()
+        context.node.agenda.clocks.read(now)
+        context.node.start()
         return work(using: &random)
     }
 
@@ -68,23 +51,26 @@ package struct Coordinator: Sendable {
     package mutating func handle(
         _ inputs: [Input], now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
-        node.read(now)
-        for input in inputs { handleInput(input) }
-        takeDueWork()
+        context.node.agenda.clocks.read(now)
+        for input in inputs { context.node.handleInput(input) }
+        while let work = context.node.agenda.takeDue() { context.node.handleTimer(work, operations: operations) }
         return work(using: &random)
     }
 
     /// When the next ``Input/tick`` is due; `nil` if time alone changes nothing.
-    package var nextDeadline: Duration? { node.timers.next }
+    package var nextDeadline: Duration? { context.node.agenda.nextDeadline }
 
     /// The registry as this node has applied it.
-    package var registry: Registry { node.registry }
+    package var registry: Registry { context.node.registry }
 
     /// The shard's placement on this node's ring.
-    package func placement(of shard: ShardID) -> [NodeID] { node.ring.placement(of: shard) }
+    package func placement(of shard: ShardID) -> [NodeID] { context.node.ring.placement(of: shard) }
+
+    /// Whether this node leads the shard and has finished recovery. Its file then has every acknowledged write.
+    package func serves(_ shard: ShardID) -> Bool { context.node.servesHere(shard) }
 
     /// How many groups this node leads, the registry's among them, as far as it knows.
-    package var leaderships: Int { node.groups.count { $0.leads } }
+    package var leaderships: Int { context.node.groups.count { $0.leads } }
 
     /// The type of each operation under way, by its number. The simulation checks that every one ends.
     package var unfinished: [UInt64: any Sendable.Type] {
@@ -93,34 +79,227 @@ package struct Coordinator: Sendable {
     }
 
     /// What consensus found broken; ends the process but with a planted fault.
-    package var broken: String? { node.groups.lazy.compactMap { $0.raft?.broken }.first }
+    package var broken: String? { context.node.groups.lazy.compactMap { $0.raft?.broken }.first }
 
     /// Runs operations and Raft groups until neither has work left.
     private mutating func work(using random: inout some RandomNumberGenerator) -> [Effect] {
         repeat {
-            beginReleased()
-            runOperations(using: &random)
-            node.flush(using: &random)
-        } while !node.events.isEmpty || !node.touched.isEmpty || !node.released.isEmpty
-        node.sendPosted()
-        var effects: [Effect] = []
-        swap(&effects, &node.effects)
-        return effects
+            context.node.beginReleased()
+            while let event = context.node.agenda.takeEvent(for: &operations) {
+                let id = context.node.agenda.current
+                context.node.agenda.entropy.fill(using: &random)
+                if case .finished = operations[id]?.advance(event, in: &context) { operations[id] = nil }
+            }
+            context.node.flush(using: &random)
+        } while context.node.agenda.hasWork || context.node.requests.hasReleased
+        context.node.peers.sendPosted(in: &context.node.agenda)
+        return context.node.agenda.takeEffects()
+    }
+}
+
+/// What an operation can know and do. The node's parts are out of its reach.
+///
+/// The context stores the node's state, so handing it to an operation copies nothing. It is in this file because only
+/// the coordinator may look inside.
+struct NodeContext: Sendable {
+    fileprivate var node: NodeState
+    private var current: OperationID { node.agenda.current }
+
+    var now: Moment { node.now }
+    var identity: NodeIdentity { node.identity }
+    var registry: Registry { node.registry }
+    var faults: PlantedFaults { node.faults }
+    var shards: [ShardID] { node.shards }
+    /// Whether new requests are refused.
+    var isDraining: Bool { node.requests.ending == .draining }
+    func has(_ shard: ShardID) -> Bool { node.has(shard) }
+    func leads(_ shard: ShardID) -> Bool { node.leads(shard) }
+    func home(of client: ClientID) -> ShardID { node.home(of: client) }
+    func shard(of user: ScreenName) -> ShardID { node.shard(of: user) }
+    mutating func randomWord() -> UInt64 { node.agenda.entropy.word() }
+    mutating func randomKey() -> [UInt8] { node.agenda.entropy.key() }
+
+    // MARK: Replying and waiting
+
+    mutating func reply(_ request: RequestID, _ answer: Result<Response, Refusal>) {
+        node.requests.reply(request, answer, in: &node.agenda)
+    }
+    mutating func reply(_ request: RequestID, _ response: Response) { reply(request, .success(response)) }
+    mutating func refuse(_ request: RequestID, _ refusal: Refusal) { reply(request, .failure(refusal)) }
+    mutating func refuse(_ request: RequestID, _ loss: Loss) { reply(request, .failure(loss.refusal)) }
+    mutating func start(_ operation: any Operation) { node.agenda.start(operation) }
+
+    /// The operation receives ``Event/due``.
+    mutating func wake(at due: Duration) { node.agenda.schedule(.operation(current), at: due) }
+    mutating func wake(after delay: Duration) { node.agenda.wake(after: delay) }
+    mutating func wakeNow() { node.agenda.send(.due, to: current) }
+
+    /// The operation receives ``Event/drained`` when the pending events for `home` have been delivered.
+    mutating func drain(toward home: ShardID) { node.drain(toward: home) }
+
+    /// Returns how many shards may have jobs. The operation receives ``Event/ready`` for each when they have ended.
+    mutating func awaitJobs() -> Int {
+        let busy = shards.filter { !leads($0) || node.groups[$0.index + 1].summary?.jobs == true }
+        for shard in busy { node.duties[shard.index].awaitJobs(current) }
+        return busy.count
     }
 
-    private mutating func runOperations(using random: inout some RandomNumberGenerator) {
-        while let (id, event) = node.events.popFirst() {
-            adopt()
-            node.current = id
-            node.entropy.fill(using: &random)
-            if case .finished = operations[id]?.advance(event, in: &node) { operations[id] = nil }
+    // MARK: Commands and queries
+
+    /// Proposes `command` without waiting for its outcome.
+    mutating func propose(_ command: Command, to shard: ShardID) { node.propose(command, to: shard) }
+
+    /// Proposes `command` to `shard`. The operation receives the outcome under `step`.
+    mutating func propose(_ command: Command, to shard: ShardID, step: Int) {
+        node.propose(command, to: shard, ticket: node.agenda.ticket(step))
+    }
+
+    /// Queries `shard`, linearizably unless the request allows stale reads. The operation receives the result
+    /// under `step`.
+    mutating func ask(_ query: Query, of shard: ShardID, step: Int) {
+        node.ask(query, of: shard, ticket: node.agenda.ticket(step))
+    }
+
+    /// Proposes `command` to the registry.
+    mutating func propose(_ command: RegistryCommand, step: Int) {
+        node.propose(command, ticket: node.agenda.ticket(step))
+    }
+
+    /// Waits until `registry` includes everything committed so far. A stale read uses the local copy without waiting.
+    mutating func refreshRegistry(step: Int) {
+        if readsStale, node.staleness(of: 0) != nil {
+            noteRegistryRead()
+            node.agenda.send(.registry(step, .success(.current)), to: node.agenda.current)
+        } else {
+            node.refreshRegistry(ticket: node.agenda.ticket(step))
         }
-        adopt()
     }
 
-    private mutating func adopt() {
-        guard !node.beginning.isEmpty else { return }
-        for (id, operation) in node.beginning { operations[id] = operation }
-        node.beginning = []
+    /// Proposes the first command of a request, unless the shard is overloaded or would refuse it. In both cases
+    /// nothing is logged and the operation receives the failure as the outcome.
+    ///
+    /// A report that needs a preview is not proposed. The operation receives the ``ReportPreview`` and proposes the
+    /// rows that must be written.
+    mutating func admit(_ command: Command, to shard: ShardID, step: Int) {
+        node.admit(command, to: shard, ticket: node.agenda.ticket(step))
+    }
+
+    /// Proposes an unauthenticated caller's registry command, unless a dry run on the local registry refuses it. A
+    /// refusal is not logged. Call ``refreshRegistry(step:)`` first.
+    mutating func admit(_ command: RegistryCommand, step: Int) {
+        var trial = registry
+        let outcome = trial.apply(command, at: now.wall, faults: faults)
+        if case .refused = outcome {
+            node.agenda.send(.registry(step, .success(outcome)), to: node.agenda.current)
+        } else {
+            propose(command, step: step)
+        }
+    }
+
+    /// Records the access of an authenticated client that its home shard would not otherwise see.
+    mutating func touch(_ client: ClientID) {
+        if !readsStale { node.batches.touch(client, at: home(of: client), in: &node.agenda) }
+    }
+
+    // MARK: Stale reads
+
+    /// Whether the operation allows stale reads. It then avoids writes and waits for other nodes only if it must.
+    var readsStale: Bool { node.requests.readsStale(current) }
+
+    /// Adds the local registry's staleness to the operation's bound.
+    mutating func noteRegistryRead() { noteRead(of: 0) }
+
+    /// Adds the staleness of all local shards to the bound. An export reports the bound of its first page for all
+    /// pages. That is valid because later reads are at least as fresh.
+    mutating func noteAllShards() {
+        if readsStale { for position in node.groups.indices.dropFirst() { noteRead(of: position) } }
+    }
+
+    private mutating func noteRead(of position: Int) {
+        if let age = node.staleness(of: position) { node.requests.noteStaleness(age, of: current) }
+    }
+
+    // MARK: The cluster
+
+    var report: NodeReport { node.report }
+    func health(of member: NodeID) -> ClusterView.Health { node.peers.health(of: member) }
+    func view(from survey: ReportSurvey, digested: Set<ShardID>) -> ClusterView {
+        ClusterView(survey, in: node, digested: digested)
+    }
+
+    /// Returns how many peers were asked. The operation receives a report or ``Event/silent(_:)`` for each.
+    mutating func askPeersForReports(step: Int) -> Int {
+        let (peers, ticket) = (node.peers.nodes, node.agenda.ticket(step))
+        for peer in peers { node.call(.report, at: peer, ticket: ticket, within: Limits.reportTimeout) }
+        return peers.count
+    }
+
+    // MARK: The lease exchange
+
+    /// Whether a lease request may run now. Otherwise it receives ``Event/ready`` after the others with its key.
+    mutating func enterQueue(of client: ClientID, key: String?) -> Bool {
+        node.requests.reservations.enter(current, client: client, key: key)
+    }
+
+    mutating func leaveQueue(of client: ClientID, key: String?) {
+        guard let next = node.requests.reservations.leave(current, client: client, key: key) else { return }
+        node.agenda.send(.ready, to: next)
+    }
+
+    mutating func endLeaseRequests(of client: ClientID) {
+        for operation in node.requests.reservations.operations(of: client) { node.agenda.send(.ending, to: operation) }
+    }
+
+    /// Whether the client's credentials are cached.
+    func isAdmitted(_ reservation: Reservation) -> Bool {
+        node.duties[home(of: reservation.client).index].callers.covers(.mayLease(reservation))
+    }
+
+    mutating func noteAdmitted(_ reservation: Reservation) {
+        let home = home(of: reservation.client)
+        if leads(home) { node.duties[home.index].callers.noteAdmitted(reservation) }
+    }
+
+    /// The reachable shards that may have work in that lane.
+    func shardsWithWork(for service: ServiceName, lane: Lane, without exhausted: Set<ExhaustedShard>) -> [ShardID] {
+        node.readiness.shards(of: service, lane: lane)
+            .filter { node.serves($0) && !exhausted.contains(ExhaustedShard(shard: $0, lane: lane)) }
+    }
+
+    /// The same in a random order that nothing a client sends can influence.
+    mutating func shuffledShards(of service: ServiceName, lane: Lane, without exhausted: Set<ExhaustedShard>)
+        -> [ShardID]
+    {
+        node.agenda.entropy.permutation(of: shardsWithWork(for: service, lane: lane, without: exhausted))
+    }
+
+    // Long polls: see `Readiness`.
+    func workRound(of service: ServiceName) -> UInt64 { node.readiness.round(of: service) }
+    mutating func wait(for service: ServiceName, triedIn round: UInt64) -> Bool {
+        node.readiness.wait(current, for: service, triedIn: round)
+    }
+    mutating func stopWaiting(for service: ServiceName) -> Bool { node.readiness.stopWaiting(current, for: service) }
+    mutating func wakeNextWaiter(_ service: ServiceName) { node.readiness.wake(1, for: service, in: &node.agenda) }
+
+    // The budgets of networks: see `SourceCounts`.
+    mutating func askRoom(for users: Int, from source: Source) { node.askRoom(for: users, from: source) }
+    mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
+        node.roomWithoutCount(for: users, from: source)
+    }
+    mutating func note(_ tally: SourceTally) { node.note(tally) }
+
+    /// Tells the home shard of a grant, with its next batch.
+    mutating func settle(slot: SlotID, granted lease: LeaseRecord, at home: ShardID) {
+        if node.batches.settle(slot, lease, at: home, in: &node.agenda) { sendSettlements(of: home) }
+    }
+
+    mutating func sendSettlements(of home: ShardID) { node.sendSettlements(of: home) }
+}
+
+extension Duty {
+    var delivery: DeliveryOutcome { .unknown }
+
+    mutating func advance(_ event: Event, in context: inout NodeContext) -> Progress {
+        perform(event, in: &context.node)
     }
 }

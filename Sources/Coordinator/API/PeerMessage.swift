@@ -193,3 +193,46 @@ package struct SnapshotHeader: Sendable {
         self.message = message
     }
 }
+
+/// A peer's address and the key that it must present.
+package struct KnownPeer: Hashable, Sendable {
+    package var address: PeerAddress
+    /// SHA-256 of its public key.
+    package var key: [UInt8]
+
+    package init(address: PeerAddress, key: [UInt8]) {
+        self.address = address
+        self.key = key
+    }
+}
+
+/// The members' addresses and keys. Sent first on every link, for nodes with an outdated registry.
+///
+/// It is only a hint and contains no secrets. The receiver accepts links from these nodes, but only to replicate the
+/// registry. Members, keys, operators and settings come only from its own replica of the registry.
+package struct Contacts: Hashable, Sendable {
+    package struct Contact: Hashable, Sendable {
+        package var node: NodeID
+        package var peer: KnownPeer
+        /// The member's replica of the registry, for addressing Raft replies.
+        package var replica: ReplicaID?
+    }
+
+    /// The registry's version.
+    package var version: UInt64
+    package var members: [Contact]
+}
+
+extension Registry {
+    /// The addresses and keys of all members.
+    package var contacts: Contacts {
+        Contacts(
+            version: version,
+            members: members.compactMap { member in
+                guard let address = PeerAddress(text: member.peer) else { return nil }
+                return Contacts.Contact(
+                    node: member.node, peer: KnownPeer(address: address, key: member.key),
+                    replica: replica(of: .registry, on: member.node))
+            })
+    }
+}

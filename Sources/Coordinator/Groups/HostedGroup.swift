@@ -16,34 +16,36 @@ struct HostedGroup: Sendable {
     /// A snapshot that is being written to disk.
     var installing: Installing?
     /// The result of the last `digest` command on this replica.
-    var digest: NodeReport.Digest?
+    private(set) var digest: NodeReport.Digest?
+    /// The shard's state after the last applied batch.
+    var summary: ShardSummary?
+    var rebalancing = Rebalancing()
     var leaderState = LeaderState.following
 
     /// Commands that the next ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
-    var unproposed: [Proposal] = []
+    private var unproposed: [Proposal] = []
     /// Proposed and not committed, in order of the log.
-    var proposed = Deque<Awaited>()
+    private var proposed = Deque<Awaited>()
     /// Committed and handed to the applier, in order of the log.
-    var applying = Deque<Awaited>()
+    private var applying = Deque<Awaited>()
     /// Queries for which the next flush requests a read index.
-    var unread: [Question] = []
+    private var unread: [Question] = []
     /// Batches of queries that wait for their read index, or for the entries up to it to reach the applier.
-    var reading: [Reading] = []
+    private var reading: [Reading] = []
     /// The last index passed to the applier.
     var handedOut: LogIndex
-    /// Whether the group is in `NodeState.touched`.
-    var isTouched = false
+    /// Whether the group waits for a flush.
+    private var isTouched = false
     /// When a request was last sent to the group's remote leader, and whether a timer monitors that leader.
     var asked = Duration.zero
     var isWatched = false
-    /// The Raft deadline for which a timer is set.
-    var timer: Duration?
+    private var timer = EarliestTimer()
     /// The pending ReadIndex request that was sent with this leader's last heartbeat, and its start time.
-    var confirming: (id: ReadID, asked: Moment)?
+    private var confirming: (id: ReadID, asked: Moment)?
     /// The result of the last such request.
-    var confirmed: Announcement.Confirmation?
+    private(set) var confirmed: Announcement.Confirmation?
     /// Up to when this replica is known to be complete.
-    var safeTime = SafeTime()
+    private var safeTime = SafeTime()
 
     /// The stages of this node's leadership of the group.
     enum LeaderState: Hashable, Sendable {
@@ -76,9 +78,19 @@ struct HostedGroup: Sendable {
         }
         var body: Body
         var ticket: Ticket?
+
+        func encoded(at stamp: Timestamp, using random: inout some RandomNumberGenerator) -> [UInt8]? {
+            switch body {
+            case .shard(let command):
+                let seed = RandomSeed(
+                    rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
+                return CommandEnvelope(stamp: stamp, seed: seed, command: command).encoded()
+            case .registry(let command): return try? RegistryEntry(stamp: stamp, command: command).encoded()
+            }
+        }
     }
 
-    struct Awaited: Sendable {
+    private struct Awaited: Sendable {
         var index: LogIndex
         var term: Term
         var ticket: Ticket?
@@ -93,9 +105,17 @@ struct HostedGroup: Sendable {
         }
         var body: Body
         var ticket: Ticket
+
+        func fail(_ loss: Loss, in agenda: inout Agenda) {
+            switch body {
+            case .shard: agenda.complete(ticket, answer: .failure(loss))
+            case .admission: agenda.complete(ticket, outcome: .failure(loss))
+            case .registry: agenda.complete(ticket, registry: .failure(loss))
+            }
+        }
     }
 
-    struct Reading: Sendable {
+    private struct Reading: Sendable {
         var id: ReadID
         /// The read index; `nil` until Raft has confirmed it.
         var index: LogIndex?
@@ -137,4 +157,272 @@ struct HostedGroup: Sendable {
     }
     /// Whether this node is the established leader and accepts commands and queries.
     var isEstablishedLeader: Bool { leaderState.leadership != nil }
+
+    /// Forgets the replica. What a later replica needs is kept.
+    mutating func removeReplica() {
+        let kept = (generation, opening, rebalancing)
+        self = HostedGroup(key)
+        (generation, opening, rebalancing) = kept
+    }
+
+    /// Has the group flushed in this turn.
+    mutating func touch(in agenda: inout Agenda) {
+        if !isTouched { agenda.requestFlush(of: key.position) }
+        isTouched = true
+    }
+
+    mutating func beginFlush() { isTouched = false }
+
+    // MARK: Proposals
+
+    mutating func propose(_ body: Proposal.Body, ticket: Ticket?, in agenda: inout Agenda) {
+        unproposed.append(Proposal(body: body, ticket: ticket))
+        touch(in: &agenda)
+    }
+
+    /// Stamps the queued commands and gives them to Raft. Returns those that must go to another leader.
+    mutating func proposeGathered(using random: inout some RandomNumberGenerator, in agenda: inout Agenda) -> [Proposal]
+    {
+        guard !unproposed.isEmpty, let status = raft?.status,
+            // During a leadership transfer, proposals wait for the next leader.
+            status.transferee == nil
+        else { return [] }
+        var rejected: [Proposal] = []
+        for proposal in unproposed.takeAll() {
+            guard let bytes = proposal.encoded(at: agenda.now.wall, using: &random) else {
+                fail(proposal.ticket, .fault, in: &agenda)
+                continue
+            }
+            do throws(ProposalError) {
+                guard let index = try raft?.propose(bytes, now: agenda.now.monotonic) else {
+                    throw ProposalError.notLeader(hint: nil)
+                }
+                proposed.append(Awaited(index: index, term: status.term, ticket: proposal.ticket))
+            } catch {
+                switch error {
+                case .notLeader, .transferring: rejected.append(proposal)
+                case .overloaded: fail(proposal.ticket, .overloaded, in: &agenda)
+                case .tooLarge: fail(proposal.ticket, .tooLarge, in: &agenda)
+                }
+            }
+        }
+        return rejected
+    }
+
+    /// Matches committed entries to proposals. If another term's entry took a proposal's index, that proposal has
+    /// failed.
+    mutating func settleProposals(with committed: [Entry], in agenda: inout Agenda) {
+        for entry in committed {
+            while let first = proposed.first, first.index <= entry.index {
+                proposed.removeFirst()
+                if first.index == entry.index, first.term == entry.term {
+                    applying.append(first)
+                } else {
+                    fail(first.ticket, Loss(reason: .noLeader, outcome: .notApplied), in: &agenda)
+                }
+            }
+        }
+    }
+
+    /// Delivers the outcomes of a shard's applied batch to their operations.
+    mutating func handleApplied(_ batch: AppliedBatch, in agenda: inout Agenda) {
+        summary = batch.summary
+        for applied in batch.outcomes {
+            if case .digest(let bytes) = applied.outcome { digest = .init(index: applied.index, bytes: bytes) }
+            let ticket = takeTicket(at: LogIndex(applied.index), in: &agenda)
+            agenda.complete(ticket, outcome: .success(applied.outcome))
+        }
+        noteApplied(through: LogIndex(batch.summary.applied), in: &agenda)
+    }
+
+    /// The recipient of the outcome of the entry at `index`. Earlier proposals that got no outcome fail.
+    mutating func takeTicket(at index: LogIndex, in agenda: inout Agenda) -> Ticket? {
+        while let first = applying.first, first.index <= index {
+            applying.removeFirst()
+            if first.index == index { return first.ticket }
+            fail(first.ticket, .fault, in: &agenda)
+        }
+        return nil
+    }
+
+    /// Tells Raft what has been applied. Proposals up to `index` that got no outcome fail.
+    mutating func noteApplied(through index: LogIndex, in agenda: inout Agenda) {
+        let unanswered = takeTicket(at: index, in: &agenda)
+        fail(unanswered, .fault, in: &agenda)
+        raft?.applied(through: index, now: agenda.now.monotonic)
+        touch(in: &agenda)
+    }
+
+    /// Reports a failed proposal to its operation.
+    func fail(_ ticket: Ticket?, _ loss: Loss, in agenda: inout Agenda) {
+        switch key {
+        case .registry: agenda.complete(ticket, registry: .failure(loss))
+        case .shard: agenda.complete(ticket, outcome: .failure(loss))
+        }
+    }
+
+    /// Limits the wait for proposed commands. A leader that stepped down for lack of a quorum will not learn their
+    /// outcome soon, so it fails them at once.
+    mutating func noteEndOfLeadership(of term: Term?, in agenda: inout Agenda) {
+        guard !proposed.isEmpty else { return }
+        if let raft, raft.status.term == term {
+            loseProposed(in: &agenda)
+        } else {
+            agenda.schedule(.proposalOutcome(key), after: Limits.proposalOutcomeTimeout)
+        }
+    }
+
+    /// Fails all uncommitted proposals with an unknown outcome.
+    mutating func loseProposed(in agenda: inout Agenda) {
+        for awaited in proposed { fail(awaited.ticket, .deposed, in: &agenda) }
+        proposed = []
+    }
+
+    /// Fails all proposed and committed commands with an unknown outcome, because the replica or its file was replaced.
+    mutating func loseAwaited(in agenda: inout Agenda) {
+        for awaited in applying { fail(awaited.ticket, .deposed, in: &agenda) }
+        applying = []
+        loseProposed(in: &agenda)
+    }
+
+    /// Removes and returns the work that is not in the log, which another leader can safely do.
+    mutating func takeUnsent() -> ([Proposal], [Question]) {
+        (unproposed.takeAll(), unread.takeAll() + reading.takeAll().flatMap(\.questions))
+    }
+
+    // MARK: Reads
+
+    mutating func ask(_ body: Question.Body, ticket: Ticket, in agenda: inout Agenda) {
+        unread.append(Question(body: body, ticket: ticket))
+        touch(in: &agenda)
+    }
+
+    /// Requests one read index for the queued questions. Returns those that must go to another leader.
+    mutating func askGathered(_ faults: PlantedFaults, in agenda: inout Agenda) -> [Question] {
+        guard !unread.isEmpty else { return [] }
+        let gathered = unread.takeAll()
+        let id = agenda.nextRead()
+        if faults.contains(.readWithoutAsking) {
+            reading.append(Reading(id: id, index: handedOut, questions: gathered))
+            return []
+        }
+        do throws(ReadError) {
+            try raft?.read(id, now: agenda.now.monotonic)
+            reading.append(Reading(id: id, index: nil, questions: gathered))
+        } catch {
+            guard error == .overloaded else { return gathered }
+            for question in gathered { question.fail(.overloaded, in: &agenda) }
+        }
+        return []
+    }
+
+    /// Handles the result of a ReadIndex request. Returns the questions that must go to another leader.
+    mutating func handleRead(_ read: ReadState) -> [Question] {
+        if let (id, asked) = confirming, id == read.id {
+            confirming = nil
+            guard let index = read.index else { return [] }
+            confirmed = Announcement.Confirmation(index: index.rawValue, at: asked.wall)
+            safeTime.learn(SafeTime.Confirmation(index: index, moment: asked.monotonic), handedOut: handedOut)
+        } else if let waiting = reading.firstIndex(where: { $0.id == read.id }) {
+            guard let index = read.index else { return reading.remove(at: waiting).questions }
+            reading[waiting].index = index
+        }
+        return []
+    }
+
+    /// Removes and returns the questions whose read index has reached the applier.
+    mutating func takeReadable() -> [Question] {
+        var readable: [Question] = []
+        for batch in reading.takeAll() {
+            if let index = batch.index, index <= handedOut {
+                readable += batch.questions
+            } else {
+                reading.append(batch)
+            }
+        }
+        return readable
+    }
+
+    /// Attaches a ReadIndex request to the leader's heartbeat, if one is due.
+    private mutating func confirmLeadership(in agenda: inout Agenda) {
+        guard isEstablishedLeader, confirming == nil,
+            let raft,
+            let due = raft.nextDeadline, due <= agenda.now.monotonic
+        else { return }
+        let id = agenda.nextRead()
+        guard (try? self.raft?.read(id, now: agenda.now.monotonic)) != nil else { return }
+        confirming = (id, agenda.now)
+    }
+
+    /// Handles a leader's confirmation. `told` is the leader's wall time in the announcement.
+    mutating func learn(_ confirmed: Announcement.Confirmation, told: Timestamp, in agenda: inout Agenda) {
+        guard raft != nil else { return }
+        // This node's clock may be slow, so use the latest of the leader's, the local and the corrected time.
+        let present = max(told, agenda.clocks.wall, agenda.now.wall)
+        let age = Duration.milliseconds(max(0, present.milliseconds - confirmed.at.milliseconds))
+        safeTime.learn(
+            SafeTime.Confirmation(
+                index: LogIndex(confirmed.index), moment: agenda.now.monotonic - age - Limits.clockDistance),
+            handedOut: handedOut)
+    }
+
+    /// The maximum staleness of the local replica. Returns `nil` if the replica is missing, being opened or empty. Also
+    /// returns `nil` if this node is the only voter, because a linearizable read is then local.
+    ///
+    /// Without a confirmation since startup, the time of the last applied entry is used. No later entry is older.
+    func staleness(at now: Moment, registryTime: Timestamp) -> Duration? {
+        guard raft != nil, opening == 0, installing == nil,
+            !isAlone
+        else { return nil }
+        if let moment = safeTime.moment(handedOut: handedOut) {
+            return max(.zero, now.monotonic - moment)
+        }
+        let time = key == .registry ? registryTime : summary?.time
+        guard let time, time.milliseconds > 0 else { return nil }
+        return .milliseconds(max(0, now.wall.milliseconds - time.milliseconds)) + Limits.clockDistance
+    }
+
+    // MARK: Time
+
+    /// Sets the group's timer unless an earlier one is set. A follower's deadline moves with every heartbeat, so it is
+    /// cheaper to let the timer fire early and set it again.
+    mutating func setTimer(in agenda: inout Agenda) {
+        guard let raft, var due = raft.nextDeadline else { return }
+        // Align the timers of all leaders on this node, so that their heartbeats share a message.
+        if raft.isLeader { due = due.rounded(upTo: Limits.heartbeatGrid) }
+        timer.set(.group(key), at: due, in: &agenda)
+    }
+
+    /// Ticks a Raft group. A node with a skewed clock does not campaign.
+    mutating func tick(in agenda: inout Agenda) {
+        guard timer.fire(at: agenda.now.monotonic), let raft else { return }
+        if agenda.clocks.isSkewed, !raft.isLeader, !isAlone {
+            if raft.nextDeadline.map({ $0 <= agenda.now.monotonic }) ?? false {
+                timer.set(.group(key), at: agenda.now.monotonic + Limits.clockRetry, in: &agenda)
+            }
+            return
+        }
+        confirmLeadership(in: &agenda)
+        self.raft?.tick(now: agenda.now.monotonic)
+        noteSilence(in: &agenda)
+        touch(in: &agenda)
+    }
+
+    /// Fails the pending work of a leader that has lost contact with its quorum. It stays leader until Raft decides
+    /// otherwise, because contact may return soon.
+    private mutating func noteSilence(in agenda: inout Agenda) {
+        guard isSilent(at: agenda.now.monotonic), leads else { return }
+        loseProposed(in: &agenda)
+        let (proposals, questions) = takeUnsent()
+        for proposal in proposals { fail(proposal.ticket, .noLeader, in: &agenda) }
+        for question in questions { question.fail(.noLeader, in: &agenda) }
+    }
+
+    /// Whether the group's leader, or for a leader its quorum, has been silent for too long.
+    func isSilent(at now: Duration) -> Bool { raft?.silence(now: now).map { $0 > Limits.silence } ?? false }
+}
+
+extension GroupKey {
+    /// The index of the group in `NodeState.groups`.
+    var position: Int { Int(number) }
 }

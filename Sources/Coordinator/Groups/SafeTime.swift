@@ -1,5 +1,15 @@
 import Consensus
 
+// Staleness bounds for local replicas.
+//
+// A leader attaches a ReadIndex request to its heartbeats, which costs no extra message. A quorum's answer proves that
+// it was the leader when the heartbeat was sent, so nothing was committed beyond its commit index then. It announces
+// that index and time. A replica that has applied the index is up to date as of that time.
+//
+// A deposed leader gets no quorum, and each confirmation carries its own time. So old leaders, delayed messages and
+// paused processes cannot make a replica look fresher than it is. The bound relies on clocks: a leader whose skew
+// exceeds `clockSkew` announces no confirmation, and two accepted clocks differ by at most twice that.
+
 /// The time up to which a replica is known to be complete: every write acknowledged earlier has been passed to its
 /// applier. This is Spanner's *safe time* (Corbett et al., OSDI 2012, section 4.1.3).
 ///

@@ -22,8 +22,20 @@ struct Ticket: Hashable, Sendable {
 protocol Operation: Sendable {
     /// The outcome to report if the request times out now.
     var delivery: DeliveryOutcome { get }
+    /// How much longer than usual the request may take.
+    var extraTime: Duration { get }
     /// Handles one event. The first is always ``Event/begin``.
-    mutating func advance(_ event: Event, in node: inout NodeState) -> Progress
+    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress
+}
+
+extension Operation {
+    var extraTime: Duration { .zero }
+}
+
+/// An operation that belongs to one of the node's parts and answers no request, such as a delivery or a recovery. It
+/// works on the parts directly.
+protocol Duty: Operation {
+    mutating func perform(_ event: Event, in node: inout NodeState) -> Progress
 }
 
 /// Whether an operation expects more events.

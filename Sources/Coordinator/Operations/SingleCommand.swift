@@ -13,7 +13,7 @@ struct SingleCommand: Operation {
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeState) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
         case .begin where drains:
             node.drain(toward: shard)
@@ -47,7 +47,7 @@ struct SingleQuery: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    func advance(_ event: Event, in node: inout NodeState) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
         case .begin where drains:
             node.drain(toward: shard)

@@ -1,10 +1,10 @@
+import Checks
 import Consensus
 import HashRing
 
 /// The rebalancing state of a group's leader.
 struct Rebalancing: Sendable {
-    /// A timer is set for this time.
-    var timer: Duration?
+    var timer = EarliestTimer()
     /// Whether a registry command is in flight.
     var isAsking = false
     /// When leadership was last handed over from here, so that it is not tried again at once.
@@ -25,4 +25,119 @@ enum RebalancingStep: Hashable, Sendable {
     /// Wait, for example for a learner to catch up or a node to return.
     case wait(on: NodeID?)
     case rest
+}
+
+// Each leader compares its group's replicas with the ring's placement and makes one change at a time.
+
+extension NodeState {
+    mutating func rebalance(_ key: GroupKey) {
+        guard let position = position(of: key), groups[position].rebalancing.timer.fire(at: now.monotonic) else {
+            return
+        }
+        guard case .serving = groups[position].leaderState, requests.ending == .none else { return }
+        let step = nextStep(at: position)
+        take(step, at: position)
+        groups[position].scheduleRebalancing(soon: step != .rest, in: &agenda)
+    }
+
+    /// The next step for a group that this node leads.
+    func nextStep(at position: Int) -> RebalancingStep {
+        guard let status = groups[position].raft?.status, status.isEstablished, registry.shardCount > 0 else {
+            return .wait(on: nil)
+        }
+        guard !status.isChanging, status.transferee == nil, !groups[position].rebalancing.isAsking else {
+            return .wait(on: nil)
+        }
+        return plan(for: position, status).next
+    }
+
+    private func plan(for position: Int, _ status: Status) -> RebalancingPlan {
+        let key = groups[position].key
+        let target = ring.target(of: key)
+        var reachable = Set(peers.nodes.filter { !peers.gossip.hasLeft($0) })
+        reachable.insert(identity.node)
+        let lastTransfer = groups[position].rebalancing.lastTransfer
+        let leaderSince = groups[position].leaderState.leadership?.since
+        var plan = RebalancingPlan(
+            target: target, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
+            configuration: status.configuration, followers: status.followers, committed: status.commit,
+            own: identity.node,
+            reachable: reachable,
+            leaving: Set(registry.members.filter { $0.isLeaving || $0.state == .draining }.map(\.node)),
+            dead: Set(registry.members.map(\.node).filter { peers.health(of: $0) == .dead }),
+            skewed: reachable.filter(agenda.clocks.isSkewed),
+            mayCopy: key == .registry || copiesUnderWay < Limits.copiesAtOnce,
+            mayTransfer: !isClockSkewed
+                && lastTransfer.map { now.monotonic - $0 >= Limits.transferRetry } ?? true
+                && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true)
+        plan.awaitsLearners = !faults.contains(.promoteEarly)
+        return plan
+    }
+
+    /// The number of shards led here in which a future voter is catching up.
+    private var copiesUnderWay: Int {
+        groups.indices.dropFirst().count { position in
+            guard groups[position].isEstablishedLeader, let raft = groups[position].raft else { return false }
+            let status = raft.status
+            let voters = ring.target(of: groups[position].key).voters
+            return status.followers.contains { follower in
+                guard follower.isLearner, !follower.isCaughtUp,
+                    let node = registry.node(of: follower.id, in: groups[position].key)
+                else { return false }
+                return voters.contains(node) && peers.isConnected(node)
+            }
+        }
+    }
+
+    private mutating func take(_ step: RebalancingStep, at position: Int) {
+        let key = groups[position].key
+        switch step {
+        case .register(let node): ask(.addReplica(key, node), at: position)
+        case .unregister(let replica): ask(.removeReplica(key, replica), at: position)
+        case .addLearner(let replica): change(ConfigurationChange(.addLearner(replica)), at: position)
+        case .change(let steps): change(ConfigurationChange(steps), at: position)
+        case .transfer(let replica):
+            groups[position].rebalancing.lastTransfer = now.monotonic
+            try? groups[position].raft?.transferLeadership(to: replica, now: agenda.now.monotonic)
+            groups[position].touch(in: &agenda)
+        case .wait, .rest: break
+        }
+    }
+
+    /// Proposes a configuration change. If Raft refuses it, the next step tries again.
+    private mutating func change(_ change: ConfigurationChange, at position: Int) {
+        try? groups[position].raft?.changeConfiguration(change, now: agenda.now.monotonic)
+        groups[position].touch(in: &agenda)
+    }
+
+    private mutating func ask(_ command: RegistryCommand, at position: Int) {
+        groups[position].rebalancing.isAsking = true
+        agenda.start(ReplicaRegistration(position: position, command: command))
+    }
+}
+
+/// Adds or removes one of a group's replicas in the registry.
+struct ReplicaRegistration: Duty {
+    let position: Int
+    let command: RegistryCommand
+
+    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+        switch event {
+        case .begin:
+            node.propose(command, ticket: node.agenda.ticket())
+            return .running
+        case .registry:
+            node.groups[position].rebalancing.isAsking = false
+            node.groups[position].scheduleRebalancing(soon: true, in: &node.agenda)
+            return .finished
+        default: return .running
+        }
+    }
+}
+
+extension HostedGroup {
+    mutating func scheduleRebalancing(soon: Bool = false, in agenda: inout Agenda) {
+        let due = agenda.now.monotonic + (soon ? Limits.rebalancingStep : Limits.rebalancingInterval)
+        rebalancing.timer.set(.rebalancing(key), at: due, in: &agenda)
+    }
 }

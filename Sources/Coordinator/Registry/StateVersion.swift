@@ -27,28 +27,28 @@ extension ServiceChange {
 extension Request {
     /// The oldest state version whose programs can apply the request.
     var stateVersion: UInt32 {
-        switch self {
-        case .relations, .exportRelations, .unblock, .deleteUser(_, _, block: true): StateVersion.relationsAndTrust
-        case .report(_, _, let rows, _, _) where rows.contains { $0.list != nil }: StateVersion.relationsAndTrust
-        case .revert, .undoRevert, .showRevert, .reverts, .countWork, .observations, .origin:
+        func bluesky(if isNeeded: Bool) -> UInt32 { isNeeded ? StateVersion.bluesky : 1 }
+        return switch self {
+        case .relations, .exportRelations, .unblock, .deleteUser(_, _, block: true), .revert, .undoRevert, .showRevert,
+            .reverts, .countWork, .observations, .origin, .addKnown:
             StateVersion.relationsAndTrust
-        case .addKnown: StateVersion.relationsAndTrust
+        case .report(_, _, let rows, _, _) where rows.contains { $0.list != nil }: StateVersion.relationsAndTrust
         case .putService(_, _, let change): change.stateVersion
-        default: needsBlueskyVersion ? StateVersion.bluesky : 1
-        }
-    }
-
-    /// Whether the request holds something that a program of state version 1 cannot apply.
-    private var needsBlueskyVersion: Bool {
-        switch self {
-        case .addUsers(_, let users, _, _): users.contains { $0.screenName.platform == .bluesky }
-        case .mark(_, let names, _), .recheck(_, let names, _): names.contains { $0.platform == .bluesky }
-        case .user(_, let name, _), .userEvents(_, let name, _), .deleteUser(_, let name, _): name.platform == .bluesky
-        case .report(_, _, let rows, _, _): rows.contains { $0.screenName.platform == .bluesky }
-        case .register(_, let registration, _): ScreenName(registration.screenName)?.platform == .bluesky
-        case .putSettings(_, let settings): settings.publicPage
-        case .patchSettings(_, let change): change.publicPage == true
-        default: false
+        case .addUsers(_, let users, _, _): bluesky(if: users.contains { $0.screenName.platform == .bluesky })
+        case .mark(_, let names, _), .recheck(_, let names, _): bluesky(if: names.contains { $0.platform == .bluesky })
+        case .user(_, let name, _), .userEvents(_, let name, _), .deleteUser(_, let name, _):
+            bluesky(if: name.platform == .bluesky)
+        case .report(_, _, let rows, _, _): bluesky(if: rows.contains { $0.screenName.platform == .bluesky })
+        case .register(_, let registration, _): bluesky(if: ScreenName(registration.screenName)?.platform == .bluesky)
+        case .putSettings(_, let settings): bluesky(if: settings.publicPage)
+        case .patchSettings(_, let change): bluesky(if: change.publicPage == true)
+        case .stale(let read): read.stateVersion
+        case .authenticate, .malformedReport, .lease, .leases, .showLease, .renew, .giveBack, .unknownLease, .client,
+            .unregister, .clients, .activity, .quarantine, .reinstate, .reset, .users, .markUnmarked, .recheckOlder,
+            .counts, .export, .services, .service, .setServiceState, .settings, .createInvite, .operators,
+            .changeOperator, .join, .createJoinToken, .drainNode, .removeNode, .moveShard, .backUp, .cluster,
+            .statistics, .readiness:
+            1
         }
     }
 }

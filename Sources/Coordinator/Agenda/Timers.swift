@@ -1,0 +1,137 @@
+import Checks
+import Consensus
+import HashRing
+
+/// The coordinator's timers.
+enum TimedWork: Hashable, Sendable {
+    /// Tick a Raft group.
+    case group(GroupKey)
+    /// A request has timed out.
+    case request(RequestID)
+    /// Wake an operation.
+    case operation(OperationID)
+    /// Send the queued `granted` commands to this home shard.
+    case settlements(ShardID)
+    /// Acknowledge this pair's delivered events.
+    case acknowledgement(OutboxPair)
+    /// Retry a failed delivery.
+    case delivery(OutboxPair)
+    /// Write and send network usage.
+    case sources
+    /// Send the queued access times to this home shard.
+    case touches(ShardID)
+    /// Check this shard's leases for expiry.
+    case expiry(ShardID)
+    case purge(ShardID)
+    case job(ShardID)
+    /// A remote call has timed out.
+    case call(CallID)
+    /// A former leader did not report a command's outcome in time.
+    case abandonedCall(CallID, at: NodeID)
+    /// A call has waited long enough for a leader.
+    case parkedCall(CallID)
+    /// A request has waited long enough for a leader.
+    case parkedRequest(RequestID, position: Int)
+    /// The wait for this node's copy of the registry has timed out.
+    case awaitedVersion
+    /// Announce this node's leaderships.
+    case announcement
+    /// Campaign in a group that lost its leader.
+    case succession(GroupKey)
+    /// Take the group's next rebalancing step.
+    case rebalancing(GroupKey)
+    /// Tick the membership protocol.
+    case gossip
+    /// Check the members, if this node leads the registry.
+    case memberWatch
+    /// The wait for proposals from an ended leadership has timed out.
+    case proposalOutcome(GroupKey)
+    /// Check whether the group's remote leader is silent.
+    case watch(GroupKey)
+    /// Continue the leadership transfers of a shutdown.
+    case handover
+}
+
+/// A timer that may be set many times. Only the earliest time counts, so entries do not pile up in the queue.
+struct EarliestTimer: Sendable {
+    private var due: Duration?
+
+    mutating func set(_ work: TimedWork, at time: Duration, in agenda: inout Agenda) {
+        if let due, due <= time { return }
+        due = time
+        agenda.schedule(work, at: time)
+    }
+
+    /// Clears the timer if it is due. Returns `false` for an entry that was replaced by an earlier one.
+    mutating func fire(at now: Duration) -> Bool {
+        guard let time = due, time <= now else { return false }
+        due = nil
+        return true
+    }
+}
+
+/// A priority queue by due time, FIFO for equal times. It is a binary heap: O(log n).
+///
+/// Elements cannot be cancelled. The consumer checks whether an element is still relevant.
+struct DeadlineQueue<Element: Sendable>: Sendable {
+    private struct Node: Sendable {
+        let due: Duration
+        let order: UInt64
+        let element: Element
+
+        func precedes(_ other: Node) -> Bool { (due, order) < (other.due, other.order) }
+    }
+
+    private var heap: [Node] = []
+    private var added: UInt64 = 0
+
+    /// The earliest due time.
+    var next: Duration? { heap.first?.due }
+
+    mutating func add(_ element: Element, due: Duration) {
+        added += 1
+        heap.append(Node(due: due, order: added, element: element))
+        var child = heap.count - 1
+        while child > 0 {
+            let parent = (child - 1) / 2
+            guard heap[child].precedes(heap[parent]) else { break }
+            heap.swapAt(child, parent)
+            child = parent
+        }
+    }
+
+    /// The first element that is due at `now`, if any.
+    mutating func takeDue(at now: Duration) -> Element? {
+        guard let first = heap.first, first.due <= now else { return nil }
+        let last = heap.removeLast()
+        if !heap.isEmpty {
+            heap[0] = last
+            sink()
+        }
+        return first.element
+    }
+
+    private mutating func sink() {
+        var parent = 0
+        while true {
+            var least = parent
+            for child in [2 * parent + 1, 2 * parent + 2] where child < heap.count && heap[child].precedes(heap[least])
+            {
+                least = child
+            }
+            guard least != parent else { return }
+            heap.swapAt(parent, least)
+            parent = least
+        }
+    }
+}
+
+extension Duration {
+    /// The next multiple of `grid` at or after this.
+    func rounded(upTo grid: Duration) -> Duration {
+        let (own, step) = (nanoseconds, grid.nanoseconds)
+        return .nanoseconds((own + step - 1) / step * step)
+    }
+
+    private var nanoseconds: Int64 { components.seconds * 1_000_000_000 + components.attoseconds / 1_000_000_000 }
+}

@@ -1,0 +1,313 @@
+import Checks
+import DequeModule
+import HashRing
+
+/// The source and target of a channel. Events are ordered within a pair.
+struct OutboxPair: Hashable, Sendable {
+    let source: ShardID
+    let target: ShardID
+}
+
+/// The unacknowledged events of the shards that this node leads.
+struct Outboxes: Sendable {
+    /// The delivery state of one pair. Event numbers have no gaps.
+    fileprivate struct Channel: Sendable {
+        /// The first event that the target has not confirmed.
+        var next: UInt64
+        /// The last emitted event.
+        var last: UInt64
+        /// The last event acknowledged to the source shard.
+        var acknowledged: UInt64
+        /// A cache of the events from `next` on. Missing events are read from the outbox table.
+        var kept = Deque<OutboxEvent>()
+        /// A delivery is under way.
+        var isDelivering = false
+        var acknowledgementDue = false
+        /// The operations that wait for delivery up to a number.
+        var drains: [(through: UInt64, operation: OperationID)] = []
+
+        var isIdle: Bool { next > last && acknowledged >= last && drains.isEmpty && !isDelivering }
+    }
+
+    private var channels: [OutboxPair: Channel] = [:]
+    /// The sources that have undelivered events for a target, in order.
+    fileprivate private(set) var sources: [ShardID: [ShardID]] = [:]
+    /// The number of channels, calls and barriers that each draining operation still waits for.
+    fileprivate var draining: [OperationID: Int] = [:]
+
+    fileprivate func channel(_ pair: OutboxPair) -> Channel? { channels[pair] }
+
+    /// The pairs of one source, in order of their targets.
+    private func pairs(of source: ShardID) -> [OutboxPair] {
+        sources.filter { $0.value.contains(source) }.keys.sorted().map { OutboxPair(source: source, target: $0) }
+    }
+
+    /// Changes a channel; one that has nothing left to do is dropped.
+    fileprivate mutating func update(_ pair: OutboxPair, _ change: (inout Channel) -> Void) {
+        guard let index = channels.index(forKey: pair) else { return }
+        change(&channels.values[index])
+        if channels.values[index].isIdle { remove(pair) }
+    }
+
+    /// Merges a shard's stored undelivered range with the events already recorded here.
+    private mutating func resume(_ head: OutboxHead, of source: ShardID) {
+        let pair = OutboxPair(source: source, target: head.target)
+        guard head.first <= head.last else { return }
+        if channels[pair] == nil {
+            insert(pair, Channel(next: head.first, last: head.last, acknowledged: head.first - 1))
+        } else {
+            update(pair) { $0.last = max($0.last, head.last) }
+            rewind(pair, to: head.first)
+        }
+    }
+
+    /// Restarts delivery at `first`, because the target lacks events. They are read from the outbox table again.
+    fileprivate mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
+        update(pair) { channel in
+            guard first < channel.next else { return }
+            channel.next = first
+            channel.acknowledged = min(channel.acknowledged, first - 1)
+            channel.kept = []
+        }
+    }
+
+    /// Adds an event that was just emitted.
+    fileprivate mutating func emit(_ event: OutboxEvent, number: UInt64, on pair: OutboxPair) {
+        if channels[pair] == nil {
+            insert(pair, Channel(next: number, last: number - 1, acknowledged: number - 1))
+        }
+        update(pair) { channel in
+            guard number > channel.last else { return }
+            // Any skipped events are in the outbox table.
+            channel.last = number
+            let isContiguous = channel.next + UInt64(channel.kept.count) == number
+            if isContiguous, channel.kept.count < Limits.eventsKept { channel.kept.append(event) }
+        }
+    }
+
+    private mutating func insert(_ pair: OutboxPair, _ channel: Channel) {
+        channels[pair] = channel
+        var list = sources[pair.target] ?? []
+        list.insert(pair.source, at: list.firstIndex { $0 > pair.source } ?? list.endIndex)
+        sources[pair.target] = list
+    }
+
+    private mutating func remove(_ pair: OutboxPair) {
+        channels[pair] = nil
+        sources[pair.target]?.removeAll { $0 == pair.source }
+        if sources[pair.target]?.isEmpty == true { sources[pair.target] = nil }
+    }
+
+    /// Drops the channels of a shard that this node no longer leads.
+    mutating func forget(source: ShardID, in agenda: inout Agenda) {
+        let dropped = pairs(of: source)
+        let waiters = dropped.flatMap { channels[$0]?.drains.map(\.operation) ?? [] }
+        for pair in dropped { remove(pair) }
+        for waiter in waiters { finishDrain(of: waiter, in: &agenda) }
+    }
+
+    /// Resumes the delivery of a shard's stored events and of those emitted since.
+    mutating func resume(_ heads: [OutboxHead], of source: ShardID, in agenda: inout Agenda) {
+        for head in heads { resume(head, of: source) }
+        for pair in pairs(of: source) { deliver(pair, in: &agenda) }
+    }
+
+    /// Begins a delivery unless one is under way: at most one batch of a pair is in flight.
+    mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
+        guard let channel = channel(pair), !channel.isDelivering, channel.next <= channel.last else { return }
+        update(pair) { $0.isDelivering = true }
+        agenda.start(Delivery(pair: pair))
+    }
+
+    mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
+        guard let open = draining[operation] else { return }
+        if open == 1 {
+            draining[operation] = nil
+            agenda.send(.drained, to: operation)
+        } else {
+            draining[operation] = open - 1
+        }
+    }
+}
+
+extension NodeState {
+    /// Starts delivering the events that a batch emitted.
+    ///
+    /// A recovering leader records them for later. Its `openWork` result may predate this batch, so they would
+    /// otherwise be missed.
+    mutating func noteEmitted(_ emitted: [AppliedBatch.EmittedEvent], by source: ShardID) {
+        guard let position = position(of: source) else { return }
+        for event in emitted {
+            guard groups[position].isEstablishedLeader else { continue }
+            let pair = OutboxPair(source: source, target: event.target)
+            outboxes.emit(event.event, number: event.number, on: pair)
+            guard servesHere(source) else { continue }
+            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
+                agenda.schedule(.delivery(pair), after: Limits.routineDelay)
+            } else {
+                outboxes.deliver(pair, in: &agenda)
+            }
+        }
+    }
+
+    /// Records that the target has applied all events up to `through`.
+    fileprivate mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
+        var drained: [OperationID] = []
+        var needsTimer = false
+        var isFull = false
+        outboxes.update(pair) { channel in
+            guard through >= channel.next else { return }
+            channel.kept.removeFirst(Int(min(UInt64(channel.kept.count), through - channel.next + 1)))
+            channel.next = through + 1
+            channel.last = max(channel.last, through)
+            drained = channel.drains.filter { $0.through <= through }.map(\.operation)
+            channel.drains.removeAll { $0.through <= through }
+            isFull = through - channel.acknowledged >= UInt64(Limits.acknowledgedEvents)
+            if !isFull, !channel.acknowledgementDue {
+                channel.acknowledgementDue = true
+                needsTimer = true
+            }
+        }
+        for operation in drained { outboxes.finishDrain(of: operation, in: &agenda) }
+        if isFull { acknowledge(pair) }
+        if needsTimer { agenda.schedule(.acknowledgement(pair), after: Limits.acknowledgementDelay) }
+    }
+
+    /// Tells the source shard which events were delivered, so that it can delete them.
+    mutating func acknowledge(_ pair: OutboxPair) {
+        var through: UInt64?
+        outboxes.update(pair) { channel in
+            channel.acknowledgementDue = false
+            guard channel.next - 1 > channel.acknowledged else { return }
+            channel.acknowledged = channel.next - 1
+            through = channel.acknowledged
+        }
+        if let through { propose(.outboxDelivered(target: pair.target, through: through), to: pair.source) }
+    }
+
+    /// Sends ``Event/drained`` to the current operation when all shards have delivered their pending events to
+    /// `target`. Unresponsive nodes are skipped after a short timeout and deliver when they return. A stale read does
+    /// not wait.
+    mutating func drain(toward target: ShardID) {
+        guard !requests.readsStale(agenda.current) else { return agenda.send(.drained, to: agenda.current) }
+        let open = drainLocal(toward: target) + drainRemote(toward: target)
+        if open == 0 { agenda.send(.drained, to: agenda.current) } else { outboxes.draining[agenda.current] = open }
+    }
+
+    /// The same for the shards that are led here.
+    mutating func drainHere(toward target: ShardID) {
+        let open = drainLocal(toward: target)
+        if open == 0 { agenda.send(.drained, to: agenda.current) } else { outboxes.draining[agenda.current] = open }
+    }
+
+    private mutating func drainRemote(toward target: ShardID) -> Int {
+        let leaders = Set(
+            shards.compactMap { shard -> NodeID? in
+                guard let position = position(of: shard), case .elsewhere(let node) = route(to: position) else {
+                    return nil
+                }
+                return node
+            })
+        for node in leaders.sorted() {
+            let ticket = agenda.ticket()
+            call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
+        }
+        return leaders.count
+    }
+
+    private mutating func drainLocal(toward target: ShardID) -> Int {
+        var open = 0
+        for source in outboxes.sources[target] ?? [] {
+            let pair = OutboxPair(source: source, target: target)
+            guard let channel = outboxes.channel(pair), channel.next <= channel.last else { continue }
+            let operation = agenda.current
+            outboxes.update(pair) { $0.drains.append((channel.last, operation)) }
+            outboxes.deliver(pair, in: &agenda)
+            open += 1
+        }
+        sendSettlements(of: target)
+        if let position = position(of: target), groups[position].inFlight > 0 {
+            // Also wait for the home shard's own proposals, especially `granted` commands.
+            agenda.start(HomeBarrier(home: target, waiter: agenda.current))
+            open += 1
+        }
+        return open
+    }
+}
+
+/// Delivers one pair's events in batches until none is left.
+private struct Delivery: Duty {
+    let pair: OutboxPair
+
+    mutating func perform(_ event: Event, in node: inout NodeState) -> Progress {
+        switch event {
+        case .begin: return deliverNext(in: &node)
+        case .answer(_, .success(.outbox(let first, let events))): return send(events, from: first, in: &node)
+        case .outcome(_, .success(.inbox(_, let through))):
+            guard let channel = node.outboxes.channel(pair), through >= channel.next else {
+                node.outboxes.rewind(pair, to: through + 1)
+                return rest(in: &node)
+            }
+            node.noteDelivered(pair, through: through)
+            return deliverNext(in: &node)
+        case .outcome, .answer: return rest(in: &node)
+        default: return .running
+        }
+    }
+
+    /// Schedules a retry after a shard had no leader or the target accepted no event.
+    private func rest(in node: inout NodeState) -> Progress {
+        node.outboxes.update(pair) { $0.isDelivering = false }
+        node.agenda.schedule(.delivery(pair), after: Limits.deliveryRetry)
+        return .finished
+    }
+
+    private mutating func deliverNext(in node: inout NodeState) -> Progress {
+        guard let channel = node.outboxes.channel(pair), channel.next <= channel.last else {
+            node.outboxes.update(pair) { $0.isDelivering = false }
+            return .finished
+        }
+        if channel.kept.isEmpty {
+            node.ask(
+                .outbox(target: pair.target, after: channel.next - 1, limit: Limits.eventsPerDelivery), of: pair.source,
+                ticket: node.agenda.ticket())
+            return .running
+        }
+        return send(channel.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry, from: channel.next, in: &node)
+    }
+
+    private mutating func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeState) -> Progress {
+        guard !events.isEmpty else {
+            // The outbox is empty, so all events were already acknowledged.
+            if let last = node.outboxes.channel(pair)?.last { node.noteDelivered(pair, through: last) }
+            return deliverNext(in: &node)
+        }
+        if node.faults.contains(.loseEvents) {
+            node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target)
+            node.noteDelivered(pair, through: first + UInt64(events.count) - 1)
+            return deliverNext(in: &node)
+        }
+        node.propose(
+            .inbox(source: pair.source, first: first, events: events), to: pair.target, ticket: node.agenda.ticket())
+        return .running
+    }
+}
+
+/// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.
+private struct HomeBarrier: Duty {
+    let home: ShardID
+    let waiter: OperationID
+
+    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+        switch event {
+        case .begin:
+            node.propose(.touch([]), to: home, ticket: node.agenda.ticket())
+            return .running
+        case .outcome:
+            // Continue even after a failure. The waiter's next request to the shard will report it.
+            node.outboxes.finishDrain(of: waiter, in: &node.agenda)
+            return .finished
+        default: return .running
+        }
+    }
+}

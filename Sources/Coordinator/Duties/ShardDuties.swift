@@ -1,0 +1,201 @@
+import Checks
+import HashRing
+
+/// What a shard's leader does without a request: it expires leases, steps durable jobs and purges old data. All of this
+/// state ends with the leadership.
+struct ShardDuties: Sendable {
+    var callers = KnownCallers()
+    private let shard: ShardID
+    private var leases = LeaseClock()
+    private var expiryTimer = EarliestTimer()
+    /// A durable job is being stepped.
+    fileprivate var isStepping = false
+    private var awaitingJobs: [OperationID] = []
+    private var lastPurge: Duration?
+    private var purgeTimer = EarliestTimer()
+
+    init(_ shard: ShardID) { self.shard = shard }
+
+    mutating func noteLeases(_ changes: [AppliedBatch.LeaseChange], faults: PlantedFaults, in agenda: inout Agenda) {
+        guard !changes.isEmpty else { return }
+        for var change in changes {
+            if faults.contains(.forgetRenewals), leases.isRenewal(change) { change.term = nil }
+            leases.note(change, now: agenda.now)
+        }
+        if let next = leases.next { expiryTimer.set(.expiry(shard), at: next, in: &agenda) }
+    }
+
+    /// Proposes `lapse` for leases past their deadline and `release` for leases past their grace period.
+    mutating func expire(_ group: inout HostedGroup, in agenda: inout Agenda) {
+        guard expiryTimer.fire(at: agenda.now.monotonic), group.isEstablishedLeader else { return }
+        let due = leases.takeDue(now: agenda.now.monotonic)
+        if !due.lapsed.isEmpty { group.propose(.shard(.lapse(due.lapsed)), ticket: nil, in: &agenda) }
+        if !due.released.isEmpty { group.propose(.shard(.release(due.released)), ticket: nil, in: &agenda) }
+        if let next = leases.next { expiryTimer.set(.expiry(shard), at: next, in: &agenda) }
+    }
+
+    /// Starts the jobs and purges that the shard's summary calls for.
+    mutating func schedule(_ summary: ShardSummary?, in agenda: inout Agenda) {
+        guard let summary else { return }
+        if !summary.jobs {
+            finishJobs(in: &agenda)
+        } else if !isStepping {
+            isStepping = true
+            agenda.start(JobDriving(shard: shard))
+        }
+        if let due = summary.nextPurge { schedulePurge(due: due, in: &agenda) }
+    }
+
+    /// The operation receives ``Event/ready`` when the shard's jobs have ended, here or at another leader.
+    mutating func awaitJobs(_ operation: OperationID) { awaitingJobs.append(operation) }
+
+    mutating func finishJobs(in agenda: inout Agenda) {
+        for operation in awaitingJobs.takeAll() { agenda.send(.ready, to: operation) }
+    }
+
+    private mutating func schedulePurge(due: Timestamp, in agenda: inout Agenda) {
+        let byWall = agenda.now.monotonic + max(.zero, agenda.now.wall.duration(to: due))
+        let earliest = lastPurge.map { $0 + Limits.purgeInterval } ?? agenda.now.monotonic
+        purgeTimer.set(.purge(shard), at: max(byWall, earliest), in: &agenda)
+    }
+
+    mutating func purge(_ group: inout HostedGroup, in agenda: inout Agenda) {
+        guard purgeTimer.fire(at: agenda.now.monotonic), case .serving = group.leaderState,
+            let due = group.summary?.nextPurge
+        else { return }
+        guard due <= agenda.now.wall else { return schedulePurge(due: due, in: &agenda) }
+        lastPurge = agenda.now.monotonic
+        group.propose(.shard(.purge), ticket: nil, in: &agenda)
+    }
+}
+
+/// Steps a shard's durable jobs until none is left.
+private struct JobDriving: Duty {
+    let shard: ShardID
+
+    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+        switch event {
+        case .begin, .outcome(_, .success(.jobStep(more: true))):
+            node.propose(.jobStep, to: shard, ticket: node.agenda.ticket())
+            return .running
+        case .outcome(_, .failure):
+            node.duties[shard.index].isStepping = false
+            node.agenda.schedule(.job(shard), after: Limits.recoveryRetry)
+            return .finished
+        case .outcome:
+            node.duties[shard.index].isStepping = false
+            // A later entry of the same batch may have started a job.
+            if node.leads(shard) { node.scheduleUpkeep(shard) }
+            return .finished
+        default: return .running
+        }
+    }
+}
+
+/// The leader's timers for the deadlines and grace periods of one shard's leases.
+///
+/// The shard reports a lease's remaining time when an entry is applied. From then on the monotonic clock is used, so a
+/// wall clock jump neither shortens nor extends a lease. A new leader receives all live leases with its first command
+/// (``AppliedBatch/leases``) and every change after that, so it never has to search for them.
+private struct LeaseClock: Sendable {
+    private struct Live: Sendable {
+        let deadline: Timestamp
+        /// The deadline on the monotonic clock.
+        let lapse: Duration
+        let grace: Duration
+        /// Whether the shard has counted it dead at this deadline.
+        let isDead: Bool
+        /// The time of the lease's only valid queue entry.
+        var due: Duration
+
+        init(deadline: Timestamp, lapse: Duration, grace: Duration, isDead: Bool) {
+            self.deadline = deadline
+            self.lapse = lapse
+            self.grace = grace
+            self.isDead = isDead
+            due = isDead ? lapse + grace : lapse
+        }
+
+        var release: Duration { lapse + grace }
+    }
+
+    private struct Entry: Sendable {
+        let lease: LeaseID
+        let due: Duration
+    }
+
+    /// The leases that passed their deadline or their grace period.
+    struct Due: Sendable {
+        var lapsed: [LeaseDeadline] = []
+        var released: [LeaseDeadline] = []
+    }
+
+    private var live: [LeaseID: Live] = [:]
+    /// An entry is valid only if its time equals its lease's `due`. Other entries are outdated and ignored.
+    private var queue = DeadlineQueue<Entry>()
+
+    var next: Duration? { queue.next }
+
+    /// The shard has granted or renewed the lease, counted it dead, or ended it.
+    mutating func note(_ change: AppliedBatch.LeaseChange, now: Moment) {
+        guard let term = change.term else {
+            live[change.lease] = nil
+            return
+        }
+        let known = live[change.lease]
+        // An unchanged deadline keeps its monotonic time, even if the wall clock has jumped.
+        let lapse = known?.deadline == term.deadline ? known?.lapse : nil
+        var lease = Live(
+            deadline: term.deadline, lapse: lapse ?? now.monotonic + Self.remaining(of: term, at: now.wall),
+            grace: term.deadline.duration(to: term.graceEnd), isDead: term.isDead)
+        if let known, known.due <= lease.due {
+            // Keep the existing entry. It fires early and is requeued, so renewals add no entries.
+            lease.due = known.due
+        } else {
+            queue.add(Entry(lease: change.lease, due: lease.due), due: lease.due)
+        }
+        live[change.lease] = lease
+    }
+
+    /// Whether the lease has a later deadline now.
+    func isRenewal(_ change: AppliedBatch.LeaseChange) -> Bool {
+        guard let known = live[change.lease], let term = change.term else { return false }
+        return known.deadline < term.deadline
+    }
+
+    /// The time left until a new deadline. The offset between the shard's time and this node's clock is clamped to the
+    /// allowed skew, because a larger offset means that one of them is wrong.
+    private static func remaining(of term: AppliedBatch.LeaseTerm, at wall: Timestamp) -> Duration {
+        let ahead = min(max(.zero - Limits.clockDistance, wall.duration(to: term.time)), Limits.clockDistance)
+        return ahead + term.time.duration(to: term.deadline)
+    }
+
+    /// Returns the leases that are due. The proposal may be lost, so each lease is returned again after a delay unless
+    /// the shard has reported a change.
+    mutating func takeDue(now: Duration) -> Due {
+        var found = Due()
+        while found.lapsed.count + found.released.count < Limits.leasesPerExpiry, let entry = queue.takeDue(at: now) {
+            guard var lease = live[entry.lease], lease.due == entry.due else { continue }
+            let seen = LeaseDeadline(lease: entry.lease, deadline: lease.deadline)
+            if lease.release <= now {
+                found.released.append(seen)
+                lease.due = now + Limits.expiryRetry
+            } else if lease.isDead {
+                lease.due = lease.release
+            } else if lease.lapse <= now {
+                found.lapsed.append(seen)
+                lease.due = min(lease.release, now + Limits.expiryRetry)
+            } else {
+                lease.due = lease.lapse
+            }
+            live[entry.lease] = lease
+            queue.add(Entry(lease: entry.lease, due: lease.due), due: lease.due)
+        }
+        return found
+    }
+}
+
+extension Timestamp {
+    /// How long it is from here to `other`; negative when `other` is earlier.
+    func duration(to other: Timestamp) -> Duration { .milliseconds(other.milliseconds - milliseconds) }
+}

@@ -1,0 +1,246 @@
+import Checks
+import HashRing
+
+/// An update of a network's usage, sent to the leader that counts it.
+package struct SourceTally: Hashable, Sendable {
+    package var source: Source
+    /// Users about to be shown. They are counted as far as the budget allows.
+    package var wanted = 0
+    /// Users that were counted in advance but not shown.
+    package var returned = 0
+    /// Users that were shown while the counting leader was unavailable.
+    package var shown = 0
+    /// Users with a conclusive result.
+    package var reported = 0
+
+    package init(source: Source, wanted: Int = 0, returned: Int = 0, shown: Int = 0, reported: Int = 0) {
+        self.source = source
+        self.wanted = wanted
+        self.returned = returned
+        self.shown = shown
+        self.reported = reported
+    }
+}
+
+/// The cluster-wide counts of users shown to and reported by each network.
+///
+/// Each network belongs to a shard, as a client does. That shard's leader keeps the count in memory and reserves room
+/// immediately, so parallel requests cannot use the same room. It writes the count to the log shortly afterwards, for
+/// the next leader. No lease waits for that write.
+struct SourceCounts: Sendable {
+    /// By shard; `nil` where this node does not keep the count.
+    private var counted: [[Source: SourceUse]?]
+    /// Networks whose count has changed since it was written, by shard.
+    private var unwritten: [Set<Source>]
+    /// Tallies queued for other leaders, by shard.
+    private var untold: [[Source: SourceTally]]
+    /// Users that this node showed while the counting leader was unavailable, and that no leader has counted yet.
+    private var uncounted: [Source: Int] = [:]
+    fileprivate var timer = EarliestTimer()
+    /// When counts were last written.
+    fileprivate var lastWrite = Duration.zero
+
+    init(shards: Int) {
+        counted = Array(repeating: nil, count: shards)
+        unwritten = Array(repeating: [], count: shards)
+        untold = Array(repeating: [:], count: shards)
+    }
+
+    // MARK: Counts kept on this node
+
+    /// Starts counting for a shard from the previous leader's records.
+    mutating func begin(_ shard: ShardID, with records: [SourceRecord]) {
+        counted[shard.index] = Dictionary(records.map { ($0.source, $0.use) }) { $1 }
+    }
+
+    mutating func end(_ shard: ShardID) {
+        counted[shard.index] = nil
+        unwritten[shard.index] = []
+    }
+
+    /// Applies a tally. Returns how many of the wanted users fit in the budget; `nil` if the count is not kept here.
+    fileprivate mutating func enter(_ tally: SourceTally, at shard: ShardID, budget: Int, now: Timestamp) -> Int? {
+        guard counted[shard.index] != nil else { return nil }
+        var use = counted[shard.index]?.removeValue(forKey: tally.source) ?? SourceUse()
+        use.takeBack(tally.returned)
+        use.report(tally.reported, at: now)
+        use.show(tally.shown, at: now)
+        let room = max(0, min(tally.wanted, use.room(in: budget, at: now)))
+        use.show(room, at: now)
+        counted[shard.index]?[tally.source] = use
+        if tally.returned + tally.reported + tally.shown + room > 0 { unwritten[shard.index].insert(tally.source) }
+        if (counted[shard.index]?.count ?? 0) > Limits.sourcesPerShard { forgetSmallest(of: shard, now: now) }
+        return room
+    }
+
+    /// Evicts expired networks, then those with the fewest unreported users, which gain the least from eviction.
+    private mutating func forgetSmallest(of shard: ShardID, now: Timestamp) {
+        let uses = (counted[shard.index] ?? [:]).map {
+            (source: $0.key, use: $0.value, unreported: $0.value.unreported)
+        }
+        let kept = uses.filter { $0.use.end > now }
+            .sorted { ($1.unreported, $0.source) < ($0.unreported, $1.source) }
+            .prefix(Limits.sourcesPerShard * 7 / 8)
+        counted[shard.index] = Dictionary(uniqueKeysWithValues: kept.map { ($0.source, $0.use) })
+        for (source, _, _) in uses where counted[shard.index]?[source] == nil { unwritten[shard.index].insert(source) }
+    }
+
+    fileprivate var hasUnwritten: Bool { unwritten.contains { !$0.isEmpty } }
+    fileprivate func hasUnwritten(of shard: ShardID) -> Bool { !unwritten[shard.index].isEmpty }
+
+    /// Returns the changed records for one command.
+    fileprivate mutating func takeUnwritten(of shard: ShardID) -> [SourceRecord] {
+        let taken = unwritten[shard.index].sorted().prefix(Limits.sourcesPerCommand)
+        unwritten[shard.index].subtract(taken)
+        return taken.map { SourceRecord(source: $0, use: counted[shard.index]?[$0] ?? SourceUse()) }
+    }
+
+    // MARK: Counts kept on other nodes
+
+    /// Queues a tally for the shard's leader.
+    fileprivate mutating func tell(_ tally: SourceTally, to shard: ShardID) {
+        guard mayTell(of: tally.source, to: shard) else { return }
+        var sum = untold[shard.index][tally.source] ?? SourceTally(source: tally.source)
+        sum.returned += tally.returned
+        sum.shown += tally.shown
+        sum.reported += tally.reported
+        untold[shard.index][tally.source] = sum
+    }
+
+    private func mayTell(of source: Source, to shard: ShardID) -> Bool {
+        untold[shard.index].count < Limits.sourcesPerShard || untold[shard.index][source] != nil
+    }
+
+    fileprivate mutating func takeUntold(of shard: ShardID) -> [SourceTally] {
+        let taken = untold[shard.index].values.sorted { $0.source < $1.source }
+        untold[shard.index] = [:]
+        return taken
+    }
+
+    /// Reserves room while the counting leader is unavailable. Each node may use a small share of the budget, so a
+    /// change of leader does not stop volunteers.
+    fileprivate mutating func roomWithoutCount(_ wanted: Int, for source: Source, of shard: ShardID, budget: Int) -> Int
+    {
+        let shown = uncounted[source] ?? 0
+        let room = max(0, min(wanted, budget / Limits.uncountedShare - shown))
+        // Allow nothing if the tally cannot be queued, because those users would never be counted.
+        guard room > 0, uncounted.count < Limits.sourcesPerShard, mayTell(of: source, to: shard) else { return 0 }
+        uncounted[source] = shown + room
+        tell(SourceTally(source: source, shown: room), to: shard)
+        return room
+    }
+
+    /// Records that a leader has counted these tallies.
+    fileprivate mutating func areCounted(_ tallies: [SourceTally]) {
+        for tally in tallies where tally.shown > 0 {
+            let left = (uncounted[tally.source] ?? 0) - tally.shown
+            uncounted[tally.source] = left > 0 ? left : nil
+        }
+    }
+}
+
+extension NodeState {
+    private func shard(of source: Source) -> ShardID { identity.placement(.source(source)) }
+
+    /// Reserves up to `users` in a network's budget. The result arrives as ``Event/room(_:)``.
+    mutating func askRoom(for users: Int, from source: Source) {
+        let shard = shard(of: source)
+        let tally = SourceTally(source: source, wanted: users)
+        if let room = count([tally], at: shard) {
+            agenda.send(.room(room), to: agenda.current)
+        } else {
+            ask([tally], of: shard)
+        }
+    }
+
+    /// Sends tallies to the shard's leader. The result arrives as ``Event/room(_:)``.
+    fileprivate mutating func ask(_ tallies: [SourceTally], of shard: ShardID) {
+        guard let position = position(of: shard) else { return agenda.send(.room(nil), to: agenda.current) }
+        call(.sources(shard, tallies), position: position, ticket: agenda.ticket())
+    }
+
+    /// Reserves room from this node's share while the counting leader is unavailable.
+    mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
+        scheduleSources(within: Limits.sourceDelay)
+        return sources.roomWithoutCount(
+            users, for: source, of: shard(of: source), budget: registry.settings.unreportedUsersPerSource)
+    }
+
+    /// Applies a tally here, or queues it for the counting leader.
+    mutating func note(_ tally: SourceTally) {
+        let shard = shard(of: tally.source)
+        guard count([tally], at: shard) == nil else { return }
+        sources.tell(tally, to: shard)
+        scheduleSources(within: Limits.sourceDelay)
+    }
+
+    /// Applies tallies if their count is kept here. Returns the room reserved for the last one.
+    mutating func count(_ tallies: [SourceTally], at shard: ShardID) -> Int? {
+        // A peer may name a shard that does not exist.
+        guard position(of: shard) != nil else { return nil }
+        var room: Int?
+        for tally in tallies {
+            room = sources.enter(
+                tally, at: shard, budget: registry.settings.unreportedUsersPerSource, now: now.wall)
+            guard let room else { return nil }
+            // Write shown users soon, because losing them lets a network exceed its budget. Losing results costs
+            // little.
+            if room + tally.shown > 0 {
+                scheduleSources(within: Limits.sourceDelay)
+            } else if sources.hasUnwritten(of: shard) {
+                scheduleSources(within: Limits.resultsDelay)
+            }
+        }
+        return room
+    }
+
+    private mutating func scheduleSources(within delay: Duration) {
+        let due = now.monotonic + delay
+        sources.timer.set(.sources, at: due, in: &agenda)
+    }
+
+    /// Writes the changed counts and sends the queued tallies to other leaders.
+    mutating func sendSources() {
+        guard sources.timer.fire(at: now.monotonic) else { return }
+        writeSources()
+        for shard in shards {
+            let tallies = sources.takeUntold(of: shard)
+            if !tallies.isEmpty { agenda.start(SourceReport(shard: shard, tallies: tallies)) }
+        }
+    }
+
+    /// Proposes the changed counts, unless that was just done. Also called with other proposals, so that they share a
+    /// disk write.
+    mutating func writeSources() {
+        guard sources.hasUnwritten else { return }
+        guard now.monotonic - sources.lastWrite >= Limits.settlementDelay else {
+            return scheduleSources(within: Limits.sourceDelay)
+        }
+        for shard in shards where sources.hasUnwritten(of: shard) {
+            sources.lastWrite = now.monotonic
+            propose(.keepSources(sources.takeUnwritten(of: shard)), to: shard)
+            if sources.hasUnwritten(of: shard) { scheduleSources(within: Limits.sourceDelay) }
+        }
+    }
+}
+
+/// Sends tallies to the leader that counts them.
+private struct SourceReport: Duty {
+    let shard: ShardID
+    let tallies: [SourceTally]
+
+    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+        switch event {
+        case .begin:
+            guard node.count(tallies, at: shard) == nil else { break }
+            node.ask(tallies, of: shard)
+            return .running
+        case .room(nil):
+            for tally in tallies { node.note(tally) }
+            return .finished
+        default: break
+        }
+        node.sources.areCounted(tallies)
+        return .finished
+    }
+}

@@ -1,0 +1,139 @@
+import Checks
+import Consensus
+import HashRing
+
+extension NodeState {
+    /// Updates the group's leader state from its Raft role.
+    mutating func updateLeaderState(of position: Int) {
+        guard let status = groups[position].raft?.status else {
+            if groups[position].leaderState != .following { stepDown(at: position) }
+            groups[position].loseProposed(in: &agenda)
+            return
+        }
+        let leads = status.role == .leader
+        if !leads { followLeader(of: position, status) }
+        if groups[position].leaderState != .following, !leads || isStale(groups[position].leaderState, in: status.term)
+        {
+            stepDown(at: position)
+        }
+        guard leads else { return }
+        if groups[position].leaderState == .following {
+            // Proposals from an earlier term would conflict with the indexes of new ones.
+            groups[position].loseProposed(in: &agenda)
+            groups[position].leaderState = .elected
+        }
+        if groups[position].leaderState == .elected, status.isEstablished {
+            beginLeadership(at: position, term: status.term)
+        }
+    }
+
+    private func isStale(_ leaderState: HostedGroup.LeaderState, in term: Term) -> Bool {
+        guard let leadership = leaderState.leadership else { return false }
+        return leadership.term != term
+    }
+
+    private mutating func beginLeadership(at position: Int, term: Term) {
+        switch groups[position].key {
+        case .registry:
+            let leadership = HostedGroup.Leadership(term: term, since: now.monotonic)
+            groups[position].leaderState = .recovering(leadership)
+            agenda.start(RegistryRecovery(term: term))
+        case .shard(let shard):
+            let leadership = HostedGroup.Leadership(term: term, since: now.monotonic)
+            groups[position].leaderState = .recovering(leadership)
+            duties[shard.index].callers = KnownCallers()
+            agenda.start(ShardRecovery(shard: shard, term: term))
+        }
+        didBecomeLeader(at: position, term: term)
+    }
+
+    /// Handles the loss of leadership. Queries and unproposed commands are safe to forward to the new leader. Proposed
+    /// commands may still be committed by it, so this replica waits briefly for their outcome.
+    mutating func stepDown(at position: Int) {
+        let term = groups[position].leaderState.leadership?.term
+        groups[position].leaderState = .following
+        let key = groups[position].key
+        groups[position].noteEndOfLeadership(of: term, in: &agenda)
+        let (proposals, questions) = groups[position].takeUnsent()
+        for proposal in proposals { forward(proposal, at: position) }
+        for question in questions { forward(question, at: position) }
+        if case .shard(let shard) = key { clearLeaderState(of: shard) }
+    }
+
+    /// Clears the state that only the shard's leader keeps.
+    private mutating func clearLeaderState(of shard: ShardID) {
+        duties[shard.index] = ShardDuties(shard)
+        outboxes.forget(source: shard, in: &agenda)
+        readiness.forget(shard)
+        sources.end(shard)
+    }
+
+    /// Whether this node still leads the group in `term`. Recovery checks this before each step.
+    func isEstablishedLeader(_ key: GroupKey, term: Term) -> Bool {
+        guard let position = position(of: key) else { return false }
+        return groups[position].leaderState.leadership?.term == term
+    }
+
+    /// Ends recovery and starts serving requests.
+    mutating func serve(_ key: GroupKey) {
+        guard let position = position(of: key), case .recovering(let leadership) = groups[position].leaderState else {
+            return
+        }
+        groups[position].leaderState = .serving(leadership)
+        announce(position)
+        releaseParked(at: position)
+        groups[position].scheduleRebalancing(soon: true, in: &agenda)
+    }
+
+    /// Starts a transfer of every leadership that has a healthy successor. Returns whether there was any.
+    mutating func handLeadershipOver() -> Bool {
+        var waits = false
+        for position in groups.indices where groups[position].leads {
+            guard let successor = successor(at: position) else { continue }
+            waits = true
+            try? groups[position].raft?.transferLeadership(to: successor, now: agenda.now.monotonic)
+            groups[position].touch(in: &agenda)
+        }
+        return waits
+    }
+
+    /// The most up-to-date reachable voter with a correct clock. At shutdown a voter with a skewed clock is the
+    /// fallback, because it would not campaign by itself.
+    private func successor(at position: Int) -> ReplicaID? {
+        guard let raft = groups[position].raft else { return nil }
+        let status = raft.status
+        func isSkewed(_ follower: FollowerStatus) -> Bool {
+            registry.node(of: follower.id, in: groups[position].key).map(agenda.clocks.isSkewed) ?? false
+        }
+        return status.followers
+            .filter { $0.id != raft.id && $0.isActive && status.configuration.voters.contains($0.id) }
+            .filter { registry.node(of: $0.id, in: groups[position].key).map(peers.isConnected) ?? false }
+            .filter { requests.ending != .none || !isSkewed($0) }
+            .max { (isSkewed($0) ? 0 : 1, $0.match, $1.id) < (isSkewed($1) ? 0 : 1, $1.match, $0.id) }?.id
+    }
+}
+
+extension HostedGroup {
+    /// Schedules a campaign. Voters use different delays to avoid a split vote.
+    mutating func planSuccession(in agenda: inout Agenda) {
+        guard let raft, !raft.isLeader else { return }
+        let voters = raft.status.configuration.voters
+        guard let rank = voters.firstIndex(of: raft.id) else { return }
+        // Shards begin with different voters, so that one node does not inherit all of them.
+        let turn = (rank + key.position) % voters.count
+        agenda.schedule(
+            .succession(key),
+            after: Limits.successionDelay + Limits.successionStep * turn)
+    }
+
+    /// Campaigns if the group still has no leader.
+    mutating func campaignIfLeaderless(in agenda: inout Agenda) {
+        guard let raft, raft.leaderID == nil,
+            raft.status.role == .follower, !agenda.clocks.isSkewed
+        else { return }
+        self.raft?.campaign(now: agenda.now.monotonic)
+        touch(in: &agenda)
+        // Retry, because a voter may refuse until it has noticed the broken link too.
+        agenda.schedule(.succession(key), after: Limits.successionRetry)
+    }
+}

@@ -1,0 +1,179 @@
+import Checks
+import Consensus
+import HashRing
+import Membership
+
+/// The parts of a node, and the inputs and timers that drive them.
+///
+/// Each part owns its state and knows no other part, except those that are passed to it. A step that involves several
+/// parts is a method of this type, in the file of its subject. Requests see only a ``NodeContext``.
+struct NodeState: Sendable {
+    let identity: NodeIdentity
+    /// Empty except in tests.
+    let faults: PlantedFaults
+    let shards: [ShardID]
+    /// The registry that this node acts on, and the placement that follows from it.
+    var registry = Registry()
+    var ring = RingTarget()
+
+    var agenda: Agenda
+    var requests: Requests
+    var readiness: Readiness
+    /// All groups, with or without a local replica. Group 0 is first, so a shard's position is its index + 1.
+    var groups: [HostedGroup]
+    var registryReplica = RegistryReplica()
+    var snapshots = Snapshots()
+    var peers: Peers
+    var router: Router
+    /// By shard.
+    var duties: [ShardDuties]
+    var outboxes = Outboxes()
+    var batches: HomeBatches
+    var sources: SourceCounts
+
+    /// Creates the state from disk. The node leads no group yet.
+    init(_ restored: RestoredNode, faults: PlantedFaults, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
+        identity = restored.identity
+        self.faults = faults
+        shards = ShardID.all(count: identity.shardCount)
+        agenda = Agenda(Clocks(now, trustsItself: faults.contains(.trustOwnClock)))
+        groups = ([.registry] + shards.map { .shard($0) }).map { HostedGroup($0) }
+        requests = Requests(groups: groups.count)
+        readiness = Readiness(shards: shards.count)
+        peers = Peers(identity, seed: gossipSeed, now: now.monotonic)
+        router = Router(groups: groups.count)
+        duties = shards.map(ShardDuties.init)
+        batches = HomeBatches(shards: shards.count)
+        sources = SourceCounts(shards: shards.count)
+        for (found, seed) in zip(restored.groups, seeds) where found.key.position < groups.count {
+            groups[found.key.position] = HostedGroup(found, seed: seed, now: now.monotonic, rules: faults.ofConsensus)
+        }
+        for shard in shards { groups[shard.index + 1].summary = restored.summaries[shard] }
+        guard let image = restored.registry else { return }
+        guard let registry = try? Registry(image: image.bytes) else {
+            preconditionFailure("the registry's image is of a later version than this program, or damaged")
+        }
+        self.registry = registry
+        // A new member uses its join image only until its replica has caught up from the log.
+        if image.applied > .zero { registryReplica.install(registry) }
+    }
+
+    var now: Moment { agenda.now }
+
+    /// The index of the shard's group in `groups`; `nil` if there is no such shard.
+    func position(of shard: ShardID) -> Int? {
+        shard.index < shards.count ? shard.index + 1 : nil
+    }
+
+    func position(of key: GroupKey) -> Int? {
+        switch key {
+        case .registry: 0
+        case .shard(let shard): position(of: shard)
+        }
+    }
+
+    func has(_ shard: ShardID) -> Bool { shard.index < shards.count }
+
+    func home(of client: ClientID) -> ShardID { identity.placement(.client(client)) }
+
+    func shard(of user: ScreenName) -> ShardID { identity.placement(.user(user)) }
+
+    /// Whether this node leads the shard, even if it is still recovering.
+    func leads(_ shard: ShardID) -> Bool {
+        guard let position = position(of: shard) else { return false }
+        return groups[position].leaderState.leadership != nil
+    }
+
+    func staleness(of position: Int) -> Duration? { groups[position].staleness(at: now, registryTime: registry.time) }
+
+    // MARK: Inputs and timers
+
+    mutating func start() {
+        if registry.version > 0 {
+            agenda.emit(.settingsChanged(registry.settings))
+            followRegistry(since: Registry())
+        }
+        for position in groups.indices where groups[position].raft != nil {
+            // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
+            if groups[position].isAlone { groups[position].raft?.campaign(now: agenda.now.monotonic) }
+            groups[position].touch(in: &agenda)
+        }
+        agenda.schedule(.announcement, after: Limits.announcementInterval)
+        agenda.schedule(.memberWatch, after: Limits.memberWatchInterval)
+        peers.scheduleGossip(registry: registry, in: &agenda)
+        agenda.start(AddressReport())
+    }
+
+    mutating func handleInput(_ input: Input) {
+        switch input {
+        case .tick: break
+        case .request(let id, let request): begin(id, request)
+        case .forwarded(let id, let request): begin(id, request, isForwarded: true)
+        case .abandoned(let request): requests.abandon(request, in: &agenda)
+        case .persisted(let ticket): handlePersisted(through: ticket)
+        case .applied(let shard, let batch): handleApplied(batch, of: shard)
+        case .answered(let id, let result): answer(id, result)
+        case .checkpointed(let shard, let index): handleCheckpoint(at: index, of: shard)
+        case .handOver: handOver(drainsThen: false)
+        case .drain: handOver(drainsThen: true)
+        case .peer(let node, let message): handleMessage(message, from: node)
+        case .connected(let node): connected(to: node)
+        case .disconnected(let node): disconnected(from: node)
+        case .datagram(let datagram, let address):
+            peers.handleDatagram(datagram, from: address, registry: registry, in: &agenda)
+        case .found(let node, let address): peers.noteFound(node, at: address, registry: registry, in: &agenda)
+        case .contacts(let contacts): peers.learn(contacts, from: identity.node, registry: registry, in: &agenda)
+        case .opened(let shard, let summary): opened(shard, summary)
+        case .snapshotTaken(let transfer, let index): tookSnapshot(transfer, index: index)
+        case .snapshotSent(let transfer, let isReceived): sentSnapshot(transfer, isReceived: isReceived)
+        case .snapshotReceived(let node, let header, let path):
+            receivedSnapshot(header, at: path, from: node)
+        }
+    }
+
+    private mutating func answer(_ id: QueryID, _ result: QueryResult?) {
+        guard let asked = agenda.takeQuery(id) else { return }
+        if result == nil { agenda.raise(.storeFault(asked.shard)) }
+        if let command = asked.admitting { return handleAdmission(result, admitting: command, of: asked) }
+        let answer: Result<QueryResult, Loss> = result.map { .success($0) } ?? .failure(.fault)
+        agenda.complete(asked.ticket, answer: answer)
+    }
+
+    mutating func handleTimer(_ work: TimedWork, operations: [OperationID: any Operation]) {
+        switch work {
+        case .group(let key): groups[key.position].tick(in: &agenda)
+        case .request(let request):
+            guard let id = requests.operation(of: request) else { return }
+            requests.reply(request, .failure(.timeout(operations[id]?.delivery ?? .unknown)), in: &agenda)
+            // The caller may now make the opposite call, so the operation must start nothing new.
+            agenda.send(.abandoned, to: id)
+        case .operation(let id): agenda.send(.due, to: id)
+        case .settlements(let home): sendSettlements(of: home)
+        case .acknowledgement(let pair): acknowledge(pair)
+        case .delivery(let pair): outboxes.deliver(pair, in: &agenda)
+        case .sources: sendSources()
+        case .touches(let home): sendTouches(of: home)
+        case .expiry(let shard): duties[shard.index].expire(&groups[shard.index + 1], in: &agenda)
+        case .purge(let shard): duties[shard.index].purge(&groups[shard.index + 1], in: &agenda)
+        case .job(let shard): scheduleUpkeep(shard)
+        case .call(let id): giveUp(id)
+        case .abandonedCall(let id, let place): giveUp(id, at: place)
+        case .parkedCall(let id): giveUpParked(id)
+        case .parkedRequest(let id, let position): requests.giveUpParked(id, at: position, in: &agenda)
+        case .awaitedVersion: registryReplica.giveUpAwaitedVersions(in: &agenda)
+        case .announcement: announceAll()
+        case .succession(let key): groups[key.position].campaignIfLeaderless(in: &agenda)
+        case .rebalancing(let key): rebalance(key)
+        case .gossip: peers.tickGossip(registry: registry, in: &agenda)
+        case .memberWatch: watchMembers()
+        case .watch(let key): checkLeader(of: key)
+        case .proposalOutcome(let key):
+            if groups[key.position].leaderState == .following { groups[key.position].loseProposed(in: &agenda) }
+        case .handover: goOnHandingOver()
+        }
+    }
+
+    mutating func scheduleUpkeep(_ shard: ShardID) {
+        duties[shard.index].schedule(groups[shard.index + 1].summary, in: &agenda)
+    }
+}

@@ -1,0 +1,148 @@
+import Checks
+import DequeModule
+import HashRing
+
+/// Executes a request with many users. It splits the rows by shard into commands of bounded size, keeps a few in flight
+/// per shard, and sums the outcomes. Row indexes in outcomes are mapped back to the request.
+struct RowFanOut: Operation {
+    enum Kind: Sendable {
+        case add([UserReference], Marking?, replacingAccounts: Bool)
+        case addKnown([KnownAnswer], ServiceName)
+        case mark([ScreenName], Marking)
+        case recheck([ScreenName], Marking)
+    }
+
+    private struct Part: Sendable {
+        let shard: ShardID
+        /// Positions of its rows in the request.
+        let rows: [Int]
+    }
+
+    let request: RequestID
+    let kind: Kind
+    private var parts: [Part] = []
+    /// Parts of each shard that are not sent yet, by their positions in `parts`.
+    private var unsent: [ShardID: Deque<Int>] = [:]
+    private var outstanding = 0
+    private var added = UserTally()
+    private var marked = MarkTally()
+    private var rechecked = RecheckTally()
+
+    init(request: RequestID, kind: Kind) {
+        self.request = request
+        self.kind = kind
+    }
+
+    var delivery: DeliveryOutcome { .unknown }
+
+    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        switch event {
+        case .begin: split(in: &node)
+        case .outcome(let part, .success(let outcome)):
+            outstanding -= 1
+            if let refusal = add(outcome, of: parts[part]) {
+                node.refuse(request, refusal)
+                return .finished
+            }
+            sendNext(to: parts[part].shard, in: &node)
+        case .outcome(_, .failure(let loss)):
+            // Other parts may have been applied. The whole request is safe to repeat.
+            node.refuse(request, Loss(reason: loss.reason, outcome: .unknown))
+            return .finished
+        case .abandoned:
+            // Do not send the remaining parts: they could undo the caller's next request.
+            node.refuse(request, .timeout(.unknown))
+            return .finished
+        default: return .running
+        }
+        return outstanding == 0 ? finish(in: &node) : .running
+    }
+
+    private var names: [ScreenName] {
+        switch kind {
+        case .add(let users, _, _): users.map(\.screenName)
+        case .addKnown(let answers, _): answers.map(\.user.screenName)
+        case .mark(let names, _), .recheck(let names, _): names
+        }
+    }
+
+    private mutating func split(in node: inout NodeContext) {
+        let names = names
+        let positions = Array(names.indices).grouped { node.shard(of: names[$0]) }
+        for (shard, rows) in positions {
+            for start in stride(from: 0, to: rows.count, by: Limits.rowsPerCommand) {
+                unsent[shard, default: []].append(parts.count)
+                parts.append(
+                    Part(shard: shard, rows: Array(rows[start..<min(start + Limits.rowsPerCommand, rows.count)])))
+            }
+        }
+        for (shard, _) in positions {
+            for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
+        }
+    }
+
+    private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
+        guard let part = unsent[shard]?.popFirst() else { return }
+        outstanding += 1
+        node.admit(command(for: parts[part].rows), to: shard, step: part)
+    }
+
+    private func command(for rows: [Int]) -> Command {
+        switch kind {
+        case .add(let users, let marking, let replacingAccounts):
+            .addUsers(rows.map { users[$0] }, mark: marking, replacingAccounts: replacingAccounts)
+        case .addKnown(let answers, let service): .addKnown(rows.map { answers[$0] }, service)
+        case .mark(let names, let marking): .mark(rows.map { names[$0] }, marking)
+        case .recheck(let names, let marking): .recheck(rows.map { names[$0] }, marking)
+        }
+    }
+
+    private mutating func add(_ outcome: Outcome, of part: Part) -> Refusal? {
+        switch outcome {
+        case .added(let tally):
+            added.added += tally.added
+            added.existing += tally.existing
+            added.marked += tally.marked
+            added.unsuitable += tally.unsuitable
+            added.accountMismatches += tally.accountMismatches.map { part.rows[$0] }
+            added.blocked += tally.blocked.map { part.rows[$0] }
+        case .marked(let tally):
+            marked.marked += tally.marked
+            marked.already += tally.already
+            marked.unknown += tally.unknown
+            marked.unsuitable += tally.unsuitable
+        case .rechecked(let tally):
+            rechecked.requeued += tally.requeued
+            rechecked.running += tally.running
+            rechecked.unknown += tally.unknown
+            rechecked.unsuitable += tally.unsuitable
+        case .refused(let refusal): return Refusal(refusal)
+        default: return .unexpectedReply
+        }
+        return nil
+    }
+
+    private mutating func finish(in node: inout NodeContext) -> Progress {
+        switch kind {
+        case .add, .addKnown:
+            added.accountMismatches.sort()
+            added.blocked.sort()
+            node.reply(request, .added(added))
+        case .mark(let names, _):
+            marked.unknown = inOrder(marked.unknown, of: names)
+            marked.unsuitable = inOrder(marked.unsuitable, of: names)
+            node.reply(request, .marked(marked))
+        case .recheck(let names, _):
+            rechecked.unknown = inOrder(rechecked.unknown, of: names)
+            rechecked.unsuitable = inOrder(rechecked.unsuitable, of: names)
+            node.reply(request, .rechecked(rechecked))
+        }
+        return .finished
+    }
+
+    /// Some names in the order in which the request named them.
+    private func inOrder(_ subset: [ScreenName], of names: [ScreenName]) -> [ScreenName] {
+        var remaining = Set(subset)
+        return names.filter { remaining.remove($0) != nil }
+    }
+}

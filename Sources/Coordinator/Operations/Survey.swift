@@ -1,0 +1,142 @@
+import Checks
+import HashRing
+
+/// Sends the same query to every shard and sums the results.
+struct Survey: Operation {
+    enum Kind: Sendable {
+        case counts(ServiceName)
+        case statistics
+    }
+
+    let request: RequestID
+    let kind: Kind
+    private var outstanding = 0
+    private var counts = ShardCounts()
+    private var statistics = ShardStatistics()
+    private var began = Duration.zero
+    private var rounds = 0
+    /// The counts of the round before.
+    private var previous: ShardCounts?
+
+    init(request: RequestID, kind: Kind) {
+        self.request = request
+        self.kind = kind
+    }
+
+    var delivery: DeliveryOutcome { .notApplied }
+
+    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        switch event {
+        case .begin:
+            began = node.now.monotonic
+            return askAll(in: &node)
+        case .outcome: return askAll(in: &node)
+        case .answer(_, .success(.counts(let part))): counts.add(part)
+        case .answer(_, .success(.statistics(let part))): statistics.add(part)
+        case .answer(_, .success(.refused(let refusal))):
+            node.refuse(request, Refusal(refusal))
+            return .finished
+        case .answer(_, .success):
+            node.refuse(request, .unexpectedReply)
+            return .finished
+        case .answer(_, .failure(let loss)):
+            node.refuse(request, loss)
+            return .finished
+        default: return .running
+        }
+        outstanding -= 1
+        guard outstanding == 0 else { return .running }
+        switch kind {
+        case .counts:
+            if waitsForDiscovery(in: node) { return beginNextRound(in: &node) }
+            node.reply(request, .counts(counts))
+        case .statistics:
+            node.reply(request, .statistics(ClusterStatistics(totals: statistics, at: node.now.wall)))
+        }
+        return .finished
+    }
+
+    private mutating func askAll(in node: inout NodeContext) -> Progress {
+        rounds += 1
+        outstanding = node.shards.count
+        for shard in node.shards { node.ask(query, of: shard, step: 0) }
+        return .running
+    }
+
+    private mutating func beginNextRound(in node: inout NodeContext) -> Progress {
+        (previous, counts) = (counts, ShardCounts())
+        if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
+        // Discovery advances commit by commit, so an empty command is the right pause on any disk and network.
+        node.propose(.touch([]), to: node.shards[0], step: 0)
+        return .running
+    }
+
+    /// Shards answer at different moments, so one round can miss a user that discovery moves between two of them. The
+    /// round after one with nothing under way misses no earlier report. Work has ended only if two rounds are equal.
+    private func waitsForDiscovery(in node: NodeContext) -> Bool {
+        guard counts.discovery != nil, !node.readsStale else { return false }
+        let hasWork = counts.pending + counts.bucketed + counts.leased > 0
+        if previous?.discovery?.underWay == 0, hasWork || previous == counts { return false }
+        let patience = hasWork ? Limits.countsPatience : Limits.finalCountsPatience
+        return rounds < patience.rounds && node.now.monotonic - began < patience.time
+    }
+
+    private var query: Query {
+        switch kind {
+        case .counts(let service): .counts(service)
+        case .statistics: .statistics
+        }
+    }
+}
+
+extension ShardCounts {
+    /// Adds another shard's.
+    package mutating func add(_ other: ShardCounts) {
+        unmarked += other.unmarked
+        pending += other.pending
+        bucketed += other.bucketed
+        leased += other.leased
+        done += other.done
+        failed += other.failed
+        deleted += other.deleted
+        possiblyRenamed += other.possiblyRenamed
+        for count in other.byVerdict {
+            if let position = byVerdict.firstIndex(where: { $0.verdict == count.verdict }) {
+                byVerdict[position].count += count.count
+            } else {
+                byVerdict.append(count)
+            }
+        }
+        byVerdict.sort { $0.verdict.rawValue < $1.verdict.rawValue }
+        oldestWaiting = [oldestWaiting, other.oldestWaiting].compactMap(\.self).min()
+        if var sum = other.discovery {
+            if let discovery { sum.add(discovery) }
+            discovery = sum
+        }
+    }
+}
+
+extension ShardStatistics {
+    /// Adds the counts of another shard.
+    mutating func add(_ other: ShardStatistics) {
+        users += other.users
+        tasks.add(other.tasks)
+        for part in other.services {
+            if let position = services.firstIndex(where: { $0.service == part.service }) {
+                services[position].counts.add(part.counts)
+            } else {
+                services.append(part)
+            }
+        }
+        services.sort { $0.service < $1.service }
+        clients = ClientState.allCases.map { state in
+            let count = (clients + other.clients).filter { $0.state == state }.reduce(0) { $0 + $1.count }
+            return ClientStateCount(state: state, count: count)
+        }
+        leasesLive += other.leasesLive
+        leasesGranted += other.leasesGranted
+        resultsAccepted += other.resultsAccepted
+        history.add(other.history)
+        trust.add(other.trust)
+    }
+}

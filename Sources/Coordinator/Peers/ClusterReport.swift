@@ -1,0 +1,171 @@
+import Checks
+import Consensus
+import HashRing
+
+extension ClusterView {
+    /// Combines the members' reports. Includes the digests of the shards in `digested`.
+    init(_ survey: ReportSurvey, in node: NodeState, digested: Set<ShardID>) {
+        let registry = node.registry
+        let shards = node.shards.map { Shard($0, survey, in: node, withDigest: digested.contains($0)) }
+        let members = registry.members.map { member in
+            Member(
+                name: member.name, id: member.node, http: member.http, peer: member.peer, state: member.state,
+                health: node.peers.health(of: member.node), zone: member.zone, weight: member.weight,
+                shards: shards.count { $0.replicas.contains { $0.node == member.node } },
+                leaders: shards.count { $0.leader == member.node },
+                clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0)
+        }
+        let registryMoves = survey.leadership(of: .registry).map {
+            Self.isAtTarget($0.configuration, .registry, leader: nil, in: node)
+        }
+        self.init(
+            id: registry.cluster.isEmpty ? node.identity.cluster : registry.cluster, registryVersion: registry.version,
+            stateVersion: Int(registry.stateVersion), members: members, shards: shards, ringVersion: node.ring.version,
+            balanced: shards.allSatisfy { $0.move == nil && $0.leader != nil } && registryMoves ?? false
+                && !registry.members.contains { $0.state == .joining || $0.isLeaving },
+            healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil,
+            underReplicated: shards.count { Self.isUnderReplicated($0, in: node) })
+    }
+
+    /// Whether a voter of the shard does not answer, or there are fewer than there should be.
+    private static func isUnderReplicated(_ shard: Shard, in node: NodeState) -> Bool {
+        let alive = shard.replicas.count { $0.role == .voter && node.peers.health(of: $0.node) != .dead }
+        return alive < max(node.ring.voterCount, shard.replicas.count { $0.role == .voter })
+    }
+
+    /// Whether a group has its target replicas and leader. Any leader is accepted if the preferred one has a skewed
+    /// clock.
+    static func isAtTarget(
+        _ configuration: Configuration, _ key: GroupKey, leader: NodeID?, in node: NodeState
+    ) -> Bool {
+        let target = node.ring.target(of: key)
+        func nodes(_ replicas: [ReplicaID]) -> Set<NodeID> {
+            Set(replicas.compactMap { node.registry.node(of: $0, in: key) })
+        }
+        return !configuration.isJoint && nodes(configuration.voters) == Set(target.voters)
+            && nodes(configuration.learners) == Set(target.learners)
+            && Set(node.registry.replicas(of: key).map(\.node)) == Set(target.nodes)
+            && (leader == nil || target.leader.map { $0 == leader || node.isClockSkewed(at: $0) } ?? true)
+    }
+}
+
+extension ClusterView.Shard {
+    fileprivate init(_ shard: ShardID, _ survey: ReportSurvey, in node: NodeState, withDigest: Bool) {
+        let key = GroupKey.shard(shard)
+        let leader = survey.leader(of: key)
+        let configuration = leader?.leadership.configuration
+        let holders = node.registry.replicas(of: key)
+        // Digests are comparable only at the same index, so older ones are omitted.
+        let index = withDigest ? holders.compactMap { survey.replica(of: key, on: $0.node)?.digest?.index }.max() : nil
+        let replicas = holders.compactMap { holder -> ClusterView.Replica? in
+            // Without a leader the configuration is unknown. Show all replicas from the registry.
+            guard configuration?.contains(holder.id) ?? true else { return nil }
+            let found = survey.replica(of: key, on: holder.node)
+            let digest = found?.digest.flatMap { $0.index == index ? $0.bytes : nil }
+            return ClusterView.Replica(
+                node: holder.node, role: configuration?.isVoter(holder.id) ?? true ? .voter : .learner,
+                applied: found?.applied ?? 0, digest: digest)
+        }
+        self.init(
+            id: shard, leader: leader?.node, term: leader?.term ?? 0,
+            replicas: replicas.sorted { $0.node < $1.node }, target: node.ring.target(of: key).nodes,
+            move: leader.flatMap { ClusterView.Move(shard, $0.node, $0.leadership, in: node) })
+    }
+}
+
+extension ClusterView.Move {
+    /// A shard's current move, derived from its leader's configuration; `nil` if it is at its target. Steps that can
+    /// proceed are reported first, so `waiting` means that only blocked steps remain.
+    fileprivate init?(_ shard: ShardID, _ leader: NodeID, _ leadership: NodeReport.Leadership, in node: NodeState) {
+        let key = GroupKey.shard(shard)
+        let configuration = leadership.configuration
+        guard !ClusterView.isAtTarget(configuration, key, leader: leader, in: node) else { return nil }
+        let target = node.ring.target(of: key)
+        func isReached(_ wanted: NodeID) -> Bool { wanted == node.identity.node || node.peers.isConnected(wanted) }
+        if configuration.isJoint {
+            self.init(to: nil, stage: .joint)
+            return
+        }
+        var missing: NodeID?
+        for wanted in target.nodes {
+            let replica = node.registry.replica(of: key, on: wanted).flatMap { configuration.contains($0) ? $0 : nil }
+            let lacksVote = target.voters.contains(wanted) && !(replica.map(configuration.voters.contains) ?? false)
+            guard replica == nil || lacksVote else { continue }
+            guard isReached(wanted) else {
+                missing = missing ?? wanted
+                continue
+            }
+            let match = replica.flatMap { id in leadership.catchingUp.first { $0.replica == id }?.match }
+            self.init(
+                to: wanted, stage: replica == nil ? .adding : .copying,
+                percent: match.map { leadership.lastIndex == 0 ? 100 : Int($0 * 100 / leadership.lastIndex) })
+            return
+        }
+        let successor = target.leader.flatMap { $0 == leader || node.isClockSkewed(at: $0) ? nil : $0 }
+        if let successor, isReached(successor) {
+            self.init(to: successor, stage: .leading)
+        } else if let missing = missing ?? successor {
+            self.init(to: missing, stage: .waiting)
+        } else if target.voters.count <= node.ring.voterCount / 2,
+            let lost = node.registry.members.first(where: { $0.state == .lost })
+        {
+            // A leaving node keeps its vote, because too few voters would remain without it and the lost nodes.
+            self.init(to: lost.node, stage: .waiting)
+        } else {
+            self.init(to: nil, stage: .removing)
+        }
+    }
+}
+
+extension Coordinator {
+    /// The readiness message of a node that reaches no other member.
+    package static let cutOff =
+        "no other member answers where this node looks for it; if they have moved, start it with --join HOST:PORT, the "
+        + "peer address of one of them"
+}
+
+extension NodeState {
+    /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
+    var obstacles: [String] {
+        var reasons: [String] = []
+        if registry.version == 0 { reasons.append("there is no registry yet") }
+        if registry.members.count > 1, peers.nodes.isEmpty { reasons.append(Coordinator.cutOff) }
+        if !reaches(0) { reasons.append("no leader reached for the registry") }
+        let missing = shards.filter { !serves($0) }
+        if !missing.isEmpty {
+            reasons.append("no leader reached for shards " + missing.map(\.description).joined(separator: ", "))
+        }
+        let silent = absentees(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
+        if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
+        if requests.ending != .none { reasons.append("the node is shutting down") }
+        return reasons
+    }
+
+    /// The names of the nodes that hold replicas of these groups and have no link to this one, in order.
+    private func absentees(of groups: [GroupKey]) -> [String] {
+        let holders = Set(groups.flatMap { registry.replicas(of: $0).map(\.node) })
+        return registry.members
+            .filter { holders.contains($0.node) && $0.node != identity.node && !peers.isConnected($0.node) }
+            .map(\.name).sorted()
+    }
+
+    /// This node's replicas and leaderships.
+    var report: NodeReport {
+        let replicas = groups.indices.compactMap { position -> NodeReport.Replica? in
+            guard let raft = groups[position].raft else { return nil }
+            let status = raft.status
+            var leadership: NodeReport.Leadership?
+            if groups[position].isEstablishedLeader {
+                let catchingUp = status.followers.filter { $0.isLearner && !$0.isCaughtUp }
+                leadership = NodeReport.Leadership(
+                    configuration: status.configuration,
+                    catchingUp: catchingUp.map { ($0.id, $0.match.rawValue) }, lastIndex: status.lastIndex.rawValue)
+            }
+            let applied = position == 0 ? status.applied.rawValue : groups[position].summary?.applied ?? 0
+            return NodeReport.Replica(
+                group: groups[position].key, id: raft.id, term: status.term.rawValue, applied: applied,
+                digest: groups[position].digest, leadership: leadership)
+        }
+        return NodeReport(replicas: replicas, clockOffsetMilliseconds: Int(agenda.clocks.ownOffset))
+    }
+}

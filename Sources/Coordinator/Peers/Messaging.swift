@@ -1,0 +1,137 @@
+import Checks
+import Consensus
+import HashRing
+
+extension NodeState {
+    mutating func handleMessage(_ message: PeerMessage, from node: NodeID) {
+        guard registry.member(node) != nil || registry.version == 0 else { return handleContactMessage(message, node) }
+        switch message {
+        case .raft(let messages): for message in messages { receive(message, from: node) }
+        case .registrySnapshot(let message, let image): receiveRegistry(message, image: image, from: node)
+        case .call(let id, let body): agenda.start(ServedCall(peer: node, call: id, body: body))
+        case .answer(let id, let answer): handleAnswer(answer, to: id, from: node)
+        case .leading(let announcement): handleAnnouncement(announcement, from: node)
+        case .pushPull(let part): peers.handlePushPull(part, from: node, registry: registry, in: &agenda)
+        case .contacts(let contacts): peers.learn(contacts, from: node, registry: registry, in: &agenda)
+        }
+    }
+
+    /// Handles a message from a node that is known only from contacts. It may only replicate the registry.
+    private mutating func handleContactMessage(_ message: PeerMessage, _ node: NodeID) {
+        guard peers.dialed[node] != nil else { return }
+        switch message {
+        case .raft(let messages):
+            for message in messages where message.group == .registry { receive(message, from: node) }
+        case .registrySnapshot(let message, let image): receiveRegistry(message, image: image, from: node)
+        case .call, .answer, .leading, .pushPull, .contacts: break
+        }
+    }
+
+    /// Passes a Raft message to its replica. A message for an unknown replica is dropped and never creates one.
+    private mutating func receive(_ message: GroupMessage, from node: NodeID) {
+        // A snapshot message is valid only together with its data.
+        if case .snapshot = message.message.body { return }
+        guard let position = position(of: message.group), let raft = groups[position].raft,
+            raft.id == message.message.to, raft.forgotten == nil,
+            peers.speaks(node, for: message.message.from, in: message.group, registry: registry)
+        else { return }
+        groups[position].raft?.receive(message.message, now: agenda.now.monotonic)
+        if let index = groups[position].raft?.forgotten { agenda.raise(.forgotten(message.group, through: index)) }
+        groups[position].touch(in: &agenda)
+    }
+
+    // MARK: Links
+
+    mutating func connected(to node: NodeID) {
+        peers.connect(node)
+        peers.tellContacts(to: node, registry: registry)
+        announceAll(to: node)
+        peers.gossipConnected(to: node, registry: registry, in: &agenda)
+        for position in groups.indices where sharesLeaderless(position, with: node) {
+            groups[position].planSuccession(in: &agenda)
+        }
+        for position in groups.indices { releaseParked(at: position) }
+    }
+
+    private func sharesLeaderless(_ position: Int, with node: NodeID) -> Bool {
+        guard let raft = groups[position].raft, raft.leaderID == nil else { return false }
+        return registry.replica(of: groups[position].key, on: node) != nil
+    }
+
+    /// Handles a broken link. Routes to the node are dropped, and its followers campaign without waiting for the
+    /// election timeout.
+    mutating func disconnected(from node: NodeID) {
+        peers.disconnect(node)
+        agenda.clocks.forget(node)
+        abandonCalls(at: node)
+        abandonSnapshots(to: node)
+        for position in groups.indices {
+            guard let replica = registry.replica(of: groups[position].key, on: node),
+                groups[position].raft?.lostContact(with: replica) == true
+            else { continue }
+            groups[position].planSuccession(in: &agenda)
+        }
+    }
+
+    // MARK: Announcements of leaderships and available work
+
+    /// Sends the periodic announcement of all leaderships to all peers.
+    mutating func announceAll() {
+        agenda.schedule(.announcement, after: Limits.announcementInterval)
+        watchClock()
+        guard !peers.connected.isEmpty else { return }
+        let announcement = Announcement(wall: agenda.clocks.wall, leads: groups.indices.compactMap(lead))
+        for node in peers.nodes { peers.post(.leading(announcement), to: node) }
+    }
+
+    mutating func announceAll(to node: NodeID) {
+        peers.post(.leading(Announcement(wall: agenda.clocks.wall, leads: groups.indices.compactMap(lead))), to: node)
+    }
+
+    /// Announces one group to all peers immediately.
+    mutating func announce(_ position: Int) {
+        guard let lead = lead(position), !peers.connected.isEmpty else { return }
+        let announcement = Announcement(wall: agenda.clocks.wall, leads: [lead])
+        for node in peers.nodes { peers.post(.leading(announcement), to: node) }
+    }
+
+    private func lead(_ position: Int) -> Announcement.Lead? {
+        guard case .serving(let leadership) = groups[position].leaderState else { return nil }
+        let summary = groups[position].summary
+        return Announcement.Lead(
+            group: groups[position].key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
+            jobs: summary?.jobs ?? false, confirmed: isClockSkewed ? nil : groups[position].confirmed)
+    }
+
+    mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
+        agenda.clocks.note(node, wall: announcement.wall)
+        for lead in announcement.leads {
+            guard let position = position(of: lead.group) else { continue }
+            if let confirmed = lead.confirmed {
+                groups[position].learn(confirmed, told: announcement.wall, in: &agenda)
+            }
+            guard !groups[position].isEstablishedLeader else { continue }
+            noteLeader(node, term: lead.term, of: position)
+            guard router.leader(of: position) == node, case .shard(let shard) = lead.group else { continue }
+            readiness.note(lead.ready, of: shard, in: &agenda)
+            if !lead.jobs { duties[shard.index].finishJobs(in: &agenda) }
+        }
+    }
+
+    // MARK: The clock
+
+    /// Whether this node's clock skew is too large for it to lead.
+    var isClockSkewed: Bool { agenda.clocks.isSkewed }
+
+    /// Whether clock skew prevents a node, this one or a peer, from leading.
+    func isClockSkewed(at node: NodeID) -> Bool {
+        node == identity.node ? agenda.clocks.isSkewed : agenda.clocks.isSkewed(node)
+    }
+
+    /// Raises an alarm and gives up leadership if the local clock is skewed.
+    private mutating func watchClock() {
+        guard isClockSkewed else { return }
+        agenda.raise(.clockSkewed(milliseconds: Int(agenda.clocks.ownOffset)))
+        _ = handLeadershipOver()
+    }
+}

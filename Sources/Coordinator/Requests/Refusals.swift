@@ -1,0 +1,74 @@
+import Checks
+import HashRing
+
+/// The failure of a command or query: it was not executed, or its outcome is unknown.
+package struct Loss: Error, Hashable, Sendable {
+    package enum Reason: String, Hashable, Sendable { case noLeader, overloaded, tooLarge, fault }
+    package let reason: Reason
+    /// Whether it may have been executed anyway.
+    package let outcome: DeliveryOutcome
+
+    package init(reason: Reason, outcome: DeliveryOutcome) {
+        self.reason = reason
+        self.outcome = outcome
+    }
+
+    static let noLeader = Loss(reason: .noLeader, outcome: .notApplied)
+    static let overloaded = Loss(reason: .overloaded, outcome: .notApplied)
+    static let deposed = Loss(reason: .noLeader, outcome: .unknown)
+    static let tooLarge = Loss(reason: .tooLarge, outcome: .notApplied)
+    static let fault = Loss(reason: .fault, outcome: .unknown)
+
+    /// The refusal returned to the caller.
+    var refusal: Refusal {
+        switch reason {
+        case .noLeader, .overloaded: .unavailable(outcome, retryAfterSeconds: Limits.busyRetrySeconds)
+        case .tooLarge: .invalidFields(field: "body", detail: "too much for one command")
+        case .fault: .internalError("the shard's store failed")
+        }
+    }
+}
+
+extension Refusal {
+    /// Maps a shard's refusal to the one returned to the caller.
+    init(_ refusal: CheckRefusal) {
+        switch refusal {
+        case .unauthenticated: self = .unauthenticated
+        case .notYours: self = .leaseNotYours
+        case .leaseGone, .givenBack: self = .leaseGone
+        case .identityTaken(let field): self = .identityTaken(field: field)
+        case .inviteRequired: self = .inviteRequired
+        case .quarantined(let reason): self = .quarantined(reason: reason)
+        case .throttled(let seconds): self = .rateLimited(retryAfterSeconds: seconds)
+        case .serviceNotInCapability: self = .forbidden("the client's capability does not list this service")
+        case .unknownService: self = .notFound("no such service")
+        case .revokedService: self = .conflict("the service is revoked")
+        case .wrongSchema: self = .wrongSchema
+        case .unknownUser, .possiblyListed: self = .notFound("no such user")
+        case .unknownClient: self = .notFound("no such client")
+        case .unknownRevert: self = .notFound("no such revert")
+        case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
+        case .idempotencyMismatch: self = .idempotencyMismatch
+        case .registeredAgain, .notConfigured:
+            self = .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
+        case .confirmSlots, .notFinished: self = .internalError("a shard asked for a step that was taken")
+        }
+    }
+
+    /// A shard's reply has the wrong type for its command or query.
+    static let unexpectedReply = Refusal.internalError("a shard answered another question")
+
+    /// No row of a report is of the schema of its lease's service.
+    package static let wrongSchema = Refusal.invalidFields(field: "results", detail: "rows of another schema")
+
+    static let operatorsOnly = Refusal.forbidden("only an operator may do this")
+    static let clientsOnly = Refusal.forbidden("only a client may do this")
+    static let ownOnly = Refusal.forbidden("a client may only do this for itself")
+
+    /// Refuses a field whose value is out of range.
+    static func check(_ value: Int, in range: ClosedRange<Int>, _ field: String) throws(Refusal) {
+        guard range.contains(value) else {
+            throw .invalidFields(field: field, detail: "\(range.lowerBound) to \(range.upperBound)")
+        }
+    }
+}

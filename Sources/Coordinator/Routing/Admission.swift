@@ -1,0 +1,161 @@
+import Checks
+import HashRing
+
+// Admission control. A leader does not log a client's command that the shard would refuse, because anybody could
+// otherwise fill every replica's disk (I11). Apply repeats the check, because the shard may change in between.
+
+/// A leader's credential cache: clients at their home shard, and lease holders at the lease's shard. Their commands are
+/// proposed without an admission query.
+///
+/// The cache is updated from each applied batch. An honest client needs one query per leadership, or none if it
+/// registered or got its lease under this leader.
+///
+/// The cache also keeps useless commands out of the log. After a lease request that opened no slot, the client's next
+/// request is checked. A holder may report one row per leased user. Further reports are previewed, and only rows that
+/// change something are logged. Those are limited too, because concurrent copies of a report would all pass the
+/// preview.
+struct KnownCallers: Sendable {
+    private struct Holder: Sendable {
+        var client: ClientID
+        var secret: SecretHash
+        /// The number of leased users.
+        var users: Int
+        /// The number of report rows logged for the lease, without those that added a part to a list.
+        var rows = 0
+    }
+
+    private var clients: [ClientID: SecretHash] = [:]
+    private var holders: [LeaseID: Holder] = [:]
+
+    mutating func take(_ change: CredentialChange) {
+        switch change {
+        case .registered(let client, let secret): note(client, secret)
+        case .ended(let client), .openedNothing(let client): clients[client] = nil
+        case .granted(let lease, let client, let secret, let users):
+            note(lease, Holder(client: client, secret: secret, users: users))
+        case .partStored(let lease): holders[lease]?.rows -= 1
+        case .leaseEnded(let lease): holders[lease] = nil
+        }
+    }
+
+    /// Caches the credentials of a reservation that passed its check.
+    mutating func noteAdmitted(_ reservation: Reservation) { note(reservation.client, reservation.secret) }
+
+    /// Counts the rows of a previewed report. Returns whether they may be logged.
+    mutating func admits(_ preview: ReportPreview, of report: Command) -> Bool {
+        guard preview.changesAnything, case .report(let lease, let client, let secret, _, _) = report else {
+            return true
+        }
+        // An unknown lease was granted under an earlier leader or was evicted.
+        var holder =
+            holders[lease]
+            ?? Holder(client: client, secret: secret, users: preview.rows.count + preview.receipt.remaining)
+        holder.rows += preview.rows.count
+        guard holder.rows <= holder.users * Limits.rowsPerLeasedUser else { return false }
+        note(lease, holder)
+        return true
+    }
+
+    /// Counts the rows of a report that is logged without a preview.
+    mutating func noteWritten(_ command: Command) {
+        if case .report(let lease, _, _, let rows, _) = command { holders[lease]?.rows += rows.count }
+    }
+
+    /// Whether the admission query can be skipped.
+    func covers(_ check: Query) -> Bool {
+        if case .mayLease(let reservation) = check {
+            return clients[reservation.client]?.matches(reservation.secret) ?? false
+        }
+        if case .lease(let lease, let client, let secret) = check {
+            return holder(of: lease, client, secret) != nil
+        }
+        if case .mayReport(let lease, let client, let secret, let rows, let release) = check,
+            let holder = holder(of: lease, client, secret)
+        {
+            return holder.rows + rows.count <= holder.users && (release || !rows.isEmpty)
+        }
+        return false
+    }
+
+    private func holder(of lease: LeaseID, _ client: ClientID, _ secret: SecretHash) -> Holder? {
+        holders[lease].flatMap { $0.client == client && $0.secret.matches(secret) ? $0 : nil }
+    }
+
+    /// A full cache is cleared. That costs one query per caller.
+    private mutating func note(_ client: ClientID, _ secret: SecretHash) {
+        if clients.count >= Limits.knownCallers { clients = [:] }
+        clients[client] = secret
+    }
+
+    private mutating func note(_ lease: LeaseID, _ holder: Holder) {
+        if holders.count >= Limits.knownCallers { holders = [:] }
+        holders[lease] = holder
+    }
+}
+
+extension Command {
+    /// The admission query for this command. `nil` for commands of nodes and operators, and for
+    /// ``beginUnregister(_:by:generation:)``, which its operation has already checked.
+    var check: Query? {
+        switch self {
+        case .register(let client, let registration): .mayRegister(client, registration)
+        case .reserve(let reservation): .mayLease(reservation)
+        case .report(let lease, let client, let secret, let rows, let release):
+            .mayReport(lease, client, secret, rows: rows, release: release)
+        case .renew(let lease, let client, let secret): .mayRenew(lease, client, secret)
+        case .giveBack(let lease, let client, let secret): .lease(lease, client, secret)
+        case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
+            .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
+            .addKnown, .mark,
+            .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse, .release,
+            .keepSources, .revert, .undoRevert, .graph:
+            nil
+        }
+    }
+}
+
+extension NodeState {
+    mutating func admit(_ command: Command, to shard: ShardID, ticket: Ticket) {
+        guard let position = position(of: shard), groups[position].isEstablishedLeader else {
+            return propose(command, to: shard, ticket: ticket, admits: true)
+        }
+        if groups[position].inFlight >= Limits.proposalsPerGroup {
+            agenda.raise(.overloaded(shard))
+            agenda.complete(ticket, outcome: .failure(.overloaded))
+        } else if let check = command.check, !duties[shard.index].callers.covers(check) {
+            groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
+        } else {
+            duties[shard.index].callers.noteWritten(command)
+            propose(command, to: shard, ticket: ticket)
+        }
+    }
+
+    /// Runs the admission query of a command.
+    mutating func check(_ command: Command, at shard: ShardID, ticket: Ticket) {
+        guard let check = command.check else { return propose(command, to: shard, ticket: ticket) }
+        agenda.query(check, to: shard, ticket: ticket, admitting: command)
+    }
+
+    /// Handles the result of an admission query; `nil` if the store failed.
+    mutating func handleAdmission(_ result: QueryResult?, admitting command: Command, of asked: Agenda.AskedQuery) {
+        let (shard, ticket) = (asked.shard, asked.ticket)
+        guard let result else {
+            return agenda.complete(ticket, outcome: .failure(.fault))
+        }
+        if case .refused(let refusal) = result {
+            return agenda.complete(ticket, outcome: .success(.refused(refusal)))
+        }
+        // Update the cache here and not in the operation, so that changes from later batches override this result.
+        if case .mayReport(let preview) = result {
+            let mayBeWritten = !leads(shard) || duties[shard.index].callers.admits(preview, of: command)
+            return agenda.send(
+                mayBeWritten
+                    ? .answer(ticket.step, .success(result)) : .outcome(ticket.step, .failure(.overloaded)),
+                to: ticket.operation)
+        }
+        if leads(shard), case .reserve(let reservation) = command {
+            duties[shard.index].callers.noteAdmitted(reservation)
+        }
+        propose(command, to: shard, ticket: ticket)
+    }
+}

@@ -1,0 +1,358 @@
+import Checks
+import Consensus
+import HashRing
+
+/// The last known leader of each group, and this node's pending calls to other nodes. Leaders are hints: a node that
+/// does not lead rejects the call.
+struct Router: Sendable {
+    /// A presumed leader and its term.
+    private struct Hint: Hashable, Sendable {
+        var node: NodeID
+        var term: UInt64
+    }
+
+    private var hints: [Hint?]
+
+    init(groups: Int) { hints = Array(repeating: nil, count: groups) }
+
+    /// The last known leader of the group at this position.
+    func leader(of position: Int) -> NodeID? { hints[position]?.node }
+
+    /// Stores a hint unless a newer one is known. Returns whether the route changed.
+    fileprivate mutating func note(_ node: NodeID, term: UInt64, of position: Int) -> Bool {
+        if let known = hints[position], known.term > term || known == Hint(node: node, term: term) { return false }
+        hints[position] = Hint(node: node, term: term)
+        return true
+    }
+
+    /// Drops the group's hint if it names `node`.
+    fileprivate mutating func forget(_ node: NodeID, of position: Int) {
+        if hints[position]?.node == node { hints[position] = nil }
+    }
+
+    /// Drops all hints that name `node`.
+    fileprivate mutating func forget(_ node: NodeID) {
+        for position in hints.indices { forget(node, of: position) }
+    }
+
+    // MARK: Calls
+
+    fileprivate struct Call: Sendable {
+        let id: CallID
+        /// The recipient of the answer, if any.
+        let ticket: Ticket?
+        /// The target group; `nil` for a call to a specific node.
+        let position: Int?
+        let body: CallBody
+        let deadline: Duration
+        /// How often the call was sent.
+        var attempts = 0
+        /// The node that it was sent to; `nil` while it waits for a leader.
+        var node: NodeID?
+    }
+
+    fileprivate private(set) var open: [CallID: Call] = [:]
+    private var lastID: UInt64 = 0
+
+    fileprivate mutating func nextID() -> CallID {
+        lastID += 1
+        return CallID(rawValue: lastID)
+    }
+
+    fileprivate mutating func add(_ call: Call) { open[call.id] = call }
+    fileprivate mutating func remove(_ id: CallID) -> Call? { open.removeValue(forKey: id) }
+
+    /// Removes and returns the calls that wait for a leader of the group, in order.
+    fileprivate mutating func takeParked(at position: Int) -> [Call] {
+        take { $0.node == nil && $0.position == position }
+    }
+
+    /// Removes and returns the calls sent to `node`, in order.
+    fileprivate mutating func take(at node: NodeID) -> [Call] { take { $0.node == node } }
+
+    /// Removes and returns the calls sent to `node` as a group's leader, in order.
+    fileprivate mutating func takeForGroups(at node: NodeID) -> [Call] {
+        take { $0.node == node && $0.position != nil }
+    }
+
+    /// Removes and returns the group's calls that were sent to other nodes than `node`, in order.
+    fileprivate mutating func take(for position: Int, butNotAt node: NodeID) -> [Call] {
+        take { $0.position == position && $0.node != nil && $0.node != node }
+    }
+
+    private mutating func take(where belongs: (Call) -> Bool) -> [Call] {
+        guard !open.isEmpty else { return [] }
+        let taken = open.values.filter(belongs).sorted { $0.id < $1.id }
+        for call in taken { open[call.id] = nil }
+        return taken
+    }
+}
+
+extension NodeState {
+    /// The current destination of a group's commands and queries.
+    enum Route {
+        case here
+        /// This node was elected and does not serve yet.
+        case soon
+        case elsewhere(NodeID)
+        case unknown
+    }
+
+    func route(to position: Int) -> Route {
+        if groups[position].isEstablishedLeader { return .here }
+        if groups[position].leads { return .soon }
+        if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
+            return .elsewhere(node)
+        }
+        return .unknown
+    }
+
+    /// Whether the group's leader is this node or a connected peer.
+    func reaches(_ position: Int) -> Bool {
+        switch route(to: position) {
+        case .here, .elsewhere: true
+        case .soon, .unknown: false
+        }
+    }
+
+    /// Whether the shard has a reachable leader that is not known to be recovering.
+    func serves(_ shard: ShardID) -> Bool {
+        guard let position = position(of: shard) else { return false }
+        if case .recovering = groups[position].leaderState { return false }
+        return reaches(position)
+    }
+
+    /// Whether this node leads the shard and has finished recovery.
+    func servesHere(_ shard: ShardID) -> Bool {
+        guard let position = position(of: shard), case .serving = groups[position].leaderState else { return false }
+        return true
+    }
+
+    /// Updates the route from the leader that the local replica follows.
+    mutating func followLeader(of position: Int, _ status: Status) {
+        guard let leader = status.leader, let node = registry.node(of: leader, in: groups[position].key),
+            node != identity.node, !groups[position].isSilent(at: now.monotonic)
+        else { return }
+        noteLeader(node, term: status.term.rawValue, of: position)
+    }
+
+    /// Records a leader hint. If it is new, handles the calls to the old leader and resumes parked work.
+    mutating func noteLeader(_ node: NodeID, term: UInt64, of position: Int) {
+        guard router.note(node, term: term, of: position) else { return }
+        abandonCalls(to: position, butNotAt: node)
+        releaseParked(at: position)
+    }
+
+    /// Resumes the group's parked requests and calls if its leader is reachable.
+    mutating func releaseParked(at position: Int) {
+        guard reaches(position) else { return }
+        requests.release(at: position)
+        for call in router.takeParked(at: position) { dispatch(call) }
+    }
+
+    /// Updates the routes after this node has become the group's leader.
+    mutating func didBecomeLeader(at position: Int, term: Term) {
+        _ = router.note(identity.node, term: term.rawValue, of: position)
+        abandonCalls(to: position, butNotAt: identity.node)
+        groups[position].scheduleRebalancing(in: &agenda)
+    }
+
+    /// Checks the monitored leader. If it is silent, the calls sent to it fail, long before its link times out.
+    mutating func checkLeader(of key: GroupKey) {
+        guard let position = position(of: key) else { return }
+        groups[position].isWatched = false
+        guard let node = router.leader(of: position), node != identity.node, !groups[position].leads else { return }
+        if groups[position].isSilent(at: now.monotonic) {
+            router.forget(node, of: position)
+            for call in router.takeForGroups(at: node) { lose(call) }
+            agenda.emit(.silent(node))
+        } else if now.monotonic - groups[position].asked < Limits.callTimeout {
+            groups[position].isWatched = true
+            agenda.schedule(.watch(key), after: Limits.silenceGrain)
+        }
+    }
+
+    // Remote calls. A call makes one hop to the group's leader. A receiver that is not the leader returns a leader hint.
+
+    /// Calls the leader of a group. The answer goes to the ticket's operation.
+    mutating func call(_ body: CallBody, position: Int, ticket: Ticket?) {
+        let call = Router.Call(
+            id: router.nextID(), ticket: ticket, position: position, body: body,
+            deadline: now.monotonic + Limits.callTimeout)
+        dispatch(call)
+    }
+
+    /// Calls a specific node. The answer goes to the ticket's operation.
+    mutating func call(_ body: CallBody, at node: NodeID, ticket: Ticket, within patience: Duration) {
+        var call = Router.Call(
+            id: router.nextID(), ticket: ticket, position: nil, body: body, deadline: now.monotonic + patience)
+        guard peers.isConnected(node) else { return lose(call, .noLeader) }
+        call.node = node
+        call.attempts = 1
+        router.add(call)
+        agenda.schedule(.call(call.id), at: call.deadline)
+        peers.post(.call(call.id, body), to: node)
+    }
+
+    /// Sends a call to the group's current leader, or parks it until there is one.
+    private mutating func dispatch(_ call: Router.Call) {
+        guard let position = call.position else { return lose(call, .noLeader) }
+        guard router.open.count < Limits.callsUnderWay, call.attempts < Limits.callAttempts else {
+            return lose(call, call.attempts == 0 ? .overloaded : .noLeader)
+        }
+        var call = call
+        switch route(to: position) {
+        case .here:
+            serveHere(call, at: position)
+        case .elsewhere where call.ticket?.isForwarded == true: lose(call, .noLeader)
+        case .elsewhere(let node):
+            if call.attempts == 0 { agenda.schedule(.call(call.id), at: call.deadline) }
+            call.node = node
+            call.attempts += 1
+            router.add(call)
+            peers.post(.call(call.id, call.body), to: node)
+            groups[position].watchLeader(in: &agenda)
+        case .soon, .unknown:
+            call.node = nil
+            router.add(call)
+            agenda.schedule(.parkedCall(call.id), after: Limits.leaderWait)
+        }
+    }
+
+    /// Executes a call locally because this node has become the leader.
+    private mutating func serveHere(_ call: Router.Call, at position: Int) {
+        switch call.body {
+        case .command(let shard, let command, let admits):
+            if admits, let ticket = call.ticket {
+                admit(command, to: shard, ticket: ticket)
+            } else {
+                propose(command, to: shard, ticket: call.ticket)
+            }
+        case .query(let shard, let query):
+            if let ticket = call.ticket { ask(query, of: shard, ticket: ticket) }
+        case .registry(let entry):
+            guard let ticket = call.ticket else { return }
+            if let command = entry.flatMap({ try? RegistryEntry(encoded: $0).command }) {
+                propose(command, ticket: ticket)
+            } else {
+                refreshRegistry(ticket: ticket)
+            }
+        case .sources(let shard, let tallies):
+            guard let room = count(tallies, at: shard) else { return lose(call, .noLeader) }
+            if let ticket = call.ticket { agenda.send(.room(room), to: ticket.operation) }
+        case .drain, .report: lose(call, .noLeader)
+        }
+    }
+
+    // MARK: Answers
+
+    mutating func handleAnswer(_ answer: CallAnswer, to id: CallID, from node: NodeID) {
+        guard let call = router.open[id], call.node == node else { return }
+        _ = router.remove(id)
+        switch answer {
+        case .elsewhere(let hint):
+            guard let position = call.position else { return lose(call, .noLeader) }
+            router.forget(node, of: position)
+            if let hint, hint != node, peers.isConnected(hint) || hint == identity.node {
+                // The hint has no term, so any other hint replaces it.
+                _ = router.note(hint, term: 0, of: position)
+            }
+            dispatch(call)
+        case .lost(let loss): lose(call, loss)
+        case .outcome(let outcome): tell(call.ticket) { .outcome($0, .success(outcome)) }
+        case .found(let result): tell(call.ticket) { .answer($0, .success(result)) }
+        case .registry(let outcome, let version):
+            registryReplica.deliver(call.ticket, outcome, version: version, held: registry.version, in: &agenda)
+        case .room(let users): tell(call.ticket) { _ in .room(users) }
+        case .drained:
+            if let ticket = call.ticket { outboxes.finishDrain(of: ticket.operation, in: &agenda) }
+        case .report(let report): tell(call.ticket) { .report($0, report, from: node) }
+        }
+    }
+
+    private mutating func tell(_ ticket: Ticket?, _ event: (Int) -> Event) {
+        if let ticket { agenda.send(event(ticket.step), to: ticket.operation) }
+    }
+
+    /// Fails a call that has waited too long for a leader.
+    mutating func giveUpParked(_ id: CallID) {
+        guard let call = router.open[id], call.node == nil else { return }
+        _ = router.remove(id)
+        lose(call, call.attempts == 0 ? .noLeader : call.loss)
+    }
+
+    /// Fails a call that has timed out.
+    mutating func giveUp(_ id: CallID) {
+        guard let call = router.remove(id) else { return }
+        lose(call, call.loss)
+    }
+
+    /// Handles a broken link. Its routes are dropped, reads are retried, and writes fail with an unknown outcome.
+    mutating func abandonCalls(at node: NodeID) {
+        router.forget(node)
+        for call in router.take(at: node) { retryOrLose(call) }
+    }
+
+    /// Handles a change of leader. Reads are retried at the new leader. Commands keep waiting briefly, because the old
+    /// leader can still report their outcome or that they were not proposed.
+    private mutating func abandonCalls(to position: Int, butNotAt node: NodeID) {
+        for call in router.take(for: position, butNotAt: node) {
+            if call.body.isRead { retryOrLose(call) } else { keep(call) }
+        }
+    }
+
+    private mutating func keep(_ call: Router.Call) {
+        router.add(call)
+        guard let node = call.node else { return }
+        agenda.schedule(.abandonedCall(call.id, at: node), after: Limits.proposalOutcomeTimeout)
+    }
+
+    /// Fails a command whose outcome the old leader did not report in time.
+    mutating func giveUp(_ id: CallID, at node: NodeID) {
+        if router.open[id]?.node == node { giveUp(id) }
+    }
+
+    private mutating func retryOrLose(_ call: Router.Call) {
+        if call.body.isRead, call.position != nil { dispatch(call) } else { lose(call, call.loss) }
+    }
+
+    private mutating func lose(_ call: Router.Call) { lose(call, call.loss) }
+
+    private mutating func lose(_ call: Router.Call, _ loss: Loss) {
+        guard let ticket = call.ticket else { return }
+        switch call.body {
+        case .command: agenda.complete(ticket, outcome: .failure(loss))
+        case .query: agenda.complete(ticket, answer: .failure(loss))
+        case .registry: agenda.complete(ticket, registry: .failure(loss))
+        case .sources: agenda.send(.room(nil), to: ticket.operation)
+        case .drain: outboxes.finishDrain(of: ticket.operation, in: &agenda)
+        case .report: agenda.send(.silent(ticket.step), to: ticket.operation)
+        }
+    }
+}
+
+extension Router.Call {
+    /// The failure to report if no answer arrives.
+    fileprivate var loss: Loss { body.isRead ? .noLeader : .deposed }
+}
+
+extension CallBody {
+    /// Whether the call is safe to repeat.
+    var isRead: Bool {
+        switch self {
+        case .query, .registry(entry: nil), .drain, .report: true
+        case .command, .registry, .sources: false
+        }
+    }
+}
+
+extension HostedGroup {
+    /// Monitors the group's remote leader for a while after a request was sent to it.
+    mutating func watchLeader(in agenda: inout Agenda) {
+        guard raft != nil else { return }
+        asked = agenda.now.monotonic
+        guard !isWatched else { return }
+        isWatched = true
+        agenda.schedule(.watch(key), after: Limits.silenceGrain)
+    }
+}
