@@ -18,7 +18,7 @@ final class Comparison {
     /// `nil` if there is nothing to compare, and the client's results count as usual.
     init?(_ lease: Lease, in store: TaskStore) {
         guard let service = store.context.service(store.service(of: lease.first)),
-            store.measuresClients(service) || store.trust.quarantined.contains(lease.client)
+            store.measuresClients(service)
         else { return nil }
         self.store = store
         self.lease = lease

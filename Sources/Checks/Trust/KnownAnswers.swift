@@ -33,7 +33,8 @@ final class KnownAnswers {
         var last: TaskKey?
     }
 
-    /// `rank` is random, so that the order of use says nothing. A deleted answer keeps its uid.
+    /// `rank` is random, so that the order of use says nothing. A deleted answer keeps its uid. A row with only a
+    /// service says that the service has known answers, perhaps in other shards.
     static let tables = """
         CREATE TABLE known(
             uid INTEGER PRIMARY KEY, service TEXT, name TEXT, account TEXT, verdict INTEGER, rank INTEGER, last INTEGER
@@ -72,16 +73,29 @@ final class KnownAnswers {
         byRank = try connection.prepare(
             "\(select) WHERE service = ?1 AND rank BETWEEN ?2 AND ?3 ORDER BY rank, uid LIMIT ?4")
         setLast = try connection.prepare("UPDATE known SET last = ?2 WHERE uid = ?1")
-        empty = try connection.prepare("INSERT OR REPLACE INTO known(uid) VALUES(?1)")
+        empty = try connection.prepare("INSERT OR REPLACE INTO known(uid, service) VALUES(?1, ?2)")
         insertShown = try connection.prepare("INSERT OR IGNORE INTO known_shown VALUES(?1, ?2, ?3)")
         selectShown = try connection.prepare("SELECT 1 FROM known_shown WHERE uid = ?1 AND client = ?2")
         deleteShown = try connection.prepare("DELETE FROM known_shown WHERE uid = ?1 RETURNING task")
         nextUID = try connection.number("SELECT coalesce(min(uid), 0) - 1 FROM known")
-        let all = try connection.prepare("SELECT service, count(*) FROM known WHERE service NOT NULL GROUP BY service")
+        let all = try connection.prepare(
+            "SELECT service, count(name) FROM known WHERE service NOT NULL GROUP BY service")
         while try all.next() { counts[ServiceName(stored: all.text(0))] = Int(all.int(1)) }
     }
 
     func count(in service: ServiceName) -> Int { counts[service] ?? 0 }
+
+    /// Whether any shard was ever given an answer for the service.
+    func areUsed(in service: ServiceName) -> Bool { counts[service] != nil }
+
+    func noteUse(in service: ServiceName) throws {
+        guard !areUsed(in: service) else { return }
+        empty.bind(1, nextUID)
+        empty.bind(2, service.text)
+        try empty.run()
+        nextUID -= 1
+        counts[service] = 0
+    }
 
     /// Adds an answer or corrects it. Returns whether it is new.
     func put(_ answer: KnownAnswer, in service: ServiceName) throws -> Bool {
@@ -145,6 +159,7 @@ final class KnownAnswers {
     /// Deletes an answer. Returns the tasks under which it was shown.
     func delete(_ uid: Int64, in service: ServiceName) throws -> [TaskKey] {
         empty.bind(1, uid)
+        empty.bindNull(2)
         try empty.run()
         counts[service, default: 0] -= 1
         deleteShown.bind(1, uid)

@@ -61,6 +61,7 @@ extension TaskStore {
     func addKnown(_ answers: [KnownAnswer], to service: ServiceName) throws -> Outcome {
         if let refusal = refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
         guard context.hasVersion3 else { return .refused(.unknownService) }
+        try known.noteUse(in: service)
         var tally = UserTally()
         for case (let row, var answer) in answers.enumerated() {
             guard try !graph.deleted.entry(graph.key(answer.user.screenName)).isBlocked else {

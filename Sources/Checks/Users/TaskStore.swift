@@ -80,9 +80,9 @@ final class TaskStore {
 
     func schema(of service: ServiceName) -> Service.Schema { context.service(service)?.schema ?? .verdict }
 
-    /// Whether the service uses sampling or has known answers in this shard.
+    /// Whether the service uses sampling or known answers.
     func measuresClients(_ service: Service) -> Bool {
-        service.settings.trust == .sampled || known.count(in: service.name) > 0
+        service.settings.trust == .sampled || known.areUsed(in: service.name)
     }
 
     func largestBucket(of service: ServiceName) -> Int {

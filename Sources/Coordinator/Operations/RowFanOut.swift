@@ -76,7 +76,14 @@ struct RowFanOut: Operation {
                     Part(shard: shard, rows: Array(rows[start..<min(start + Limits.rowsPerCommand, rows.count)])))
             }
         }
-        for (shard, _) in positions {
+        // Every shard learns of known answers, so that the leases of all look alike.
+        if case .addKnown = kind, !names.isEmpty {
+            for shard in node.shards where unsent[shard] == nil {
+                unsent[shard] = [parts.count]
+                parts.append(Part(shard: shard, rows: []))
+            }
+        }
+        for shard in unsent.keys.sorted() {
             for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
         }
     }

@@ -32,9 +32,9 @@ final class Campaign {
     }
 
     func addKnown(_ names: [ScreenName], _ verdict: Verdict = .dm, to service: ServiceName = .dmcheck) throws {
-        for name in names {
-            let answer = KnownAnswer(user: UserReference(screenName: name), verdict: verdict)
-            try shards.apply(.addKnown([answer], service), to: shards.shard(of: name))
+        let answers = names.map { KnownAnswer(user: UserReference(screenName: $0), verdict: verdict) }
+        for id in shards.ids {
+            try shards.apply(.addKnown(answers.filter { shards.shard(of: $0.user.screenName) == id }, service), to: id)
         }
     }
 

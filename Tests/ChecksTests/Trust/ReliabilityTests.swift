@@ -213,6 +213,28 @@ struct ReliabilityTests {
         #expect(try shards.counts().leased == 0 && shards.counts().bucketed == 2)
     }
 
+    @Test("the order of a lease does not tell whether its shard has known answers")
+    func N14_knownElsewhere() throws {
+        let campaign = try Campaign { ($0.trust, $0.bucketSize) = (.off, 100) }
+        try campaign.addKnown([known[0]])
+        let names = try campaign.add(60)
+        try campaign.finish(campaign.volunteers(1...1))
+        let orders = campaign.leases.map { $0.users.compactMap { names.firstIndex(of: $0.screenName) } }
+        #expect(orders.count == 2 && orders.allSatisfy { $0 != $0.sorted() })
+    }
+
+    @Test("without sampling and known answers, a quarantined client delivers what it holds")
+    func F3_plainService() throws {
+        let campaign = try Campaign(shards: 1)
+        let volunteer = try campaign.volunteers(1...1)[0]
+        try campaign.add(10)
+        let lease = try #require(try campaign.lease(volunteer))
+        try campaign.order(.quarantine(volunteer.id, reason: "test"), about: volunteer)
+        try campaign.shards.configure { $0.settings.trust = .off }
+        try campaign.shards.report(volunteer, lease)
+        #expect(try campaign.isAllTrue())
+    }
+
     @Test("a known user is replayed and deleted like any other")
     func F9_knownDeleted() throws {
         let campaign = try Campaign(shards: 1)
