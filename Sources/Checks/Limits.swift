@@ -105,8 +105,6 @@ package enum Limits {
     static let comparedLists = 32
     /// Names in one row of text: about 300 bytes, so pages fill well and erasing one name rewrites little.
     static let namesPerChunk = 32
-    /// The chunks of an owner that are searched for its newest relations.
-    static let newestChunks = 128
     /// Rows read for one page of relations before a partial page is returned, and what the history of one list counts.
     static let relationsPerScan = 2000
     static let rowsPerListHistory = 7

@@ -27,6 +27,8 @@ extension ShardMachine {
         case .users(let filter, let page): return try users.list(filter, page)
         case .user(let name, let asOf): return try users.show(name, asOf: asOf)
         case .events(let name, let page): return try users.trace(name, page)
+        case .relations(let query) where query.wantsNewest:
+            return .relations(try NewestRelations(query, in: users).page())
         case .relations(let query): return .relations(try RelationReader(query, in: users).page())
         case .counts(let service): return .counts(try users.counts(service))
         case .export(let service, let page): return try users.export(service, page)

@@ -45,6 +45,12 @@ package struct RelationFilter: Hashable, Sendable {
         self.service = service
         self.asOf = asOf
     }
+
+    func includes(_ relation: Relation) -> Bool {
+        guard service == nil || service == relation.service else { return false }
+        guard let asOf else { return true }
+        return relation.validFrom <= asOf && relation.validTo.map { asOf < $0 } ?? true
+    }
 }
 
 /// Asks one shard for relations from the lists of its users.
@@ -54,7 +60,7 @@ package struct RelationQuery: Hashable, Sendable {
     var scope: Scope
     var filter: RelationFilter
     var page: Page
-    /// Asks for the newest relations instead of a page with a cursor.
+    /// Each page has only the newest relations of the stretch that it covers. Not for ``Scope/all``.
     var wantsNewest: Bool
 
     package init(_ scope: Scope, _ filter: RelationFilter = RelationFilter(), _ page: Page, wantsNewest: Bool = false) {

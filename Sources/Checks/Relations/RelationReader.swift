@@ -24,6 +24,11 @@ struct ListHistory {
     var currentList: Int? { periods.last { $0.relation.validTo == nil }?.list }
     var isEmpty: Bool { periods.isEmpty }
 
+    /// When the last list that passes the filter became valid. No relation that passes it is newer.
+    func lastStart(_ filter: RelationFilter) -> Timestamp? {
+        periods.last { filter.includes($0.relation) }?.relation.validFrom
+    }
+
     /// The relations to a name that is in `lists`, oldest first. Lists that follow each other make one relation.
     func relations(to other: ScreenName, in lists: ListSet) -> [Relation] {
         var relations: [Relation] = []
@@ -94,8 +99,7 @@ struct RelationReader {
             knowsName = try isListed || store.users.find(name) != nil
             if isListed, query.page.limit > 0 { isAtEnd = try readRows(of: name, key) }
         }
-        let items = query.wantsNewest ? found.newest(query.page.limit) : found
-        return RelationPage(Listing(items: items, next: isAtEnd ? nil : cursor.bytes), knowsName: knowsName)
+        return RelationPage(Listing(items: found, next: isAtEnd ? nil : cursor.bytes), knowsName: knowsName)
     }
 
     // Each `read` function returns whether it came to its end. Otherwise `cursor` says where to go on.
@@ -105,7 +109,6 @@ struct RelationReader {
         while let owner = try graph.lists.firstOwner(from: cursor.owner), ids.contains(owner.id) {
             if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
             guard mayReadMore else { return false }
-            if query.wantsNewest { cursor.chunk = max(0, owner.chunks - Limits.newestChunks) }
             if let history = try history(of: owner), try !readChunks(of: owner, history) { return false }
             cursor = Cursor(owner: owner.id.next)
         }
@@ -116,7 +119,7 @@ struct RelationReader {
         while let chunk = try graph.relations.chunk(of: owner.id, from: cursor.chunk) {
             if chunk.number != cursor.chunk { cursor = Cursor(owner: owner.id, chunk: chunk.number) }
             for name in chunk.names.dropFirst(cursor.name) {
-                if let name, let lists = try lists(with: name, in: chunk, of: owner) {
+                if let name, let lists = try graph.listNumbers(with: name, in: chunk, of: owner) {
                     guard read(history.relations(to: name, in: lists)) else { return false }
                 }
                 cursor.name += 1
@@ -130,9 +133,6 @@ struct RelationReader {
     }
 
     private mutating func readRows(of name: ScreenName, _ key: NameKey) throws -> Bool {
-        if query.wantsNewest, let start = try graph.relations.start(ofLast: query.page.limit, key) {
-            cursor = Cursor(owner: start)
-        }
         while let row = try graph.relations.row(key, from: cursor.owner) {
             if row.owner != cursor.owner { cursor = Cursor(owner: row.owner) }
             guard mayReadMore else { return false }
@@ -146,11 +146,8 @@ struct RelationReader {
 
     private mutating func read(_ relations: [Relation]) -> Bool {
         for relation in relations.dropFirst(cursor.relation) {
-            let isValid = query.filter.asOf.map { time in
-                relation.validFrom <= time && relation.validTo.map { time < $0 } ?? true
-            }
-            if isValid ?? true {
-                guard query.wantsNewest || found.count < query.page.limit else { return false }
+            if query.filter.includes(relation) {
+                guard found.count < query.page.limit else { return false }
                 found.append(relation)
             }
             cursor.relation += 1
@@ -158,8 +155,7 @@ struct RelationReader {
         return true
     }
 
-    /// The search for the newest relations is bounded by where it starts.
-    private var mayReadMore: Bool { query.wantsNewest || rowsRead < Limits.relationsPerScan }
+    private var mayReadMore: Bool { rowsRead < Limits.relationsPerScan }
 
     private mutating func history(of owner: ListOwner?) throws -> ListHistory? {
         rowsRead += 1
@@ -169,11 +165,14 @@ struct RelationReader {
         rowsRead += owner.lists * Limits.rowsPerListHistory
         return try ListHistory(owner, in: store).flatMap { $0.isEmpty ? nil : $0 }
     }
+}
 
-    private func lists(with name: ScreenName, in chunk: NameChunk, of owner: ListOwner) throws -> ListSet? {
-        if try graph.deleted.hides(graph.key(name)) { return nil }
+extension Graph {
+    /// The owner's lists that contain a name of one of its chunks; `nil` if the name is deleted.
+    func listNumbers(with name: ScreenName, in chunk: NameChunk, of owner: ListOwner) throws -> ListSet? {
+        if try deleted.hides(key(name)) { return nil }
         // A name that came with the last list is in no other.
         if chunk.list == owner.lists { return ListSet(chunk.list) }
-        return try graph.relations.row(graph.key(name), of: owner.id)?.lists
+        return try relations.row(key(name), of: owner.id)?.lists
     }
 }

@@ -145,11 +145,10 @@ struct RelationsTable {
             "SELECT * FROM relations WHERE name = ? AND owner >= ? ORDER BY owner", name, owner, read: Self.row)
     }
 
-    /// The owner at which the last `count` rows of a name begin; `nil` if there are fewer.
-    func start(ofLast count: Int, _ name: NameKey) throws -> OwnerID? {
+    /// The last row of a name, ending at an owner.
+    func row(_ name: NameKey, upTo owner: OwnerID) throws -> RelationRow? {
         try sql.first(
-            "SELECT owner FROM relations WHERE name = ? ORDER BY owner DESC LIMIT 1 OFFSET ?", name, count - 1
-        ) { OwnerID(rawValue: $0.int(0)) }
+            "SELECT * FROM relations WHERE name = ? AND owner <= ? ORDER BY owner DESC", name, owner, read: Self.row)
     }
 
     private static func row(_ row: Statement) -> RelationRow {
@@ -162,10 +161,22 @@ struct RelationsTable {
 
     /// The owner's first chunk that has at least this number.
     func chunk(of owner: OwnerID, from number: Int) throws -> NameChunk? {
-        try sql.first("SELECT * FROM related_names WHERE owner = ? AND chunk >= ? ORDER BY chunk", owner, number) {
-            NameChunk(
-                owner: owner, number: Int($0.int(1)), list: Int($0.int(2)), names: NameChunk.names(packed: $0.blob(3)))
-        }
+        try sql.first(
+            "SELECT * FROM related_names WHERE owner = ? AND chunk >= ? ORDER BY chunk", owner, number, read: Self.chunk
+        )
+    }
+
+    /// The owner's last chunk that has at most this number.
+    func chunk(of owner: OwnerID, upTo number: Int) throws -> NameChunk? {
+        try sql.first(
+            "SELECT * FROM related_names WHERE owner = ? AND chunk <= ? ORDER BY chunk DESC", owner, number,
+            read: Self.chunk)
+    }
+
+    private static func chunk(_ row: Statement) -> NameChunk {
+        NameChunk(
+            owner: OwnerID(rawValue: row.int(0)), number: Int(row.int(1)), list: Int(row.int(2)),
+            names: NameChunk.names(packed: row.blob(3)))
     }
 
     /// Writes a chunk, or deletes it if it has no name left.

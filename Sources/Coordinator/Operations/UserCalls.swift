@@ -8,6 +8,9 @@ struct UserCall: Operation {
     let asOf: Timestamp?
     private var record: UserRecord?
     private var relations: [Relation] = []
+    /// By step.
+    private var searches: [(scope: RelationQuery.Scope, shard: ShardID)] = []
+    private var searchEnd = Duration.zero
     private var outstanding = 0
 
     init(request: RequestID, name: ScreenName, asOf: Timestamp?) {
@@ -24,11 +27,13 @@ struct UserCall: Operation {
         case .answer(_, .success(.user(let found))):
             record = found
             guard found.mayHaveRelations else { break }
-            ask(.from(name), of: node.shard(of: name), in: &node)
-            for shard in node.shards { ask(.to(name), of: shard, in: &node) }
-        case .answer(_, .success(.relations(let part))):
+            searches = [(.from(name), node.shard(of: name))] + node.shards.map { (.to(name), $0) }
+            searchEnd = node.now.monotonic + Limits.newestRelationsPatience
+            for step in searches.indices { search(step, after: nil, in: &node) }
+        case .answer(let step, .success(.relations(let part))):
             relations = (relations + part.listing.items).newest(Limits.relationsInUser)
             outstanding -= 1
+            if let next = part.listing.next, node.now.monotonic < searchEnd { search(step, after: next, in: &node) }
         case .answer(_, .success(.refused(let refusal))): return fail(Refusal(refusal), in: &node)
         case .answer(_, .success): return fail(.unexpectedReply, in: &node)
         case .answer(_, .failure(let loss)): return fail(loss.refusal, in: &node)
@@ -40,11 +45,13 @@ struct UserCall: Operation {
         return .finished
     }
 
-    private mutating func ask(_ scope: RelationQuery.Scope, of shard: ShardID, in node: inout NodeContext) {
-        let page = Page(limit: Limits.relationsInUser)
+    private mutating func search(_ step: Int, after cursor: [UInt8]?, in node: inout NodeContext) {
+        let (scope, shard) = searches[step]
+        let page = Page(after: cursor, limit: Limits.relationsInUser)
         outstanding += 1
         node.ask(
-            .relations(RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true)), of: shard, step: 0)
+            .relations(RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true)), of: shard, step: step
+        )
     }
 
     private func fail(_ refusal: Refusal, in node: inout NodeContext) -> Progress {

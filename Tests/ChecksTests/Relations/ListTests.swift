@@ -124,6 +124,20 @@ struct ListTests {
         #expect(try crawl.discovery().discovered == (agrees ? 97 : 0))
     }
 
+    @Test("the newest relations are found also in the oldest of many lists, now and earlier")
+    func newest() throws {
+        let crawl = try Crawl(shards: 1)
+        try crawl.list("first", [])
+        try crawl.walk(from: Crawl.names(0..<300)) { _ in ["star"] }
+        let times = [nil, try crawl.list("first", ["star"]), crawl.shards.now.adding(seconds: -50)]
+        for time in times {
+            let all = try crawl.relations(.to(name("star")), asOf: time)
+            let found = try crawl.relations(.to(name("star")), asOf: time, limit: 5, newest: true)
+            #expect((5...10).contains(found.count))
+            #expect(found.newest(5).map(\.validFrom) == all.newest(5).map(\.validFrom))
+        }
+    }
+
     @Test("a revert closes the client's relations and opens the earlier ones")
     func revert() throws {
         let crawl = try Crawl()

@@ -58,6 +58,21 @@ struct RelationRouteTests {
         }
     }
 
+    @Test("a user shows its newest relation, also if the name is the first of a long list")
+    func newest() async throws {
+        try await leased(["maxDepth": 0, "maxConnections": 5000]) { node, volunteer, first in
+            _ = try await volunteer.report(first.id, [row("a", ["again"])])
+            for list in [names(4500), names(4500) + ["again"]] {
+                node.clock.advance(by: .seconds(1))
+                _ = try await node.api.operate(.POST, "/v1/rechecks", ["service": "followings", "users": ["a"]])
+                _ = try await volunteer.report(lease("a", to: volunteer, node).id, [row("a", list)])
+            }
+            let shown = try await node.user("a")["relations"].array.map { $0["screenName"].string }
+            #expect(shown.first == "again")
+            #expect(Set(shown).count == 100)
+        }
+    }
+
     @Test("bad rows name their field; rows of the other schema are malformed")
     func badRows() async throws {
         try await leased { node, volunteer, lease in

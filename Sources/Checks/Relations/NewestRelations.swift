@@ -1,0 +1,79 @@
+/// Searches a bounded stretch of a user's relations for the newest ones. The caller merges the stretches.
+///
+/// No index orders relations by time, and an old name can open a new relation. So the search goes on to the end, but
+/// backward: the names and owners that were added last are the most likely ones.
+struct NewestRelations {
+    private let store: TaskStore
+    private let graph: Graph
+    private let query: RelationQuery
+    /// The highest owner, and its highest chunk, that are still to be searched.
+    private var cursor = (owner: OwnerID(rawValue: .max), chunk: Int.max)
+    /// Newest first.
+    private var found: [Relation] = []
+    private var rowsRead = 0
+
+    init(_ query: RelationQuery, in store: TaskStore) {
+        self.store = store
+        self.query = query
+        graph = store.graph
+        guard let bytes = query.page.after else { return }
+        var reader = PackedReader(bytes)
+        cursor = (OwnerID(rawValue: reader.signed()), Int(reader.signed()))
+    }
+
+    consuming func page() throws -> RelationPage {
+        switch query.scope {
+        case .all: break
+        case .from(let name): try searchLists(of: name)
+        case .to(let name): try searchLists(naming: name)
+        }
+        var next = PackedWriter()
+        next.signed(cursor.owner.rawValue)
+        next.signed(Int64(cursor.chunk))
+        return RelationPage(Listing(items: found, next: mayReadMore ? nil : next.bytes), knowsName: !found.isEmpty)
+    }
+
+    private var mayReadMore: Bool { rowsRead < Limits.relationsPerScan }
+
+    private mutating func searchLists(of name: ScreenName) throws {
+        guard let user = try store.users.find(name) else { return }
+        for owner in try graph.lists.owners(of: user.uid).reversed() where owner.id <= cursor.owner {
+            if owner.id != cursor.owner { cursor = (owner.id, .max) }
+            guard let history = try ListHistory(owner, in: store), let latest = history.lastStart(query.filter) else {
+                continue
+            }
+            while isAmongNewest(latest), let chunk = try graph.relations.chunk(of: owner.id, upTo: cursor.chunk) {
+                for case let other? in chunk.names {
+                    guard let lists = try graph.listNumbers(with: other, in: chunk, of: owner) else { continue }
+                    keepNewest(history.relations(to: other, in: lists))
+                }
+                cursor.chunk = chunk.number - 1
+                rowsRead += chunk.names.count
+                guard mayReadMore else { return }
+            }
+        }
+    }
+
+    private mutating func searchLists(naming name: ScreenName) throws {
+        let key = graph.key(name)
+        guard try !graph.deleted.hides(key) else { return }
+        while mayReadMore, let row = try graph.relations.row(key, upTo: cursor.owner) {
+            cursor.owner = OwnerID(rawValue: row.owner.rawValue - 1)
+            rowsRead += 1
+            guard let owner = try graph.lists.owner(row.owner) else { continue }
+            rowsRead += owner.lists * Limits.rowsPerListHistory
+            keepNewest(try ListHistory(owner, in: store)?.relations(to: name, in: row.lists) ?? [])
+        }
+    }
+
+    private func isAmongNewest(_ start: Timestamp) -> Bool {
+        found.count < query.page.limit || found.last.map { $0.validFrom < start } == true
+    }
+
+    private mutating func keepNewest(_ relations: [Relation]) {
+        for relation in relations where isAmongNewest(relation.validFrom) && query.filter.includes(relation) {
+            found.insert(relation, at: (found.lastIndex { $0.validFrom >= relation.validFrom } ?? -1) + 1)
+            if found.count > query.page.limit { found.removeLast() }
+        }
+    }
+}
