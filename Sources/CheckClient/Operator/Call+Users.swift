@@ -47,6 +47,9 @@ extension Call where Answer == Done {
 
     /// Allows a blocked name to be imported again.
     public static func unblockUser(_ screenName: String) -> Call { Call(.DELETE, "v1", "blocks", screenName) }
+
+    /// Follows the stored lists of a service that `maxDepth` or `dailyBudget` has stopped, within the present limits.
+    public static func discoverUsers(service: String) -> Call { Call(.POST, "v1", "services", service, "discover") }
 }
 
 extension Call where Answer == MarkOutcome {

@@ -31,7 +31,7 @@ extension ShardMachine {
         case .recheck(let names, let marking): return try users.recheck(names, marking)
         case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
         case .deleteUser(let name): return try users.delete(name)
-        case .graph(let command): return try Erasure(users).apply(command)
+        case .graph(let command): return try users.graph.apply(command, in: users)
         case .grant(let order): return try users.grant(order)
         case .fence(let lease, let client): return try users.fence(lease, client: client)
         case .cancel(let lease, let client): return try users.cancel(lease, client: client)

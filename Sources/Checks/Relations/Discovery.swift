@@ -34,15 +34,28 @@ struct Discovery {
             if !isRepeated { try leaveOut(list.size, of: list.id, .maxDepth, service.name) }
             return
         }
-        if isRepeated, case let count = try ledger.removeStop(.maxDepth, from: list.id), count > 0 {
-            try ledger.addToTotal(.maxDepth, count: -count, of: service.name)
-            isRepeated = false
+        if isRepeated {
+            try liftStop(.dailyBudget, of: list.id, service.name)
+            // No name of a list that lay too deep has been counted.
+            isRepeated = try !liftStop(.maxDepth, of: list.id, service.name)
         }
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
         // While clients have other work, lists wait a moment. Many of them then share one event to each shard.
         let waiting = store.queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
         let due = store.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
         ledger.flow.due = min(due, ledger.flow.due ?? due)
+    }
+
+    /// Queues the next owner's list if a limit has stopped it. Returns the next cursor, or `nil` at the end.
+    func findStoppedList(_ job: GraphJob, _ rows: inout Int) throws -> Int64? {
+        guard let owner = try graph.lists.firstOwner(from: OwnerID(rawValue: job.cursor)) else { return nil }
+        if owner.id.service == job.subject,
+            try ledger.stops(of: owner.id).contains(where: { $0.reason == .maxDepth || $0.reason == .dailyBudget })
+        {
+            rows += owner.lists * Limits.rowsPerListHistory
+            try followCurrentList(of: owner, again: true)
+        }
+        return owner.id.next.rawValue
     }
 
     /// Sorts the next names of a job's list by their shards. Returns the next cursor, or `nil` at the end.
@@ -79,7 +92,9 @@ struct Discovery {
             ledger.flow.inFlight = max(0, ledger.flow.inFlight - count)
             guard let service = graph.service(of: list.owner)?.name else { continue }
             if let reason = settlement.stop {
-                if !settlement.origin.isRepeated { try leaveOut(count, of: list, reason, service) }
+                if !settlement.origin.isRepeated || reason == .dailyBudget {
+                    try leaveOut(count, of: list, reason, service)
+                }
             } else {
                 try ledger.addToTotal(nil, count: count, of: service)
             }
@@ -89,6 +104,14 @@ struct Discovery {
     private func leaveOut(_ count: Int, of list: ListID, _ reason: DiscoveryStop, _ service: ServiceName) throws {
         try ledger.addToTotal(reason, count: count, of: service)
         if try graph.lists.owner(list.owner) != nil { try ledger.addStop(reason, count: count, to: list) }
+    }
+
+    /// Returns whether the list had that stop.
+    @discardableResult
+    private func liftStop(_ reason: DiscoveryStop, of list: ListID, _ service: ServiceName) throws -> Bool {
+        let count = try ledger.removeStop(reason, from: list)
+        if count > 0 { try ledger.addToTotal(reason, count: -count, of: service) }
+        return count > 0
     }
 
     /// Follows all current lists again, after events were lost. O(owners).

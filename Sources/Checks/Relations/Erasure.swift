@@ -66,26 +66,14 @@ struct Erasure {
         graph = store.graph
     }
 
-    func apply(_ command: GraphCommand) throws -> Outcome {
-        guard store.context.hasVersion3 else { return .refused(.notConfigured) }
-        switch command {
-        case .block(let name, let isBlocked):
-            var entry = try graph.deleted.entry(graph.key(name))
-            guard entry.isBlocked != isBlocked else { return .done }
-            entry.isBlocked = isBlocked
-            try graph.deleted.save(entry)
-        case .remove(let name):
-            // Discovery may have added the user since the caller looked.
-            return try store.users.find(name) == nil ? try remove(name) : try store.delete(name)
-        case .adopt(let state):
-            try adopt([state])
-            // Most names are then erased before the deletion is answered.
-            try graph.step(in: store)
-        }
-        return .done
-    }
-
     // MARK: In the name's shard
+
+    func setBlocked(_ isBlocked: Bool, for name: ScreenName) throws {
+        var entry = try graph.deleted.entry(graph.key(name))
+        guard entry.isBlocked != isBlocked else { return }
+        entry.isBlocked = isBlocked
+        try graph.deleted.save(entry)
+    }
 
     /// Deletes the lists of a deleted user, and its name from all other lists.
     func userDeleted(_ name: ScreenName, uid: Int64) throws -> Outcome {
@@ -102,7 +90,7 @@ struct Erasure {
         return graph.isInUse || isAnnounced ? try remove(name) : .done
     }
 
-    private func remove(_ name: ScreenName) throws -> Outcome {
+    func remove(_ name: ScreenName) throws -> Outcome {
         try graph.ledger.eraseCandidates(named: name)
         let state = try nextState(of: graph.key(name), isDeleted: true)
         try announce([state])

@@ -104,7 +104,25 @@ final class Graph {
         }
     }
 
-    // MARK: Events and jobs
+    // MARK: Commands, events and jobs
+
+    func apply(_ command: GraphCommand, in store: TaskStore) throws -> Outcome {
+        guard context.hasVersion3 else { return .refused(.notConfigured) }
+        switch command {
+        case .block(let name, let isBlocked): try Erasure(store).setBlocked(isBlocked, for: name)
+        case .remove(let name):
+            // Discovery may have added the user since the caller looked.
+            return try store.users.find(name) == nil ? try Erasure(store).remove(name) : try store.delete(name)
+        case .adopt(let state):
+            try Erasure(store).adopt([state])
+            // Most names are then erased before the deletion is answered.
+            try step(in: store)
+        case .discover(let service):
+            guard isInUse, let number = queues.services.firstIndex(of: service) else { break }
+            try jobs.save(GraphJob(kind: .findStoppedLists, subject: Int64(number)))
+        }
+        return .done
+    }
 
     func take(_ event: GraphEvent, from source: ShardID, in store: TaskStore) throws {
         switch event {
@@ -137,6 +155,7 @@ final class Graph {
                 case .eraseOwner: try visitChunks(of: job, &rows, erasure.erase)
                 case .dropList: try visitChunks(of: job, &rows) { try erasure.drop(job.listNumber, from: $0) }
                 case .followList, .followListAgain: try Discovery(store).collect(job, into: &findings, &rows)
+                case .findStoppedLists: try Discovery(store).findStoppedList(job, &rows)
                 }
             job.cursor = cursor ?? 0
             if cursor == nil { try jobs.finish(job) } else { try jobs.save(job) }

@@ -11,14 +11,16 @@ struct GraphJob {
         case eraseName = 3, eraseOwner = 4, dropList = 5
         /// Sends the names of a list to their shards.
         case followList = 6
-        /// The same, after a shorter path to the list's owner was found.
+        /// The same, for a list that was followed before.
         case followListAgain = 7
+        /// Queues the lists of one service that a limit has stopped. It comes last, so few of them wait at a time.
+        case findStoppedLists = 8
 
-        var isDiscovery: Bool { self == .followList || self == .followListAgain }
+        var isDiscovery: Bool { self == .followList || self == .followListAgain || self == .findStoppedLists }
     }
 
     var kind: Kind
-    /// A ``NameKey`` or an ``OwnerID``.
+    /// A ``NameKey``, an ``OwnerID`` or the number of a service.
     var subject: Int64 = 0
     var listNumber = 0
     /// Where the next step begins.

@@ -1,4 +1,4 @@
-/// The steps of deleting a name from all lists.
+/// An operator's changes to lists. All but the last are steps of deleting a name.
 package enum GraphCommand: Hashable, Sendable {
     /// Sets whether imports refuse the name. For the name's shard.
     case block(ScreenName, Bool)
@@ -6,6 +6,8 @@ package enum GraphCommand: Hashable, Sendable {
     case remove(ScreenName)
     /// Takes the state of a name without waiting for its event.
     case adopt(NameState)
+    /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped. For every shard.
+    case discover(ServiceName)
 }
 
 /// Whether a name is deleted. The name's shard decides it, and every shard keeps a copy.
@@ -46,7 +48,7 @@ package enum GraphEvent: Hashable, Sendable {
     /// The list in which users were found.
     struct Origin: Hashable, Sendable {
         var list: ListID
-        /// The list was followed before, so what it leaves out is already counted.
+        /// The list was followed before, so its marked and deleted names are already counted.
         var isRepeated: Bool
     }
 
@@ -105,6 +107,9 @@ extension GraphCommand: PackedRecord {
         case .adopt(let state):
             writer.byte(3)
             state.pack(into: &writer)
+        case .discover(let service):
+            writer.byte(4)
+            service.pack(into: &writer)
         }
     }
 
@@ -113,6 +118,7 @@ extension GraphCommand: PackedRecord {
         case 1: self = .block(try reader.screenName(), reader.flag())
         case 2: self = .remove(try reader.screenName())
         case 3: self = .adopt(try NameState(from: &reader))
+        case 4: self = .discover(try reader.service())
         case let code: throw .malformed("graph command \(code)")
         }
     }

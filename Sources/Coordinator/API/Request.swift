@@ -56,6 +56,8 @@ package enum Request: Sendable {
     /// With `block`, imports refuse the name from now on.
     case deleteUser(Caller, ScreenName, block: Bool = false)
     case unblock(Caller, ScreenName)
+    /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped.
+    case discover(Caller, ServiceName)
     case relations(Caller, ScreenName, RelationDirection?, RelationFilter, PageRequest)
     case exportRelations(Caller, RelationFilter, PageRequest)
     case mark(Caller, [ScreenName], Marking)

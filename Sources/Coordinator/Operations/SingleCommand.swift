@@ -35,6 +35,31 @@ struct SingleCommand: Operation {
     }
 }
 
+/// Sends one command to every shard and replies when all have applied it.
+struct Broadcast: Operation {
+    let request: RequestID
+    let command: Command
+    var applied = 0
+
+    var delivery: DeliveryOutcome { .unknown }
+
+    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        switch event {
+        case .begin:
+            for shard in node.shards { node.propose(command, to: shard, step: 0) }
+            return .running
+        case .outcome(_, .success(.refused(let refusal))): node.refuse(request, Refusal(refusal))
+        case .outcome(_, .success):
+            applied += 1
+            guard applied == node.shards.count else { return .running }
+            node.reply(request, .done)
+        case .outcome(_, .failure(let loss)): node.refuse(request, Loss(reason: loss.reason, outcome: .unknown))
+        default: return .running
+        }
+        return .finished
+    }
+}
+
 /// Sends one query to one shard and replies with its result.
 struct SingleQuery: Operation {
     let request: RequestID

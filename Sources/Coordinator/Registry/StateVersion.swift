@@ -29,7 +29,8 @@ extension Request {
     var stateVersion: UInt32 {
         func bluesky(if isNeeded: Bool) -> UInt32 { isNeeded ? StateVersion.bluesky : 1 }
         return switch self {
-        case .relations, .exportRelations, .unblock, .deleteUser(_, _, block: true), .revert, .undoRevert, .showRevert,
+        case .relations, .exportRelations, .unblock, .discover, .deleteUser(_, _, block: true), .revert, .undoRevert,
+            .showRevert,
             .reverts, .countWork, .observations, .origin, .addKnown:
             StateVersion.relationsAndTrust
         case .report(_, _, let rows, _, _) where rows.contains { $0.list != nil }: StateVersion.relationsAndTrust

@@ -37,6 +37,7 @@ extension Request {
             .observations(let caller, _, _), .origin(let caller, _, _, _), .addUsers(let caller, _, _, _),
             .addKnown(let caller, _, _), .users(let caller, _, _), .user(let caller, _, _),
             .userEvents(let caller, _, _), .deleteUser(let caller, _, _), .unblock(let caller, _),
+            .discover(let caller, _),
             .relations(let caller, _, _, _, _), .exportRelations(let caller, _, _), .mark(let caller, _, _),
             .markUnmarked(let caller, _), .recheck(let caller, _, _), .recheckOlder(let caller, _, _),
             .counts(let caller, _), .export(let caller, _, _), .services(let caller), .service(let caller, _),
@@ -179,6 +180,9 @@ extension Request {
         case .userEvents(_, let name, let page): return ListingCall(request: id, kind: .events(name), page: page)
         case .deleteUser(_, let name, let block): return UserDeletion(request: id, name: name, blocks: block)
         case .unblock(_, let name): return commit(.graph(.block(name, false)), at: node.shard(of: name))
+        case .discover(_, let service):
+            try require(service)
+            return Broadcast(request: id, command: .graph(.discover(service)))
         case .relations(_, let name, let direction, let filter, let page):
             try require(filter.service)
             return RelationListing(request: id, subject: .user(name, direction), filter: filter, page: page)

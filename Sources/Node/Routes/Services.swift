@@ -31,6 +31,14 @@ extension Endpoints {
             stateRoute("pause", "Pause a service: it grants no leases", .paused),
             stateRoute("resume", "Go on", .active),
             stateRoute("revoke", "Revoke a service; its history is kept", .revoked),
+            Route(
+                .post, "/v1/services/{name}/discover", "Follow the lists that maxDepth or dailyBudget has stopped",
+                access: .token(.operator), replies: [.empty("Discovery is under way; the counts show its progress")],
+                problems: [.forbidden, .notFound, .conflict]
+            ) { call in
+                _ = try await perform(.discover(call.caller, call.serviceName()))
+                return .noContent
+            },
         ]
     }
 

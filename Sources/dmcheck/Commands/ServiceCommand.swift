@@ -4,7 +4,7 @@ import CheckClient
 struct ServiceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "service", abstract: "Manage services, the kinds of check.",
-        subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self])
+        subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self, Discover.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the services.")
@@ -112,6 +112,22 @@ struct ServiceCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws { try await cluster.perform(.revokeService(name), "\(name) is revoked") }
+    }
+
+    struct Discover: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Continue a discovery that maxDepth or dailyBudget has stopped.",
+            discussion: "Run it after you raise a limit, or on the next day. It uses the stored lists.")
+
+        @Argument(help: "The service's name.")
+        var name: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            try await cluster.perform(
+                .discoverUsers(service: name), "discovery continues; see \"dmcheck counts --service \(name)\"")
+        }
     }
 }
 

@@ -62,6 +62,27 @@ struct DiscoveryTests {
         #expect(try crawl.shards.counts().pending == 20)
     }
 
+    @Test("an operator continues from the stored lists, with a greater depth or the next day's budget")
+    func continued() throws {
+        let crawl = try Crawl { ($0.dailyBudget, $0.discoverFor) = (10, [.dmcheck]) }
+        func discover(_ service: ServiceName = .followings) throws -> [Int] {
+            for id in crawl.shards.ids { try crawl.shards.apply(.graph(.discover(service)), to: id) }
+            try crawl.settle()
+            let counts = try crawl.discovery()
+            #expect(counts.underWay + counts[.alreadyMarked] == 0)
+            return [counts.discovered, counts[.maxDepth], counts[.dailyBudget]]
+        }
+        for index in 0..<4 { try crawl.list("a\(index)", Crawl.names(4 * index..<4 * index + 4)) }
+        #expect(try discover() == [0, 16, 0])
+        try crawl.shards.configure(.followings) { $0.settings.maxDepth = 1 }
+        #expect(try discover(.followers) == [0, 16, 0])
+        #expect(try discover() == [10, 0, 6])
+        #expect(try discover() == [10, 0, 6])
+        crawl.shards.advance(seconds: 86400)
+        #expect(try discover() == [16, 0, 0])
+        #expect(try crawl.shards.counts().pending == 16)
+    }
+
     @Test("a shard stops sending names while too many are unanswered")
     func window() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.maxConnections) = (1, 5000) }

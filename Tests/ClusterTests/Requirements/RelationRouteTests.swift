@@ -153,6 +153,10 @@ struct RelationRouteTests {
             try await node.settled { try await node.counts(service: "followings")["discovery"]["underWay"] == 0 }
             let discovery = try await node.counts(service: "followings")["discovery"]
             #expect([discovery["discovered"], discovery["leftOut"]["dailyBudget"]] == [10, 20])
+            try await node.set(["dailyBudget": 25], of: "followings")
+            #expect(try await node.api.operate(.POST, "/v1/services/followings/discover").status == 204)
+            try await node.settled { try await node.counts(service: "followings")["discovery"]["discovered"] == 25 }
+            #expect(try await node.api.operate(.POST, "/v1/services/none/discover").status == 404)
         }
     }
 }

@@ -57,6 +57,7 @@ struct CommandLines {
                 service pause kind-\(mark)
                 service resume kind-\(mark)
                 service revoke kind-\(mark)
+                service discover followings
                 invite create --uses 2 --expires 1d
                 join-token create
                 operator create night-\(mark)
