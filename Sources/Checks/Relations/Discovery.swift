@@ -65,11 +65,13 @@ struct Discovery {
         guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let service = graph.service(of: owner.id)
         else { return nil }
+        let witnesses = try list.hasAccounts && owner.lists > 1 ? ListHistory(owner, in: store)?.witnesses ?? 1 : 1
         var users: [ShardID: [UserReference]] = [:]
         let cursor = try graph.visitChunks(of: job, &rows) { chunk in
             for case let name? in chunk.names {
                 let key = graph.key(name)
-                let account = list.hasAccounts ? try graph.relations.takeAccount(key, in: list.id) : nil
+                let account =
+                    list.hasAccounts ? try graph.relations.takeAccount(key, in: list.id, witnesses: witnesses) : nil
                 let isInList =
                     try chunk.list == job.listNumber
                     || graph.relations.row(key, of: owner.id)?.lists.contains(job.listNumber) == true

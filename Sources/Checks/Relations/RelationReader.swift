@@ -3,6 +3,8 @@ struct ListHistory {
     let service: Service
     /// Each list with the relation that a name would have if it was in this list alone.
     private var periods: [(list: Int, relation: Relation)] = []
+    /// The number of clients that agreed on the latest list.
+    private(set) var witnesses = 1
 
     /// `nil` if the owner has no list or is deleted.
     init?(_ owner: ListOwner, in store: TaskStore) throws {
@@ -18,6 +20,7 @@ struct ListHistory {
                 service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
                 client: lease.client, lease: id)
             periods.append((list, relation))
+            witnesses = verdict.leases.count
         }
     }
 

@@ -139,8 +139,8 @@ struct RelationsTable {
         try sql.first("SELECT * FROM relations WHERE name = ? AND owner = ?", name, owner, read: Self.row)
     }
 
-    /// The first row of a name, beginning at an owner.
-    func row(_ name: NameKey, from owner: OwnerID = OwnerID(rawValue: 0)) throws -> RelationRow? {
+    /// The first row of a name, beginning at an owner. Known answers have negative numbers.
+    func row(_ name: NameKey, from owner: OwnerID = OwnerID(rawValue: .min)) throws -> RelationRow? {
         try sql.first(
             "SELECT * FROM relations WHERE name = ? AND owner >= ? ORDER BY owner", name, owner, read: Self.row)
     }
@@ -197,13 +197,17 @@ struct RelationsTable {
     }
 
     /// Returns the account id that a list gave for a name. Deletes it and those of earlier lists.
-    func takeAccount(_ name: NameKey, in list: ListID) throws -> AccountID? {
-        let text = try sql.first(
-            "SELECT account FROM related_accounts WHERE owner = ? AND name = ? AND list = ?", list.owner, name,
-            list.number
-        ) { $0.text(0) }
+    ///
+    /// Lists agree by their names alone, and a wrong id would make every check of the user fail. So there is no id
+    /// unless `witnesses` lists gave the same.
+    func takeAccount(_ name: NameKey, in list: ListID, witnesses: Int) throws -> AccountID? {
+        let given = try sql.all(
+            "SELECT list, account FROM related_accounts WHERE owner = ? AND name = ? AND list <= ?",
+            list.owner, name, list.number
+        ) { (list: Int($0.int(0)), account: $0.text(1)) }
         try deleteAccounts(name, of: list.owner, lists: 0...list.number)
-        return text.flatMap { AccountID($0) }
+        guard let account = given.first(where: { $0.list == list.number })?.account else { return nil }
+        return given.count { $0.account == account } >= witnesses ? AccountID(account) : nil
     }
 
     func deleteAccounts(_ name: NameKey, of owner: OwnerID, lists: ClosedRange<Int>) throws {

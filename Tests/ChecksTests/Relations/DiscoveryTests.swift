@@ -83,6 +83,22 @@ struct DiscoveryTests {
         #expect(try crawl.shards.counts().pending == 16)
     }
 
+    @Test("one of two agreeing clients cannot give a discovered user an account id of its choice")
+    func accountIDs() throws {
+        let crawl = try Crawl { ($0.maxDepth, $0.redundancy) = (1, 2) }
+        for (volunteer, ids) in [(crawl.ann, ["1", "2", ""]), (crawl.eve, ["1", "666", "667"])] {
+            let related = zip(["b", "c", "d"], ids).map {
+                UserReference(screenName: name($0), accountID: AccountID($1))
+            }
+            let row = ReportedResult(screenName: name("a"), verdict: .listed, list: ListPart(related: related))
+            try crawl.report([row], crawl.lease("a", to: volunteer), by: volunteer)
+        }
+        try crawl.settle()
+        let found = try crawl.shards.lease(crawl.bob, count: 3, service: .followings).flatMap(\.users)
+        #expect(found.count == 3)
+        #expect(found.compactMap(\.accountID?.text) == ["1"])
+    }
+
     @Test("a shard stops sending names while too many are unanswered")
     func window() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.maxConnections) = (1, 5000) }
