@@ -39,7 +39,8 @@ package actor XChecker: Checker {
         if job.page != nil, let line = Self.refusal(ofList: name, in: response) { return await say(line) }
         if let pause = try pause(after: response, scope: "follows.read") { await say(.pause(seconds: pause)) }
         let answer = try Lookup(response)
-        if let line = try job.page == nil ? answer.account(name, direction) : answer.page(of: name) { await say(line) }
+        let line = try job.page.map { try answer.page(of: name, id: $0.accountID) } ?? answer.account(name, direction)
+        if let line { await say(line) }
     }
 
     private static func target(of page: ListJob.Page, _ direction: ListDirection) -> String {
@@ -147,11 +148,14 @@ private struct Lookup: Decodable {
     }
 
     /// X omits `data` on an empty page. A failure must not be taken for one: it would end the list early.
-    func page(of name: String) throws(PlatformFailure) -> CheckerLine {
+    func page(of name: String, id: String) throws(PlatformFailure) -> CheckerLine {
         let accounts = data ?? []
         let next = meta?.next.flatMap { $0.isEmpty ? nil : $0 }
         if accounts.isEmpty {
-            if next == nil, let outcome = outcome(of: name) { return outcome }
+            // The errors of a page can be about its entries. They then say nothing about the list's owner.
+            let subjects = (errors ?? []).map { ($0.resourceID ?? $0.value ?? id).lowercased() }
+            let isAboutOwner = meta == nil || subjects.contains { $0 == id || $0 == name.lowercased() }
+            if next == nil, isAboutOwner, let outcome = outcome(of: name) { return outcome }
             guard data != nil || meta != nil, meta?.count ?? 0 == 0, (errors ?? []).allSatisfy({ $0.verdict != nil })
             else { throw .temporary("X answers without the page of the list of \(name)") }
         }

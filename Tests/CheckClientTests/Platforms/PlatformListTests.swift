@@ -81,6 +81,12 @@ final class PlatformListTests: Sendable {
         #expect(lists.related == ListWorld.names(0..<1001) && lists.outcomes == [.listed])
     }
 
+    @Test("a suspended entry on the last page does not make the owner suspended", arguments: ["7", "1001"])
+    func suspendedEntry(id: String) async throws {
+        let body = #"{"errors":[{"value":"\#(id)","detail":"User has been suspended"}],"meta":{"result_count":0}}"#
+        #expect(try await failSecondPage(200, body).outcomes == [id == "7" ? .listed : .suspended])
+    }
+
     @Test("an account may become protected while its list is read", arguments: [200, 403])
     func becomesProtected(status: Int) async throws {
         let body = #"{"errors":[{"type":"https://api.x.com/2/problems/not-authorized-for-resource"}]}"#

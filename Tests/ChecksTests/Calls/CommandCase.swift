@@ -88,7 +88,8 @@ enum CommandCase: CallCase {
         case .recheckOlder: Sample.moments.map { .recheckOlder(than: $0, marking) }
         case .deleteUser: [.deleteUser(Sample.longName)]
         case .graph:
-            [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState)].map(Command.graph)
+            [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState), .discover(.followings)]
+                .map(Command.graph)
         case .grant:
             Lane.allCases.map {
                 .grant(
