@@ -34,6 +34,9 @@ enum Limits {
     static let faultSeconds = 2.0...8.0
     /// A revert is requested up to this long before each fault: about the time that a small one takes.
     static let revertLeadMilliseconds: UInt64 = 80
+    /// The crawl adds work for this share of the time of faults. It finishes and reads its accounts in the rest, so that it
+    /// does not make the run longer.
+    static let crawlShare = 0.8
     /// From the grant of a lease to the latest submit of a volunteer that waits until it has expired.
     static let latestSubmitSeconds = Double(leaseSeconds + graceSeconds) + lateBy.upperBound
     /// How long after a lease has certainly expired, in seconds.

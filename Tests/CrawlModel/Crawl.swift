@@ -23,7 +23,7 @@ package struct Crawl: Sendable {
     private static let mostReadings = 3
     private static let pauseBetweenReadings = Duration.seconds(4)
     /// Smaller than many answers, so that cursors are tested.
-    private static let pageSize = 7
+    private static let pageSize = 12
 
     package private(set) var record = CrawlRecord()
     private var random: SplitMix64
@@ -125,7 +125,7 @@ package struct Crawl: Sendable {
         }
         guard case .waiting(let count) = answer else { return false }
         phase = .draining(idle: count == 0 && liar == nil ? idle + 1 : 0)
-        if phase == .draining(idle: 4 * CrawlService.allCases.count) { beginReading() }
+        if phase == .draining(idle: 2 * CrawlService.allCases.count) { beginReading() }
         return true
     }
 

@@ -107,6 +107,11 @@ extension Run {
     /// Fault after fault until the time is up; after each it says what clients saw.
     private func torment(_ injector: Injector, _ crawl: CrawlLoad) async throws {
         let deadline = ContinuousClock.now + .seconds(60 * minutes)
+        let crawlEnd = Task {
+            try await Task.sleep(for: .seconds(60 * minutes * Limits.crawlShare))
+            crawl.end()
+        }
+        defer { crawlEnd.cancel() }
         for step in Schedule(seed: seed, kinds: kinds) {
             try await Task.sleep(for: .seconds(step.calm))
             if ContinuousClock.now >= deadline || injector.board.isOver { break }
