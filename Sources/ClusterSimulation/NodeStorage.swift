@@ -103,7 +103,8 @@ extension SimulatedNode {
         self.process?.writesInProgress = process.writes.count
         let isSlow = cluster.random.oneIn(cluster.latencies.slowWriteOneIn)
         let span = cluster.draw(isSlow ? cluster.latencies.slowWrite : cluster.latencies.write)
-        schedule(after: span * diskSlowdown) { $0.finishWrite() }
+        // Without a limit, a slow write on a slow disk takes minutes and outlasts the repair of that disk.
+        schedule(after: min(span * diskSlowdown, max(span, .seconds(5)))) { $0.finishWrite() }
     }
 
     private func finishWrite() {
