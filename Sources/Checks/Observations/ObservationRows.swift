@@ -57,7 +57,9 @@ struct ObservationRows {
         return writer.bytes
     }
 
-    static func unpack(_ bytes: [UInt8], at: Timestamp) -> [Row] {
+    static func unpack(_ bytes: [UInt8], at: Timestamp, where isWanted: (_ position: Int) -> Bool = { _ in true })
+        -> [Row]
+    {
         var reader = PackedReader(bytes)
         var rows: [Row] = []
         rows.reserveCapacity(bytes.count / 2)
@@ -66,16 +68,20 @@ struct ObservationRows {
             let position = next + reader.count()
             next = position + 1
             let byte = reader.byte()
+            // Most rows have no further fields.
+            if byte < Verdict.listed.rawValue, !isWanted(position) { continue }
             let more = byte & 0x80 == 0 ? 0 : reader.byte()
             guard let ignored = more & 0x20 == 0 ? [] : try? [ClientID](from: &reader) else { break }
             let moment = byte & 0x10 == 0 ? nil : Timestamp(milliseconds: at.milliseconds &- reader.signed())
             let note = byte & 0x20 == 0 ? nil : reader.text()
             guard let verdict = Verdict(rawValue: byte & 0x07 | (byte & 0x40) >> 3), !reader.failed else { break }
+            let list = verdict == .listed ? try? ListSummary?(from: &reader) : nil
+            guard isWanted(position) else { continue }
             rows.append(
                 Row(
                     position: position, verdict: verdict, followsChecker: byte & 0x08 != 0, checkedAt: moment,
                     note: note, needsSecond: more & 0x10 != 0, ignored: ignored,
-                    list: verdict == .listed ? try? ListSummary?(from: &reader) : nil))
+                    list: list))
         }
         return rows
     }

@@ -45,7 +45,9 @@ final class ObservationsTable {
     }
 
     /// The reports on the buckets that start within `count` tasks from `bucket`, in order.
-    func records(of bucket: TaskKey, count: Int = 1) throws -> [ObservationRecord] {
+    func records(of bucket: TaskKey, count: Int = 1, where isWanted: (_ position: Int) -> Bool = { _ in true }) throws
+        -> [ObservationRecord]
+    {
         ofBucket.bind(1, bucket.rawValue)
         ofBucket.bind(2, bucket.rawValue + Int64(max(1, count)) - 1)
         var records: [ObservationRecord] = []
@@ -55,7 +57,7 @@ final class ObservationsTable {
                 ObservationRecord(
                     bucket: TaskKey(rawValue: ofBucket.int(4)), ordinal: Int(ofBucket.int(0)), lease: ofBucket.int(1),
                     at: at,
-                    rows: ObservationRows.unpack(ofBucket.blob(3), at: at)))
+                    rows: ObservationRows.unpack(ofBucket.blob(3), at: at, where: isWanted)))
         }
         return records
     }

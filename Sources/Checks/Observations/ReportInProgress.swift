@@ -53,6 +53,16 @@ struct ReportInProgress {
         self.service = service
     }
 
+    /// The accepted rows in the bucket's order. O(positions), also for a shuffled lease.
+    var rowsByPosition: [ObservationRows.Row] {
+        var indices = [Int?](repeating: nil, count: bucket.count)
+        for index in rows.indices { indices[rows[index].position] = index }
+        var ordered: [ObservationRows.Row] = []
+        ordered.reserveCapacity(rows.count)
+        for case let index? in indices { ordered.append(rows[index]) }
+        return ordered
+    }
+
     mutating func reject(_ row: Int, _ reason: RowRejection) {
         receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: reason))
     }

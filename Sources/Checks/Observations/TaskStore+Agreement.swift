@@ -52,11 +52,11 @@ extension TaskStore {
     /// The same for some positions, without the cache.
     func readObservations(of bucket: TaskKey, where isWanted: (Int) -> Bool) throws -> [Int: [Observation]] {
         var said: [Int: [Observation]] = [:]
-        for record in try observations.records(of: bucket) {
+        for record in try observations.records(of: bucket, where: isWanted) {
             guard let lease = try leases.find(number: record.lease) else { continue }
             let marks = try revertMarks.all(of: lease)
             let start = bucket.number - lease.first.number
-            for row in record.rows where isWanted(row.position) {
+            for row in record.rows {
                 var observation = Observation(
                     client: lease.client, lease: lease.id, home: lease.home, at: record.at, row: row)
                 observation.leaseNumber = lease.number

@@ -213,7 +213,7 @@ extension TaskStore {
         if !report.partialRows.isEmpty { lease.reported = true }
         if !report.rows.isEmpty {
             lease.reported = true
-            let rows = report.rows.sorted { $0.position < $1.position }
+            let rows = report.rowsByPosition
             try observations.add(bucket: lease.first, lease: lease.number, at: now, rows: rows)
             totals.resultsAccepted += rows.count
             if context.keepsResultHistory { totals.history.record(rows.count, at: now) }

@@ -13,7 +13,7 @@ final class Comparison {
     /// Known answers that the client met as ordinary users of the list.
     private var shown: [(uid: Int64, task: TaskKey)] = []
 
-    var isSampled: Bool { service.settings.trust == .sampled }
+    let isSampled: Bool
 
     /// `nil` if there is nothing to compare, and the client's results count as usual.
     init?(_ lease: Lease, in store: TaskStore) {
@@ -23,6 +23,7 @@ final class Comparison {
         self.store = store
         self.lease = lease
         self.service = service
+        isSampled = service.settings.trust == .sampled
         isTrusted = store.trust.trusted(for: service.name).contains(lease.client)
         isQuarantined = store.trust.quarantined.contains(lease.client)
         hasKnown = store.known.count(in: service.name) > 0
