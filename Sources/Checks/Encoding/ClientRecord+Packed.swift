@@ -1,12 +1,15 @@
-/// Layout: id, screen name, state, reason, three timestamps, capability, statistics. A flag in the state announces
-/// the reliability, which older programs cannot read.
+/// Layout: id, screen name, state, reason, three timestamps, capability, statistics. Flags in the state carry
+/// what came with state version 3.
 extension ClientRecord: PackedRecord {
     private static let hasReliability: UInt8 = 0x80
+    private static let hasSecretAgreement: UInt8 = 0x40
 
     func pack(into writer: inout PackedWriter) {
         writer.varint(id.rawValue)
         writer.text(screenName)
-        writer.byte(state.code | (reliability == nil ? 0 : Self.hasReliability))
+        writer.byte(
+            state.code | (reliability == nil ? 0 : Self.hasReliability)
+                | (isAgreementSecret ? Self.hasSecretAgreement : 0))
         writer.optionalText(reason)
         writer.time(firstRegisteredAt)
         writer.time(lastRegisteredAt)
@@ -18,11 +21,14 @@ extension ClientRecord: PackedRecord {
 
     init(from reader: inout PackedReader) throws(CommandDecodingError) {
         let (id, screenName, code) = (reader.client(), reader.text(), reader.byte())
-        guard let state = ClientState(code: code & ~Self.hasReliability) else { throw .malformed("state \(code)") }
+        guard let state = ClientState(code: code & ~(Self.hasReliability | Self.hasSecretAgreement)) else {
+            throw .malformed("state \(code)")
+        }
         self.init(
             id: id, screenName: screenName, state: state, reason: reader.optionalText(),
             firstRegisteredAt: reader.time(), lastRegisteredAt: reader.time(), lastAccessAt: reader.time(),
             capability: try Capability(from: &reader), statistics: try ClientStatistics(from: &reader))
+        isAgreementSecret = code & Self.hasSecretAgreement != 0
         if code & Self.hasReliability != 0 { reliability = try Reliability(from: &reader) }
     }
 }

@@ -37,9 +37,10 @@ extension ClientStore {
         }
     }
 
-    private func record(of client: HomeClient) throws -> ClientRecord {
+    func record(of client: HomeClient) throws -> ClientRecord {
         var record = client.record(at: context.now)
         record.reliability = try reputations.reliability(of: client.id)
+        record.isAgreementSecret = context.configuration.services.contains(where: isMeasuring)
         return record
     }
 

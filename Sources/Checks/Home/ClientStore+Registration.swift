@@ -10,7 +10,7 @@ extension ClientStore {
             try clients.save(client)
             if let invite = registration.invite { try reputations.setInvite(invite, of: id) }
             try activity.add("registered", of: id, at: context.now)
-            return .registered(client.record(at: context.now), created: true)
+            return .registered(try record(of: client), created: true)
         }
         if !client.isRegistered { client.resume() }
         client.generation += 1
@@ -22,7 +22,7 @@ extension ClientStore {
         try clients.save(client)
         try activity.count(
             "registered", .init(name: "again", value: .flag(true)), times: 1, of: id, at: context.now)
-        return .registered(client.record(at: context.now), created: false)
+        return .registered(try record(of: client), created: false)
     }
 
     /// Why the registration is refused; `nil` if it is allowed.

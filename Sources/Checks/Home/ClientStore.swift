@@ -12,6 +12,8 @@ final class ClientStore {
     let reverts: RevertOrders
     let sources: SourcesTable
     let reputations: Reputations
+    /// Whether a service uses sampling or known answers.
+    let isMeasuring: (Service) -> Bool
     var lanes: LaneTurn
     private var saved = State()
 
@@ -25,7 +27,10 @@ final class ClientStore {
     static let tables =
         ClientsTable.tables + SlotsTable.tables + KeysTable.tables + ActivityTable.tables + SourcesTable.tables
 
-    init(_ context: ShardContext, channels: Channels, trust: TrustStatuses) throws {
+    init(_ context: ShardContext, channels: Channels, trust: TrustStatuses, isMeasuring: @escaping (Service) -> Bool)
+        throws
+    {
+        self.isMeasuring = isMeasuring
         self.context = context
         self.channels = channels
         clients = try ClientsTable(context.connection)

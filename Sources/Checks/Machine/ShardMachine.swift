@@ -50,7 +50,7 @@ package final class ShardMachine {
         context = try ShardContext(shard: shard, connection: file.connection, keys: keys, faults: faults)
         channels = try Channels(file.connection)
         users = try TaskStore(context, channels: channels)
-        home = try ClientStore(context, channels: channels, trust: users.trust)
+        home = try ClientStore(context, channels: channels, trust: users.trust, isMeasuring: users.measuresClients)
         revertJobs = try RevertJobs(users)
     }
 

@@ -56,6 +56,8 @@ package struct ClientRecord: Hashable, Sendable {
     package var statistics: ClientStatistics
     /// `nil` until the client used an invite or was compared.
     package var reliability: Reliability?
+    /// Whether a service uses sampling or known answers. The agreement would then tell a client when it was checked.
+    package var isAgreementSecret = false
 
     package init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,

@@ -32,7 +32,7 @@ struct RegistrationTests {
                 items.map { $0["name"].string } == [
                     "dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample",
                 ])
-            #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x"])
+            #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x", "x", "x"])
             #expect(try await other.call(.GET, path).status == 403)
             #expect(try await node.api.call(.GET, path).status == 401)
         }

@@ -8,6 +8,8 @@ struct TrustTests {
     @Test("known answers quarantine a liar; only operators see why")
     func N14_knownAnswers() async throws {
         try await TestNode.run(shards: 1) { node in
+            let liar = try await node.registered(1)
+            #expect(try await liar.call(.GET, "/v1/clients/\(liar.id)").json.description.contains("agreementRate"))
             let known: [JSON] = names(10, prefix: "known").map { ["screenName": .string($0), "verdict": "dm"] }
             let bad: [JSON] = [
                 ["screenName": "a b", "verdict": "dm"], ["screenName": "a", "verdict": "listed"],
@@ -20,14 +22,13 @@ struct TrustTests {
             #expect(try await node.api.operate(.POST, "/v1/known", ["service": "none", "users": []]).status == 404)
             try await node.add(names(30))
 
-            let liar = try await node.registered(1)
             #expect(try await liar.call(.POST, "/v1/known", ["users": []]).status == 403)
             let lease = try await liar.take()
             #expect(try await liar.report(lease.id, of: lease.names).json["accepted"].int == 40)
             try await node.settled { try await node.counts()["pending"].int == 30 }
             #expect(try await liar.lease().slug == "quarantined")
-            let own = try await liar.record()
-            #expect(own["reliability"].isNull && own["statistics"]["agreementRate"].isNull)
+            let own = try await liar.call(.GET, "/v1/clients/\(liar.id)").json
+            #expect(!own.description.contains("reliability") && !own.description.contains("agreementRate"))
             let record = try await node.api.operate(.GET, "/v1/clients/\(liar.id)").json
             #expect(record["reliability"]["knownCompared"].int == 10 && record["reliability"]["agreed"].int == 0)
             let metrics = try await node.api.operate(.GET, "/metrics").text

@@ -5,7 +5,7 @@ extension JSONWriter {
         object { $0.members(of: client, isOwn: false) }
     }
 
-    /// A client's own record omits its agreement, which would tell it when it was checked.
+    /// A client's own record omits whatever would tell it when it was checked.
     mutating func members(of client: ClientRecord, isOwn: Bool) {
         field("id", client.id.description)
         field("screenName", client.screenName)
@@ -23,7 +23,7 @@ extension JSONWriter {
         object("statistics") {
             $0.members(of: client.statistics)
             let agreement = Agreement(compared: client.statistics.judged, agreed: client.statistics.agreeing)
-            if !isOwn { $0.field("agreementRate", agreement.share) }
+            if !isOwn || !client.isAgreementSecret { $0.field("agreementRate", agreement.share) }
         }
         if !isOwn, let reliability = client.reliability { members(of: reliability) }
     }

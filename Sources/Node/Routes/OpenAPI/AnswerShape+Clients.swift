@@ -4,7 +4,8 @@ extension AnswerShape {
     static let client = AnswerShape(
         "Client",
         note:
-            "reason: why it is throttled or quarantined; invite, reliability, statistics.agreementRate: for operators",
+            "reason: why it is throttled or quarantined; invite, reliability: for operators; "
+            + "statistics.agreementRate: for operators only, once sampling or known answers are in use",
         [
             .always("id", .text), .always("screenName", .text),
             .always("state", .words(ClientState.allCases.map(\.rawValue))), .sometimes("reason", .text),
