@@ -14,6 +14,8 @@ struct RelationsRun {
 
     mutating func measure() async throws {
         try await storing()
+        // The discovery takes long, so these are shown at once.
+        for figure in figures { run.note("\(figure.name): \(plain(figure.value)) \(figure.unit)") }
         try await discovery()
     }
 
@@ -32,7 +34,7 @@ struct RelationsRun {
         try await NodeUnderLoad.with(run, service: "followings", settings: #"{"maxDepth":0}"#) { node in
             try await node.add(graph.names, markedFor: nil)
             try await node.add(graph.names[..<lists], markedFor: "followings")
-            let empty = try await node.settle()
+            let empty = try await sizes(of: node).shards
             run.note("the node: the same lists")
             let sample = graph.followers(of: 0..<Limits.sampledUsers, amongFirst: lists)
             let before = node.process.figures()
@@ -42,12 +44,12 @@ struct RelationsRun {
             try await wait(for: sample, lists: lists, node)
             let seconds = (ContinuousClock.now - began).seconds
             _ = try await reports
-            let stored = try await node.settle()
+            let stored = try await sizes(of: node).shards
             let processor = node.process.figures().processorSeconds - before.processorSeconds
             run.note("the node: the changed lists")
             try await node.recheck(graph.names[..<lists])
             try await node.work(graph.checker(round: 1), until: lists)
-            let rechecked = try await node.settle()
+            let (rechecked, log) = try await sizes(of: node)
             figures += [
                 Figure("rawRelations", relations / first.seconds, "relations/s", "raw SQLite, a row for each relation"),
                 Figure("relations", relations / seconds, "relations/s", "the node, until readable from both ends"),
@@ -58,13 +60,22 @@ struct RelationsRun {
                     "processorPerRelation", 1e6 * processor / relations, "us", "processor time of the node for each"),
                 Figure(
                     "bytesPerRelation", Double(stored - empty) / relations, "bytes", goal: .atMost(40),
-                    "on disk for each relation, both directions"),
+                    "in the shards' files for each relation, both directions"),
                 Figure(
                     "bytesWithHistory", Double(rechecked - empty) / withHistory, "bytes", goal: .atMost(40),
                     "the same after a recheck that changes a tenth"),
                 Figure("rawBytesWithHistory", rawBytes / withHistory, "bytes", "the same in raw SQLite"),
+                Figure("logDisk", Double(log) / 1e6, "MB", "the compacted log and its write-ahead file"),
             ]
         }
+    }
+
+    /// Bytes on disk at rest. The log's files are counted apart: their size is bounded, and depends on the last burst of
+    /// writes.
+    private func sizes(of node: NodeUnderLoad) async throws -> (shards: Int, log: Int) {
+        try await node.settle()
+        let (shards, log) = node.process.diskBytes()
+        return (shards, log)
     }
 
     /// Waits until all lists are reported and some users show exactly the expected followers.
