@@ -24,10 +24,10 @@ actor LogKeeper {
         guard let checkpointer else { return }
         let bytes = WriteAheadFile.bytes(of: path)
         let wasWritten = try checkpointer.sawWrites()
-        if bytes >= Self.worthwhile {
-            _ = try checkpointer.run()
-        } else if bytes > 0, !wasWritten {
+        if bytes > 0, !wasWritten {
             _ = try checkpointer.truncate()
+        } else if bytes >= Self.worthwhile {
+            _ = try checkpointer.run()
         }
     }
 

@@ -65,13 +65,13 @@ struct RelationsRun {
                     "bytesWithHistory", Double(rechecked - empty) / withHistory, "bytes", goal: .atMost(40),
                     "the same after a recheck that changes a tenth"),
                 Figure("rawBytesWithHistory", rawBytes / withHistory, "bytes", "the same in raw SQLite"),
-                Figure("logDisk", Double(log) / 1e6, "MB", "the compacted log and its write-ahead file"),
+                Figure(
+                    "logDisk", Double(log) / 1e6, "MB", goal: .atMost(8), "the compacted log and its write-ahead file"),
             ]
         }
     }
 
-    /// Bytes on disk at rest. The log's files are counted apart: their size is bounded, and depends on the last burst of
-    /// writes.
+    /// Bytes on disk at rest. The log's files are counted apart: they do not grow with the relations.
     private func sizes(of node: NodeUnderLoad) async throws -> (shards: Int, log: Int) {
         try await node.settle()
         let (shards, log) = node.process.diskBytes()
