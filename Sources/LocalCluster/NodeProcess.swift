@@ -58,7 +58,7 @@ package final class NodeProcess: Sendable {
     /// The process that this object launched last.
     package var child: ChildProcess? { started.withLock { $0 } }
 
-    /// The running process, whoever started it. The file alone is not trusted, because process numbers are reused.
+    /// The node's running process. The file alone is not trusted, because process numbers are reused.
     package var pid: Int32? {
         if let child { return child.isRunning ? child.identifier : nil }
         guard let pid = Files.lines("\(folder)/pid").first.flatMap({ Int32($0) }) else { return nil }

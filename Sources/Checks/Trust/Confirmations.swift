@@ -14,7 +14,7 @@ struct Voters: Hashable {
     var isDisputed: Bool
 }
 
-/// Stores who may confirm whom: the network of each sampled lease, and the voters of each held bucket.
+/// Stores the network of each sampled lease, and the voters of each held bucket.
 final class Confirmations {
     static let tables = """
         CREATE TABLE lease_networks(

@@ -60,7 +60,7 @@ package struct Evidence: Hashable, Sendable {
     package var withKnown = Agreement()
     /// The change in the number of results that wait for a third client.
     package var disputes = 0
-    /// Comparisons with single clients, whoever was right.
+    /// Comparisons with single clients, regardless of the verdict.
     package var partners: [ClientAgreement] = []
     /// The clients that outvoted it.
     package var accusers: [ClientID] = []

@@ -60,9 +60,9 @@ package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConverti
     package static let dmcheck = ServiceName(stored: "dmcheck")
     /// The same check for users of Bluesky.
     package static let dmcheckBluesky = ServiceName(stored: "dmcheck-bluesky")
-    /// Who follows a user of X.
+    /// The followers of a user of X.
     package static let followers = ServiceName(stored: "followers")
-    /// Whom a user of X follows.
+    /// The accounts that a user of X follows.
     package static let followings = ServiceName(stored: "followings")
 
     package static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
