@@ -1,5 +1,90 @@
 import ShardStore
 
+/// The tasks of one service and lane, in order of arrival: `formed..<next` wait for a bucket.
+struct TaskQueue {
+    /// The raw values are stored. Only a main queue has tasks without a bucket.
+    enum Role: Int {
+        /// Marked users.
+        case main = 0
+        /// Users that wait for a confirmation; see ``HeldUsers``.
+        case held = 1
+        /// The buckets of ``BucketMixer``.
+        case mixed = 2
+    }
+
+    let id: Int
+    let service: ServiceName
+    let lane: Lane
+    let role: Role
+    /// The number of the next task.
+    var next = 0
+    /// Bucket formation has processed all tasks below this number.
+    var formed = 0
+    /// Of `formed..<next`, those neither moved nor deleted.
+    var waiting = 0
+    /// When the last task arrived.
+    var lastArrival = Timestamp(milliseconds: 0)
+
+    var marking: Marking { Marking(service: service, lane: lane) }
+}
+
+/// One service's tasks by state and users by verdict. Updated in the same apply as the tasks.
+struct ServiceCounts: Equatable {
+    /// Live users that this service ever marked.
+    var marked = 0
+    var pending = 0
+    var bucketed = 0
+    var leased = 0
+    var done = 0
+    var failed = 0
+    /// Users by their current verdict, at the verdict's raw value.
+    var byVerdict = Verdict.zeroCounts
+
+    subscript(state: TaskState) -> Int {
+        get {
+            switch state {
+            case .unmarked: 0
+            case .pending: pending
+            case .bucketed: bucketed
+            case .leased: leased
+            case .done: done
+            case .failed: failed
+            }
+        }
+        set {
+            switch state {
+            case .unmarked: break
+            case .pending: pending = newValue
+            case .bucketed: bucketed = newValue
+            case .leased: leased = newValue
+            case .done: done = newValue
+            case .failed: failed = newValue
+            }
+        }
+    }
+
+    func packed() -> [UInt8] {
+        var writer = PackedWriter()
+        for value in [marked, pending, bucketed, leased, done, failed] + byVerdict.withoutZeros(after: 8) {
+            writer.count(value)
+        }
+        return writer.bytes
+    }
+
+    init() {}
+
+    init(packed bytes: [UInt8]) {
+        var reader = PackedReader(bytes)
+        marked = reader.count()
+        pending = reader.count()
+        bucketed = reader.count()
+        leased = reader.count()
+        done = reader.count()
+        failed = reader.count()
+        for verdict in byVerdict.indices where !reader.atEnd { byVerdict[verdict] = reader.count() }
+    }
+}
+
 /// All queues of a shard with their counters, in memory; written back before a commit.
 final class TaskQueues {
     /// By id, from 1: queue `id` is at `id - 1`.
@@ -92,5 +177,55 @@ final class TaskQueues {
         }
         changedQueues = []
         changedServices = []
+    }
+}
+
+extension TaskStore {
+    /// Moves a waiting task from the normal to the urgent lane. A leased task must not be leased twice, so it moves
+    /// only if its lease ends without a verdict.
+    func raise(_ key: TaskKey, user: UserRow) throws {
+        guard lane(of: key) == .normal else { return }
+        let status = try status(of: key)
+        guard status.outcome.isWaiting else { return }
+        switch status.state {
+        case .leased:
+            guard case (var bucket, let position)? = status.bucket else { return }
+            bucket[position].raised = true
+            try buckets.save(bucket)
+        case .bucketed:
+            guard case (var bucket, let position)? = status.bucket else { return }
+            bucket[position] = .moved
+            try readyChanged(&bucket)
+            queues.count(service(of: key)) {
+                $0.bucketed -= 1
+                $0.pending += 1
+            }
+            try appendUrgent(user, service(of: key))
+        case .pending:
+            try tasks.mark(key, .moved)
+            queues[key.queue].waiting -= 1
+            try appendUrgent(user, service(of: key))
+        case .unmarked, .done, .failed: break
+        }
+    }
+
+    /// Appends the urgent task that replaces a moved one.
+    func appendUrgent(_ user: UserRow, _ service: ServiceName) throws {
+        let queue = try queues.queue(Marking(service: service, lane: .urgent))
+        let key = try append(uid: user.uid, to: queue, previous: user.last)
+        try users.setLast(user.uid, key)
+    }
+
+    /// Saves a ready bucket that lost a position, and closes it when it has none left.
+    func readyChanged(_ bucket: inout Bucket) throws {
+        if bucket.waiting == 0 {
+            bucket.state = .closed
+            withdraw(bucket)
+            try exclusions.bucketClosed(bucket)
+            try confirmations.bucketClosed(bucket.first)
+        } else {
+            offer(bucket)
+        }
+        try buckets.save(bucket)
     }
 }

@@ -1,3 +1,4 @@
+import Cryptography
 import HashRing
 
 extension ClientStore {
@@ -150,5 +151,44 @@ extension ClientStore {
             }
         }
         return answer
+    }
+}
+
+/// Chooses the lane while both have work: three of four successive grants are urgent, starting with the first (N5).
+struct LaneTurn: Hashable {
+    /// Grants since both lanes began to wait, modulo ``period``.
+    private(set) var turn = 0
+
+    private static let period = 4
+
+    init(turn: Int = 0) { self.turn = turn % Self.period }
+
+    /// The lane of the next slot; `nil` when neither waits.
+    mutating func next(urgentWaits: Bool, normalWaits: Bool) -> Lane? {
+        switch (urgentWaits, normalWaits) {
+        case (true, true):
+            defer { turn = (turn + 1) % Self.period }
+            return turn < Self.period - 1 ? .urgent : .normal
+        case (true, false):
+            turn = 0
+            return .urgent
+        case (false, true):
+            turn = 0
+            return .normal
+        case (false, false): return nil
+        }
+    }
+}
+
+/// Derives lease ids: the first 128 bits of SHA-256 over the entry's random seed, the slot and the ask number. So each
+/// ask has a unique id that outsiders cannot guess.
+enum LeaseNaming {
+    static func lease(_ seed: RandomSeed, slot: SlotID, ask: UInt64, at shard: ShardID) -> LeaseID {
+        var hash = SHA256()
+        withUnsafeBytes(of: seed.rawValue.bigEndian) { hash.update($0) }
+        withUnsafeBytes(of: slot.rawValue.bigEndian) { hash.update($0) }
+        withUnsafeBytes(of: ask.bigEndian) { hash.update($0) }
+        let secret = hash.finalize().prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
+        return LeaseID(shard: shard, secret: secret)
     }
 }

@@ -1,0 +1,155 @@
+import Cryptography
+import HashRing
+import ShardStore
+
+/// Snapshots: a whole shard at one index, for a replica that needs entries which were compacted. A snapshot is a file
+/// or an in-memory image. Both open as a machine with the same digest.
+extension ShardMachine {
+    /// Commits and keeps the file unchanged until ``thaw()``, so that it can be copied while the machine continues.
+    /// O(changes since the last checkpoint).
+    ///
+    /// - Throws: ``StoreError``, for example if the file is already frozen. The machine stays usable unless the commit
+    ///   failed.
+    package func freeze() throws -> FrozenFile {
+        try commit()
+        return try file.freeze()
+    }
+
+    /// Ends a freeze after the snapshot was copied or abandoned.
+    package func thaw() { file.thaw() }
+
+    /// Whether the file is frozen. Checkpoints have no effect while it is.
+    package var isFrozen: Bool { file.isFrozen }
+
+    /// Commits and returns the database image, for nodes without files.
+    ///
+    /// - Throws: ``StoreError``. If the commit failed, the machine accepts no more entries.
+    package func snapshot() throws -> [UInt8] {
+        try commit()
+        return try file.connection.image()
+    }
+
+    /// Opens a snapshot that was taken as bytes, in memory.
+    ///
+    /// - Throws: ``StoreError`` when the bytes are damaged or of another shard or cluster.
+    package convenience init(
+        snapshot: [UInt8], shard: ShardID, keys: ShardKeys, cluster: String? = nil
+    ) throws {
+        try self.init(snapshot: snapshot, shard: shard, keys: keys, cluster: cluster, faults: [])
+    }
+
+    /// The same with deliberate faults.
+    package convenience init(
+        snapshot: [UInt8], shard: ShardID, keys: ShardKeys, cluster: String? = nil, faults: PlantedFaults
+    ) throws {
+        let file = try ShardFile(
+            image: snapshot, shard: shard.rawValue, cluster: cluster, migrations: ShardSchema.migrations)
+        try self.init(file, shard: shard, keys: keys, faults: faults)
+    }
+
+    /// A digest of all tables, with rows in key order (I8). The `position` table is left out because it depends on
+    /// commit timing, not on the log. O(size of the file).
+    func digest() throws -> [UInt8] {
+        try file.openTransaction()
+        try flush()
+        var hash = SHA256()
+        let names = try file.connection.prepare(
+            """
+            SELECT name FROM (SELECT * FROM sqlite_schema UNION ALL SELECT * FROM sqlite_temp_schema)
+            WHERE type = 'table' AND name NOT LIKE 'sqlite_%' ORDER BY name
+            """)
+        var tables: [String] = []
+        while try names.next() { tables.append(names.text(0)) }
+        for table in tables where table != "position" {
+            // An empty new table is left out, so that an older program computes the same digest.
+            guard
+                try ShardSchema.isInEveryVersion(table)
+                    || file.connection.number("SELECT EXISTS(SELECT 1 FROM \(table))") == 1
+            else { continue }
+            hash.update(Array(table.utf8))
+            // Every table is walked along its primary key: that is the order in which SQLite stores it.
+            let keys = try file.connection.prepare(
+                "SELECT name FROM pragma_table_info('\(table)') WHERE pk > 0 ORDER BY pk")
+            var order: [String] = []
+            while try keys.next() { order.append("\"\(keys.text(0))\"") }
+            let rows = try file.connection.prepare("SELECT * FROM \(table) ORDER BY \(order.joined(separator: ", "))")
+            while try rows.next() {
+                var row = PackedWriter(capacity: 256)
+                for column in 0..<rows.columns {
+                    switch rows.storageClass(column) {
+                    case 1:
+                        row.byte(1)
+                        row.signed(rows.int(column))
+                    case 5: row.byte(5)
+                    default:
+                        row.byte(4)
+                        row.blob(rows.blob(column))
+                    }
+                }
+                hash.update(row.bytes)
+            }
+        }
+        return hash.finalize()
+    }
+}
+
+/// Restoring shards from a backup. Each shard is consistent in itself, but the shards were copied seconds apart and can
+/// disagree with each other.
+extension ShardMachine {
+    /// Assigns the file to another cluster. Durable after the next ``checkpoint()``.
+    package func adopt(by cluster: String) throws { try file.adopt(by: cluster) }
+
+    /// Checks the integrity of every page. O(size of the file).
+    package func checkFile() throws(StoreError) { try file.check() }
+
+    /// Makes the channels and slots of a backup's shards consistent, in shard order, and commits. All shards must be
+    /// open and otherwise unused.
+    ///
+    /// - A channel continues after the last event that either side counts as delivered. If the target's copy is older,
+    ///   the events in between are lost. They carry client statistics and the ends of leases.
+    /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
+    ///   count against its client's cap for ever.
+    /// - They also carry deletions and discovered users. ``Graph`` repeats those.
+    /// - Every revert is ordered again, so that it ends the same in all shards.
+    package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
+        for home in machines.keys.sorted() {
+            guard let machine = machines[home] else { continue }
+            try machine.closeSlots(by: machines)
+        }
+        var losesEvents = false
+        for source in machines.keys.sorted() {
+            for target in machines.keys.sorted() {
+                guard let from = machines[source], let to = machines[target] else { continue }
+                try from.file.openTransaction()
+                let (sent, taken) = (from.channels.sent(to: target), to.channels.taken(source))
+                losesEvents = losesEvents || taken < sent.delivered || taken > sent.last
+                try from.channels.skip(to: to.channels.taken(source), toward: target)
+                to.channels.take(source, through: from.channels.sent(to: target).delivered)
+            }
+        }
+        if losesEvents { try Graph.reconcile(machines.sorted { $0.key < $1.key }.map(\.value.users)) }
+        let orders = try machines.keys.sorted().flatMap { try machines[$0]?.revertJobs.orders() ?? [] }
+        for shard in machines.keys.sorted() {
+            guard let machine = machines[shard] else { continue }
+            try machine.file.openTransaction()
+            try machine.home.reverts.reconcile(with: orders)
+            try machine.commit()
+        }
+    }
+
+    private func closeSlots(by machines: [ShardID: ShardMachine]) throws {
+        try file.openTransaction()
+        context.begin(stamp: context.now, seed: RandomSeed(rawValue: 0))
+        for slot in home.slots.living {
+            guard let keeper = machines[slot.lease.shard] else { continue }
+            let lease = try keeper.users.leases.find(slot.lease)
+            // An ask that was never counted is settled by the shard's next leader.
+            guard lease?.state != .live, lease != nil || slot.isCounted else { continue }
+            let ending: OutboxEvent.Ending = lease?.state == .done ? .done : .released
+            try home.take(
+                .leaseEnded(
+                    client: slot.client, slot: slot.id, lease: slot.lease, ending: ending,
+                    users: lease?.users ?? slot.allowance, at: context.now))
+        }
+    }
+}
