@@ -1,6 +1,15 @@
 import Cryptography
 import Foundation
+import NIOCore
 import NIOSSL
+
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Darwin
+#endif
 
 /// A node's certificate and private key. The certificate is renewed. The key never changes, because peers identify the
 /// node by it.
@@ -74,5 +83,17 @@ extension Certificate {
     /// The certificate in NIOSSL's type.
     package func forTLS() throws -> NIOSSLCertificate {
         try NIOSSLCertificate(bytes: der, format: .der)
+    }
+}
+
+/// Converts IP addresses to the binary form used in certificates.
+enum IPAddress {
+    /// 4 bytes for IPv4, 16 for IPv6, `nil` for a name.
+    static func bytes(of host: String) -> [UInt8]? {
+        switch try? SocketAddress(ipAddress: host, port: 0) {
+        case .v4(let address): withUnsafeBytes(of: address.address.sin_addr.s_addr) { Array($0) }
+        case .v6(let address): withUnsafeBytes(of: address.address.sin6_addr) { Array($0) }
+        default: nil
+        }
     }
 }

@@ -161,3 +161,140 @@ extension DataFolder {
     /// The history of recoveries in this folder, one JSON line each.
     var recoveries: String { path + "/recoveries.log" }
 }
+
+/// A replica read from a data folder, with its whole log and its latest configuration.
+struct SurvivingReplica {
+    let key: GroupKey
+    let stored: StoredGroup
+    let entries: [Entry]
+    /// The last configuration in the log, applied or not.
+    let configuration: Configuration
+
+    init(_ stored: StoredGroup, _ records: [LogRecord]) throws(RecoveryError) {
+        let damaged = RecoveryError.damaged(file: "node.db")
+        guard var configuration = LogCodec.configuration(stored.configuration) else { throw damaged }
+        entries = records.compactMap(LogCodec.entry)
+        guard entries.count == records.count else { throw damaged }
+        for case .configuration(let change) in entries.map(\.payload) { configuration = change }
+        key = ShardID(rawValue: stored.group.rawValue).map(GroupKey.shard) ?? .registry
+        self.stored = stored
+        self.configuration = configuration
+    }
+
+    var id: ReplicaID { ReplicaID(stored.replica) }
+    var last: UInt64 { entries.last?.index.rawValue ?? stored.baseIndex }
+    var lastTerm: UInt64 { max(stored.hardState.term, entries.last?.term.rawValue ?? stored.baseTerm) }
+    /// Whether the replica is new and has received no entries or configuration.
+    var isEmpty: Bool { last == 0 || configuration.replicas.isEmpty }
+
+    var name: String {
+        switch key {
+        case .registry: "registry"
+        case .shard(let shard): "shard \(shard)"
+        }
+    }
+
+    /// The entries after `index`, in order. `command` is `nil` for entries that do not change the state machine.
+    func commands(after index: UInt64) -> [(index: UInt64, term: UInt64, command: [UInt8]?)] {
+        entries.filter { $0.index.rawValue > index }.map { entry in
+            guard case .command(let bytes) = entry.payload else {
+                return (entry.index.rawValue, entry.term.rawValue, nil)
+            }
+            return (entry.index.rawValue, entry.term.rawValue, bytes)
+        }
+    }
+
+    /// Decides whether this replica should become the only voter.
+    ///
+    /// - Parameter survivors: the group's replicas on surviving nodes, including this one.
+    func candidacy(among survivors: Set<ReplicaID>) -> Candidacy {
+        if isEmpty || configuration.hasQuorum(survivors.contains) { return .leftAlone }
+        let voters = configuration.replicas.filter { configuration.isVoter($0) && survivors.contains($0) }
+        // If no voter survived, fall back to the learners.
+        let candidates = voters.isEmpty ? configuration.learners.filter(survivors.contains) : voters
+        guard candidates.contains(id) else { return .leftAlone }
+        let others = candidates.filter { $0 != id }
+        return others.isEmpty ? .alone : .among(others)
+    }
+
+    enum Candidacy: Hashable {
+        /// The group has a majority, or this replica is not a candidate.
+        case leftAlone
+        /// This replica is the only candidate.
+        case alone
+        /// These replicas are candidates too.
+        case among([ReplicaID])
+    }
+}
+
+/// The outcome of a recovery for each group in a data folder.
+package struct RecoveryReport: Codable, Hashable, Sendable {
+    /// The outcome for one group.
+    package struct Group: Codable, Hashable, Sendable {
+        /// The action taken for a group.
+        package enum Outcome: String, Codable, Hashable, Sendable {
+            /// This node's replica is the only voter now.
+            case recovered
+            /// Unchanged: the group still has a majority, or another replica must recover it.
+            case leftAlone
+        }
+
+        /// `registry` or `shard N`.
+        package var name: String
+        /// The action taken.
+        package var outcome: Outcome
+        /// The last index in this replica's log. Later entries are lost, even if other replicas committed them.
+        package var lastEntry: UInt64
+        /// The last index known to be committed. Later entries are kept, although they may never have been
+        /// acknowledged.
+        package var committedEntry: UInt64
+    }
+
+    /// The time of the recovery, in RFC 3339 format.
+    package var at: String
+    /// The cluster's id.
+    package var cluster: String
+    /// The name of the recovered node.
+    package var node: String
+    /// Names of the members that were treated as lost.
+    package var gone: [String]
+    /// The groups, starting with the registry.
+    package var groups: [Group]
+
+    /// How many groups were changed.
+    package var recovered: Int { groups.count { $0.outcome == .recovered } }
+}
+
+/// Why a folder's shards are not recovered. Nothing was changed. The description says what to do about it.
+package enum RecoveryError: Error, Hashable, Sendable {
+    /// There is no node in that folder.
+    case noNode(folder: String)
+    /// The node has no copy of the registry yet.
+    case noRegistry(folder: String)
+    /// The name does not belong to another member.
+    case unknownNode(name: String)
+    /// The group has other surviving replicas. Recovering it on two nodes would split it.
+    case severalSurvivors(group: String, nodes: [String])
+    /// These shards have no surviving replica with data.
+    case nothingLeft(shards: [String])
+    /// The log cannot be decoded.
+    case damaged(file: String)
+}
+
+extension RecoveryError: CustomStringConvertible {
+    /// What is wrong, and what to do.
+    package var description: String {
+        switch self {
+        case .noNode(let folder): "\(folder) is not a node's data folder: name one with --data"
+        case .noRegistry(let folder):
+            "the node in \(folder) had not finished joining: recover on another one, or restore a backup"
+        case .unknownNode(let name): "no other member is called \(name): dmcheck node list shows the members"
+        case .severalSurvivors(let group, let nodes):
+            "\(group) is also on \(nodes.joined(separator: ", ")) and has no majority: recover on the one that is furthest "
+                + "ahead, name all others with --gone, and start those again with empty folders"
+        case .nothingLeft(let shards):
+            "no replica is left of shard \(shards.joined(separator: ", ")): recover on a node that has one, or restore a backup"
+        case .damaged(let file): "\(file) contains unreadable data: use the version that wrote it, or restore a backup"
+        }
+    }
+}

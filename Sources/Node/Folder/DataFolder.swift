@@ -3,6 +3,14 @@ import Foundation
 import HashRing
 import ShardStore
 
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Darwin
+#endif
+
 /// The layout of a data folder. Everything in it is private to the node.
 struct DataFolder: Sendable {
     let path: String
@@ -117,4 +125,65 @@ extension StartError {
     static func othersFolder(_ path: String) -> StartError {
         StartError("\(path) belongs to another user", remedy: "run this as the user that runs the node")
     }
+}
+
+/// An advisory lock on `dmcheck.pid` that allows one process per data folder. The kernel releases it when the process
+/// ends.
+final class FolderLock: Sendable {
+    private let descriptor: Int32
+
+    /// Takes the lock and writes the process id to the file. Throws if another process holds the lock.
+    init(path: String) throws(StartError) {
+        let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw StartError.writing(path, errno) }
+        guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
+            var bytes = [UInt8](repeating: 0, count: 32)
+            let count = bytes.withUnsafeMutableBytes { read(descriptor, $0.baseAddress, $0.count) }
+            let holder = String(
+                decoding: bytes.prefix(max(0, count)).prefix { $0 >= 0x30 && $0 <= 0x39 }, as: UTF8.self)
+            close(descriptor)
+            throw StartError(
+                "the data folder is in use by another dmcheck\(holder.isEmpty ? "" : " (process \(holder))")",
+                remedy: "stop that one first, or start with another --data"
+            )
+        }
+        let text = Array("\(getpid())\n".utf8)
+        let written = text.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+        guard written == text.count, ftruncate(descriptor, off_t(text.count)) == 0 else {
+            let code = errno
+            close(descriptor)
+            throw StartError.writing(path, code)
+        }
+        self.descriptor = descriptor
+    }
+
+    deinit { close(descriptor) }
+
+    /// Whether a process has the lock now.
+    static func isHeld(_ path: String) throws(StartError) -> Bool {
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            if errno == ENOENT { return false }
+            throw StartError.reading(path, errno)
+        }
+        defer { close(descriptor) }
+        return flock(descriptor, LOCK_SH | LOCK_NB) != 0
+    }
+}
+
+/// Why a node does not start: what is wrong, and what to do about it, in one line.
+package struct StartError: Error, CustomStringConvertible, Sendable {
+    /// What is wrong.
+    package let problem: String
+    /// What to do about it.
+    package let remedy: String
+
+    /// Creates an error from a problem and its remedy.
+    package init(_ problem: String, remedy: String) {
+        self.problem = problem
+        self.remedy = remedy
+    }
+
+    /// The message to print.
+    package var description: String { "\(problem): \(remedy)" }
 }

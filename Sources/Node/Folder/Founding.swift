@@ -1,9 +1,17 @@
 import Checks
 import Consensus
 import Coordinator
+import Cryptography
+import Foundation
 import HashRing
 import Logging
 import ShardStore
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
 
 /// A node's stored state, read from its folder at start or created for an empty folder.
 struct StoredNodeState: Sendable {
@@ -172,5 +180,164 @@ enum Founding {
             if more.isEmpty { return records }
             records += more
         }
+    }
+}
+
+/// Builds the coordinator's initial state from the logs and each shard's applied index.
+enum Restoring {
+    static func node(
+        _ found: StoredNodeState, _ configuration: NodeConfiguration, key: [UInt8], secrets: ClusterSecrets,
+        summaries: [ShardID: ShardSummary], in folder: DataFolder
+    ) throws -> RestoredNode {
+        let groups = try zip(found.groups, found.records).map { stored, records in
+            try group(stored, records, found, summaries, folder)
+        }
+        var identity = NodeIdentity(
+            node: found.node, cluster: found.identity.cluster, name: configuration.name,
+            http: configuration.advertisedHTTP.description, peer: configuration.advertisedPeer.description,
+            zone: configuration.zone,
+            weight: configuration.weight, shardCount: found.identity.shards, replicationFactor: found.replicas,
+            placement: found.keys.placement(shards: found.identity.shards),
+            inviteDigest: { Digests.sha256(Array($0.utf8)) },
+            foundingOperators: found.operators)
+        identity.key = key
+        identity.digest = Digests.sha256
+        identity.nextAuthority = ClusterSecrets.Authority.next
+        identity.secrets = secrets
+        identity.starts = found.identity.starts ?? 0
+        return RestoredNode(
+            identity: identity, groups: groups,
+            registry: found.registry.map { RegistryImage(applied: LogIndex($0.applied), bytes: $0.bytes) },
+            summaries: summaries)
+    }
+
+    private static func group(
+        _ stored: StoredGroup, _ records: [LogRecord], _ found: StoredNodeState, _ summaries: [ShardID: ShardSummary],
+        _ folder: DataFolder
+    ) throws -> RestoredNode.Group {
+        let shard = ShardID(rawValue: stored.group.rawValue)
+        let applied = shard.map { summaries[$0]?.applied ?? 0 } ?? found.registry?.applied ?? 0
+        let last = records.last?.index ?? stored.baseIndex
+        guard applied >= stored.baseIndex, applied <= last else {
+            let file = shard.map { folder.shard($0, generation: stored.generation) } ?? folder.log
+            let remedy = "move the data folder away and let this node join again under a new name, or restore a backup"
+            guard applied > 0 else {
+                throw StartError(
+                    "\(file) is missing or empty, and its log goes back to \(stored.baseIndex) only", remedy: remedy)
+            }
+            throw StartError(
+                "\(file) does not match its log (applied \(applied), the log reaches from \(stored.baseIndex) to \(last))",
+                remedy: remedy)
+        }
+        let damaged = StartError(
+            "\(folder.log) holds records that cannot be read", remedy: "restore the folder from a backup")
+        guard let configuration = LogCodec.configuration(stored.configuration) else { throw damaged }
+        let entries = records.compactMap(LogCodec.entry)
+        guard entries.count == records.count else { throw damaged }
+        let hardState = HardState(
+            term: Term(stored.hardState.term),
+            vote: stored.hardState.vote == 0 ? nil : ReplicaID(stored.hardState.vote),
+            commit: LogIndex(stored.hardState.commit))
+        return RestoredNode.Group(
+            key: shard.map(GroupKey.shard) ?? .registry, replica: ReplicaID(stored.replica),
+            restored: Restored(
+                hardState: hardState, base: LogMark(index: LogIndex(stored.baseIndex), term: Term(stored.baseTerm)),
+                configuration: configuration, entries: entries, applied: LogIndex(applied)),
+            generation: stored.generation)
+    }
+}
+
+/// Initializes an empty folder for a new member. The identity is generated here. Everything else comes from the
+/// cluster, which is authenticated by the fingerprint in the join token.
+package enum JoiningFolder {
+    static func found(
+        _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
+    ) async throws {
+        guard let text = configuration.joinToken,
+            let token = JoinToken(text.trimmingCharacters(in: .whitespacesAndNewlines))
+        else {
+            throw StartError(
+                "--join needs a join token, but it is missing or invalid",
+                remedy: "make one with dmcheck join-token create and give it with --join-token-file")
+        }
+        var random = SystemRandomNumberGenerator()
+        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
+        let key = try NodeCertificate.newKey()
+        let answer = try await ask(
+            JoinRequest(configuration, node: node, token: token), token, configuration,
+            certificate: NodeCertificate.proof(of: key, now: Date()), logger: logger)
+        guard let welcome = try answer.welcome() else {
+            throw StartError(
+                "the cluster refused this node: \(answer.refusal ?? "no reason given")",
+                remedy: "make a new token with dmcheck join-token create, or choose another --name")
+        }
+        let registry = welcome.registry
+        guard let replica = registry.replica(of: .registry, on: node) else {
+            throw StartError("the cluster's answer lacks this node", remedy: "try again with a new token")
+        }
+        try CertificateFolder(path: folder.certificates).store(
+            CertificateFolder.Contents(
+                authority: Certificate(der: registry.secrets.authorityCertificate),
+                node: NodeCertificate(certificate: welcome.certificate, key: key)))
+        try log.found(
+            values: Founding.facts(
+                node: node, cluster: registry.cluster, shards: registry.shardCount,
+                replicas: registry.replicationFactor, placement: registry.secrets.placement,
+                tombstone: registry.secrets.tombstone),
+            groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
+        // The node uses this image until its own registry replica has caught up.
+        try log.write([
+            LogWrite(
+                group: LogCodec.group(.registry),
+                registryState: LogWrite.RegistryState(applied: 0, bytes: welcome.image))
+        ])
+    }
+
+    /// Delays between join attempts, half a minute in total. A join fails temporarily during an election, or when many
+    /// nodes join at once.
+    package static let pauses: [Duration] = [.milliseconds(500)] + [1, 2, 4, 8, 8, 8].map { .seconds($0) }
+
+    /// Sends the request to the `--join` addresses. Retries after each pause until there is a final answer.
+    ///
+    /// - Parameter certificate: a certificate for the node's key.
+    package static func ask(
+        _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, certificate: NodeCertificate,
+        pauses: [Duration] = pauses, logger: Logger
+    ) async throws -> JoinAnswer {
+        do {
+            for (attempt, pause) in pauses.enumerated() {
+                let reason: String
+                do {
+                    let answer = try await askOnce(request, token, configuration, certificate)
+                    guard answer.isTemporary == true else { return answer }
+                    reason = answer.refusal ?? "none"
+                } catch JoinError.noAnswer {
+                    reason = "\(JoinError.noAnswer)"
+                }
+                if attempt == 0 {
+                    logger.notice(
+                        "cannot join the cluster yet; retrying",
+                        metadata: ["reason": "\(reason)"])
+                }
+                try await Task.sleep(for: pause)
+            }
+            return try await askOnce(request, token, configuration, certificate)
+        } catch let error as JoinError {
+            throw StartError(
+                "cannot join through \(configuration.join.map(\.description).joined(separator: ", ")): \(error)",
+                remedy: "give --join the peer address (--peer) of a member that runs, and a token of that cluster")
+        }
+    }
+
+    private static func askOnce(
+        _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, _ certificate: NodeCertificate
+    ) async throws -> JoinAnswer {
+        let bytes = try await Joining.ask(
+            addresses: configuration.join, authorityFingerprint: token.authorityFingerprint,
+            certificate: certificate, request: try request.encoded())
+        guard let answer = JoinAnswer(encoded: bytes) else {
+            throw StartError("the cluster's answer cannot be read", remedy: "start the same version as its members")
+        }
+        return answer
     }
 }

@@ -1,3 +1,5 @@
+import Cryptography
+import Foundation
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -140,5 +142,49 @@ private struct Link {
                     return try NIOAsyncChannel(wrappingChannelSynchronously: channel)
                 }
             }
+    }
+}
+
+/// Why a join request got no answer.
+package enum JoinError: Error, Equatable, CustomStringConvertible {
+    /// No address was given.
+    case noAddress
+    /// No address was reachable. Carries the last error.
+    case unreachable(String)
+    /// The node's authority does not match the token's fingerprint.
+    case otherAuthority
+    /// The node closed the connection without an answer: it is busy or shutting down. Worth another attempt.
+    case noAnswer
+
+    package var description: String {
+        switch self {
+        case .noAddress: "no address to join at"
+        case .unreachable(let reason): "no node of the cluster can be reached (\(reason))"
+        case .otherAuthority:
+            "the node that answered does not belong to the token's cluster, or a node was removed since the token was made"
+        case .noAnswer: "the node gave no answer: it is busy, or this is not its peer port"
+        }
+    }
+}
+
+/// The certificate chain that the server of a join connection presents, leaf first.
+struct PresentedChain: Sendable {
+    private let certificates: [Certificate]
+
+    /// Skips certificates that cannot be parsed.
+    init(_ chain: [NIOSSLCertificate]) {
+        certificates = chain.compactMap { shown in
+            guard let bytes = try? shown.toDERBytes() else { return nil }
+            return try? Certificate(der: bytes)
+        }
+    }
+
+    /// Whether the chain contains the authority with this fingerprint, and that authority issued a currently valid
+    /// leaf. The fingerprint serves as the trust anchor.
+    func leads(to fingerprint: [UInt8]) -> Bool {
+        guard let leaf = certificates.first,
+            let authority = certificates.dropFirst().first(where: { $0.fingerprint == fingerprint })
+        else { return false }
+        return leaf.isIssued(by: authority, at: Date())
     }
 }

@@ -63,3 +63,61 @@ extension String {
     /// A label's name may hold no colon, unlike a metric's.
     fileprivate var replacingColons: String { String(map { $0 == ":" ? "_" : $0 }) }
 }
+
+/// The `# HELP` text of each metric.
+enum MetricHelp {
+    /// Returns `nil` for an unknown metric.
+    static func text(of metric: String) -> String? { texts[metric] }
+
+    private static let texts = [
+        "dmcheck_alarms_total": "Alarms raised; the log says which.",
+        "dmcheck_certificate_expiry_timestamp_seconds":
+            "Expiry time of the certificate for clients or peers.",
+        "dmcheck_client_reliability": "The agreement of each of the least reliable clients.",
+        "dmcheck_client_results_compared": "The comparisons behind dmcheck_client_reliability.",
+        "dmcheck_clients": "Clients of the cluster by state.",
+        "dmcheck_clock_offset_seconds": "How far this node's clock is ahead of its peers' median.",
+        "dmcheck_coordinator_inputs_total": "Inputs of the coordinator: requests, messages and completed writes.",
+        "dmcheck_data_free_bytes": "Free space on the disk of the data folder.",
+        "dmcheck_data_size_bytes": "The size of the disk of the data folder.",
+        "dmcheck_http_answers_total": "Answers by route and class of status.",
+        "dmcheck_http_request_seconds": "Time from a request's head to its answer, by route.",
+        "dmcheck_known_users": "Users with a known answer.",
+        "dmcheck_leases_live": "Leases of the cluster that have not ended.",
+        "dmcheck_log_bytes_total": "Bytes of entries written to the log.",
+        "dmcheck_log_entries_total": "Entries written to the log.",
+        "dmcheck_log_transactions_total": "Transactions of the log, each with one fsync.",
+        "dmcheck_members": "Members of the cluster by their health, as this node sees it.",
+        "dmcheck_metrics_series_dropped_total": "Series beyond the limit, which are not counted.",
+        "dmcheck_oldest_waiting_seconds": "Age of the oldest waiting task.",
+        "dmcheck_peer_bytes_total": "Bytes over links, of messages and of files.",
+        "dmcheck_peer_datagrams_dropped_total": "Datagrams that were not sent.",
+        "dmcheck_peer_datagrams_refused_total": "Datagrams that were empty, too long, or over the queue limit.",
+        "dmcheck_peer_datagrams_total": "Datagrams of gossip.",
+        "dmcheck_peer_dials_failed_total": "Links that could not be opened.",
+        "dmcheck_peer_files_failed_total": "Snapshots that did not arrive.",
+        "dmcheck_peer_files_total": "Snapshots sent and received.",
+        "dmcheck_peer_frames_dropped_total": "Frames that were not sent.",
+        "dmcheck_peer_frames_refused_total": "Frames that broke the protocol; their link was cut.",
+        "dmcheck_peer_frames_total": "Frames over links.",
+        "dmcheck_peer_handshakes_refused_total": "Connections of peers that were refused, by reason.",
+        "dmcheck_peer_join_requests_total": "Join requests that this node received.",
+        "dmcheck_peer_links": "Links to other nodes that are open.",
+        "dmcheck_peer_refused_total": "Peer messages that could not be decoded.",
+        "dmcheck_results_agreed": "Compared results that agreed.",
+        "dmcheck_results_compared": "Results that were compared with other clients or known answers.",
+        "dmcheck_shards_led": "Shards that this node leads.",
+        "dmcheck_shards_moving": "Shards that are being moved, by stage.",
+        "dmcheck_shards_without_leader": "Shards without a leader, as this node sees it.",
+        "dmcheck_store_bytes_written_total": "Bytes that this process has written to disk.",
+        "dmcheck_store_fsyncs_total": "Times that this process has synced a file.",
+        "dmcheck_store_rows_total": "Rows that this process has written, changed and deleted.",
+        "dmcheck_store_statements_total": "Statements that this process has run.",
+        "dmcheck_tasks": "Tasks of the cluster by state, and users that are not marked.",
+        "dmcheck_trusted_clients": "Clients of which only a share of the results is checked.",
+        "dmcheck_underreplicated_shards": "Shards with an unreachable or missing voter.",
+        "dmcheck_users": "Users of the cluster.",
+        "dmcheck_users_awaiting_second": "Users that wait for a second client.",
+        "dmcheck_users_awaiting_third": "Users on which clients disagree.",
+    ]
+}

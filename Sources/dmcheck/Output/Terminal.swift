@@ -1,3 +1,4 @@
+import CheckClient
 import Foundation
 import Logging
 import Node
@@ -90,5 +91,75 @@ struct LogStream: TextOutputStream, Sendable {
     func write(_ event: String) {
         let line = event.hasSuffix("\n") ? event.dropLast() : event[...]
         Terminal.printError(line.shown())
+    }
+}
+
+/// A table for people: a header, then rows, each column as wide as its widest cell so far.
+package struct TextTable: Sendable {
+    private let header: [String]
+    private var widths: [Int]
+    private var headerIsWritten = false
+
+    package init(_ header: String...) {
+        self.header = header
+        widths = header.map(\.count)
+    }
+
+    /// Formats rows, preceded by the header on the first call. A long table is formatted in parts to bound memory.
+    package mutating func lines(_ rows: [[String]]) -> [String] {
+        // A line break in a cell would look like another row.
+        let rows = rows.map { $0.map { $0.shown() } }
+        for row in rows {
+            for (column, cell) in row.enumerated() where column < widths.count {
+                widths[column] = max(widths[column], cell.count)
+            }
+        }
+        var lines = headerIsWritten ? [] : [line(header)]
+        headerIsWritten = true
+        lines += rows.map(line)
+        return lines
+    }
+
+    private func line(_ cells: [String]) -> String {
+        let padded = cells.enumerated().map { column, cell in
+            cell + String(repeating: " ", count: max(0, (column < widths.count ? widths[column] : 0) - cell.count))
+        }
+        var line = padded.joined(separator: "  ")
+        while line.last == " " { line.removeLast() }
+        return line
+    }
+
+    /// A list of names and values, the values in one column.
+    package static func facts(_ facts: [(name: String, value: String)]) -> String {
+        let facts = facts.map { (name: $0.name.shown(), value: $0.value.shown()) }
+        let width = facts.map(\.name.count).max() ?? 0
+        return facts.map { name, value in
+            value.isEmpty ? name : name + String(repeating: " ", count: width - name.count + 2) + value
+        }.joined(separator: "\n")
+    }
+}
+
+/// Formats values for display.
+package enum Wording {
+    package static func time(_ moment: Date) -> String { JSONCoding.text(moment) }
+
+    /// A duration in its two largest units.
+    package static func duration(seconds: Double) -> String {
+        let whole = Int(seconds.rounded())
+        let parts = [(whole / 86400, "d"), (whole / 3600 % 24, "h"), (whole / 60 % 60, "min"), (whole % 60, "s")]
+        guard let first = parts.firstIndex(where: { $0.0 > 0 }) else { return "0 s" }
+        return parts[first...].prefix(2).filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }.joined(separator: " ")
+    }
+
+    /// A number with at most two decimals; none for a whole number.
+    package static func number(_ value: Double) -> String {
+        let rounded = (value * 100).rounded() / 100
+        return rounded == rounded.rounded() && abs(rounded) < 1e15 ? String(Int(rounded)) : String(rounded)
+    }
+
+    /// Names and counts, the largest first.
+    package static func tally(_ counts: [String: Int]) -> String {
+        counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($0.key) \($0.value)" }
+            .joined(separator: ", ")
     }
 }

@@ -3,6 +3,14 @@ import Foundation
 import Logging
 import Node
 
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Darwin
+#endif
+
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Run a node.",
@@ -137,5 +145,15 @@ struct StartCommand: AsyncParsableCommand {
         } catch {
             throw CommandFailure("\(error)")
         }
+    }
+}
+
+/// Resets the signal mask. Signals blocked by the parent stay blocked across `exec`, which could disable SIGTERM.
+enum SignalMask {
+    /// Unblocks all signals for this thread and the threads that it starts.
+    static func clear() {
+        var none = sigset_t()
+        sigemptyset(&none)
+        pthread_sigmask(SIG_SETMASK, &none, nil)
     }
 }

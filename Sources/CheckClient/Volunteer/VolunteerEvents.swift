@@ -1,0 +1,180 @@
+import Foundation
+
+/// Identifies one call of a volunteer.
+package struct CallID: Hashable, Sendable {
+    package let rawValue: Int
+}
+
+/// An input to a volunteer's state machine.
+package enum VolunteerInput: Sendable {
+    case start
+    /// A call ended; `nodeTime` is the node's clock when it answered.
+    case answer(CallID, VolunteerAnswer, nodeTime: Date? = nil)
+    /// The checker gave a result for a user of a lease.
+    case found(lease: String, CheckResult)
+    /// A platform's checker made progress on a list.
+    case step(lease: String, ListStep)
+    /// The checker's run for a lease ended. `failure` is `nil` unless it failed.
+    case runEnded(lease: String, failure: String?)
+    /// The checker wrote something other than a result.
+    case remark(lease: String, String)
+    /// The checker cannot judge a user.
+    case skipped(lease: String, screenName: String)
+    /// The platform allows no further request for this long.
+    case rateLimited(seconds: Double)
+    /// The run of a platform's checker ended early.
+    case platformFailed(lease: String, PlatformFailure)
+    /// The time asked for has come.
+    case wake
+    /// Stop cleanly: report existing results and give back the rest. A second stop ends the volunteer at once.
+    case stop
+}
+
+/// How a call ended.
+package enum VolunteerAnswer: Sendable {
+    case registered
+    case services([OfferedService])
+    case leases([Lease])
+    case granted(Grant)
+    case renewed(Renewal)
+    case received(Receipt)
+    case givenBack
+    case failed(ClientError)
+}
+
+/// An API call that a volunteer requests.
+package enum VolunteerCall: Hashable, Sendable {
+    case register
+    case listServices
+    case listLeases
+    case lease(LeaseRequest, key: String)
+    case renew(lease: String)
+    case report(lease: String, Report)
+    case giveBack(lease: String)
+}
+
+/// An action that a volunteer's runner must perform.
+package enum VolunteerEffect: Hashable, Sendable {
+    /// Make a call and deliver its outcome.
+    case call(CallID, VolunteerCall)
+    /// Run the checker on users of a lease.
+    case check(lease: String, [UserReference])
+    /// The same for a service of the schema `users`.
+    case list(lease: String, ListJob)
+    /// Cancel the checker's run for a lease. Its further output is ignored.
+    case abandon(lease: String)
+    /// Save the state for the next start.
+    case save(SavedWork)
+    /// Deliver ``VolunteerInput/wake`` at this time. Replaces the previous wake-up.
+    case wake(at: Double)
+    /// Show a notice to the user.
+    case say(VolunteerNotice)
+    /// The volunteer has ended.
+    case finished(VolunteerOutcome)
+}
+
+/// How a volunteer ended.
+package enum VolunteerOutcome: Hashable, Sendable {
+    /// It was asked to, or it reached the limit of its run.
+    case stopped
+    /// It failed. The message gives the cause and a remedy.
+    case failed(String)
+}
+
+/// A message for the person who runs a volunteer.
+package enum VolunteerNotice: Hashable, Sendable {
+    /// A reason for waiting. Each is announced once, until the volunteer makes progress.
+    package enum Wait: Hashable, Sendable {
+        case registering, listing, leasing, reporting, quarantine
+        /// No users wait to be checked.
+        case work
+        /// The platform's limit is used up.
+        case window
+        /// The volunteer's own limit per day is reached.
+        case dailyLimit
+        /// The cluster says when this client gets users again.
+        case cluster
+        /// Other processes with the same profile hold leases.
+        case others
+    }
+
+    case registered
+    case resumed(leases: Int, users: Int)
+    case granted(leases: Int, users: Int)
+    case reported(accepted: Int, remaining: Int)
+    case rowRefused(screenName: String?, reason: String)
+    case moreRefused(rows: Int)
+    case reportRefused(rows: Int, String)
+    case leaseLost(lease: String, unreported: Int, String)
+    case leaseOver(users: Int)
+    case unanswered(users: Int)
+    case listGivenBack(screenName: String, String)
+    case serviceLeftOut(String)
+    case checkerRemark(String)
+    case notAsked(screenName: String)
+    case moreRemarks
+    case checkerFailed(String)
+    case checkerHangs(users: Int)
+    case resting(failures: Int, seconds: Double)
+    case waiting(Wait, String)
+    case registeringAgain
+    case notSaved
+    case limitReached(users: Int)
+
+    /// Whether something went wrong.
+    package var isWarning: Bool {
+        switch self {
+        case .registered, .resumed, .granted, .reported, .waiting(.work, _), .waiting(.window, _),
+            .waiting(.cluster, _), .waiting(.dailyLimit, _), .limitReached:
+            false
+        case .rowRefused, .moreRefused, .reportRefused, .leaseLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
+            .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved,
+            .listGivenBack, .serviceLeftOut:
+            true
+        }
+    }
+
+    /// A wait in words, rounded up.
+    package static func duration(_ seconds: Double) -> String {
+        if seconds > 3 * 3600 { return "\(Int((seconds / 3600).rounded(.up))) h" }
+        return seconds < 100 ? "\(Int(seconds.rounded(.up))) s" : "\(Int((seconds / 60).rounded(.up))) min"
+    }
+}
+
+extension VolunteerNotice: CustomStringConvertible {
+    package var description: String {
+        switch self {
+        case .registered: "registered"
+        case .resumed(let leases, let users):
+            "resuming \(count(leases, "lease")), \(count(users, "user")) left"
+        case .granted(let leases, let users): "took \(count(leases, "lease")), \(count(users, "user"))"
+        case .reported(let accepted, let remaining):
+            "reported \(count(accepted, "user")), \(remaining) left of the lease"
+        case .rowRefused(let name, let reason): "the result for \(name ?? "a user") was refused: \(reason)"
+        case .moreRefused(let rows): "\(count(rows, "more result")) of the same report refused"
+        case .reportRefused(let rows, let reason): "a report of \(count(rows, "row")) was refused: \(reason)"
+        case .leaseLost(_, let unreported, let reason):
+            "a lease is gone with \(count(unreported, "result")) not reported: \(reason)"
+        case .leaseOver(let users):
+            "a lease has ended with no answer from the checker for \(count(users, "user")); given back"
+        case .unanswered(let users): "the checker gave no result for \(count(users, "user")), given back"
+        case .listGivenBack(let name, let reason): "the list of \(name) is given back: \(reason)"
+        case .checkerRemark(let text), .serviceLeftOut(let text): text
+        case .notAsked(let name): "the checker reported on \(name), which it was not asked about"
+        case .moreRemarks: "further messages are not shown; a checker must write only results to its standard output"
+        case .checkerFailed(let reason): "the checker failed: \(reason)"
+        case .checkerHangs(let users):
+            "the checker does not answer any more and was stopped; \(count(users, "user")) are given back"
+        case .resting(let failures, let seconds):
+            "the checker failed \(failures) times in a row: its remaining users are given back; trying again in "
+                + Self.duration(seconds)
+        case .waiting(_, let reason): reason
+        case .registeringAgain: "the cluster does not know this client; registering again"
+        case .limitReached(let users): "the limit of \(count(users, "user")) is reached"
+        case .notSaved:
+            "cannot save the leases and the used limit next to the profile; is the disk full?"
+        }
+    }
+
+    private func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
+}
