@@ -61,12 +61,16 @@ enum CommandCase: CallCase {
         case .digest: [.digest]
         case .jobStep: [.jobStep]
         case .purge: [.purge]
-        case .inbox: [.inbox(source: shard, first: UInt64.max, events: EventCase.allSamples)]
+        case .inbox: EventCase.allSamples.map { .inbox(source: shard, first: UInt64.max, events: [$0, $0]) }
         case .outboxDelivered: [.outboxDelivered(target: shard, through: 77)]
         case .register: Sample.registrations.map { .register(client, $0) }
         case .reserve: Sample.reservations.map { .reserve($0) }
         case .ask: [.ask(slot: slot, after: lease, shard: shard)]
-        case .granted: [.granted(slot: slot, lease: lease, users: 4, deadline: moment)]
+        case .granted:
+            [
+                .granted(slot: slot, lease: lease, users: 4, deadline: moment),
+                .granted(slot: SlotID(rawValue: 0), lease: lease, users: 0, deadline: Timestamp(milliseconds: 0)),
+            ]
         case .exhausted: [.exhausted(slot: slot, lease: lease)]
         case .fault:
             ClientFault.allCases.map { .fault(client, $0, count: 1, lease: $0 == .malformed ? nil : lease) }
@@ -75,7 +79,7 @@ enum CommandCase: CallCase {
             Sample.causes.map { .beginUnregister(client, by: $0, generation: UInt64.max) }
         case .slotCancelled: [.slotCancelled(slot: slot, lease: lease)]
         case .finishUnregister: [.finishUnregister(client, generation: UInt64.max)]
-        case .quarantine: [.quarantine(client, reason: "why")]
+        case .quarantine: [.quarantine(client, reason: "why"), .quarantine(ClientID(rawValue: 0), reason: "")]
         case .revert: RevertSample.works.map { .revert($0) }
         case .undoRevert: [.undoRevert(RevertSample.id)]
         case .reinstate: [.reinstate(client)]
@@ -118,6 +122,8 @@ enum CommandCase: CallCase {
         cluster.malfunction.enabled = false
         var settings = ServiceSettings()
         settings.maxConnections = 7
+        var newer = settings
+        (newer.discoverFor, newer.trustAfter) = ([.followers, .dmcheck], 5)
         let services = Service.State.allCases.map {
             Service(
                 name: Sample.service, schema: .verdict, platform: $0 == .paused ? .bluesky : .x, state: $0,
@@ -125,6 +131,9 @@ enum CommandCase: CallCase {
         }
         return [
             DomainConfiguration(version: UInt64.max, services: services, settings: cluster),
+            DomainConfiguration(
+                version: 1, services: [Service(name: .followers, schema: .users, state: .active, settings: newer)],
+                settings: cluster, shardCount: 16),
             DomainConfiguration(version: 0, services: [], settings: ClusterSettings()),
         ]
     }

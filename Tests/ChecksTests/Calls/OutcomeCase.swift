@@ -43,10 +43,10 @@ enum OutcomeCase: CallCase {
         case .asked: Sample.asks.map { .asked($0) }
         case .ending: [.ending(generation: 0, open: []), .ending(generation: UInt64.max, open: Sample.asks)]
         case .added:
-            [UserTally()].map {
-                var tally = $0
+            [(0, []), (4, []), (0, [5])].map { (unsuitable: Int, blocked: [Int]) in
+                var tally = UserTally()
                 (tally.added, tally.existing, tally.marked, tally.accountMismatches) = (1, 2, 3, [0, 499])
-                tally.unsuitable = 4
+                (tally.unsuitable, tally.blocked) = (unsuitable, blocked)
                 return .added(tally)
             }
         case .marked:
@@ -55,14 +55,14 @@ enum OutcomeCase: CallCase {
                 (tally.marked, tally.already, tally.unknown) = (1, 2, [Sample.longName, name("x")])
                 tally.unsuitable = [name("a.example")]
                 return .marked(tally)
-            }
+            } + [.marked(MarkTally())]
         case .rechecked:
             [RecheckTally()].map {
                 var tally = $0
                 (tally.requeued, tally.running, tally.unknown) = (1, 2, [Sample.longName, name("x")])
                 tally.unsuitable = [name("a.example")]
                 return .rechecked(tally)
-            }
+            } + [.rechecked(RecheckTally())]
         case .nameDeleted: [.nameDeleted(Sample.nameState)]
         case .jobStarted: [.jobStarted(0), .jobStarted(UInt64.max)]
         case .granted: Sample.leases.map { .granted($0) }

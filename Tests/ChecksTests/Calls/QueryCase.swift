@@ -133,7 +133,7 @@ enum QueryResultCase: CallCase {
         case .counts: [.counts(ShardCounts()), .counts(Sample.counts)]
         case .relations: Self.listings([Sample.relation]).map { .relations(RelationPage($0, knowsName: true)) }
         case .export: Self.listings(Sample.exportRows).map { .export($0) }
-        case .outbox: [.outbox(first: UInt64.max, events: EventCase.allSamples), .outbox(first: 0, events: [])]
+        case .outbox: EventCase.allSamples.map { .outbox(first: .max, events: [$0]) } + [.outbox(first: 0, events: [])]
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
         case .digest: [.digest([]), .digest([UInt8](0...255))]

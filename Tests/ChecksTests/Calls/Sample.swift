@@ -44,7 +44,9 @@ enum Sample {
     ]
 
     static let registrations = ([nil] + capabilities).map {
-        Registration(screenName: "Me", secret: hash, capability: $0, invited: $0 == nil)
+        var registration = Registration(screenName: "Me", secret: hash, capability: $0, invited: $0 == nil)
+        registration.invite = $0?.maxBuckets.map { InviteID(digest: [UInt8($0), 0, 0, 0]) }
+        return registration
     }
 
     static let reservations = [
@@ -57,6 +59,7 @@ enum Sample {
     ].flatMap { reservation in
         var later = reservation
         later.continues = true
+        later.room = reservation.count
         return [reservation, later]
     }
 
