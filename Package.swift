@@ -56,6 +56,7 @@ let package = Package(
             dependencies: [.product(name: "DequeModule", package: "swift-collections")],
             swiftSettings: strict
         ),
+        .target(name: "Coding", swiftSettings: strict),
         .target(name: "HashRing", swiftSettings: strict),
         .target(
             name: "Consensus",
@@ -196,6 +197,7 @@ let package = Package(
             ],
             swiftSettings: strict
         ),
+        .testTarget(name: "CodingTests", dependencies: ["Coding"], swiftSettings: strict),
         .testTarget(name: "CryptographyTests", dependencies: ["Cryptography"], swiftSettings: strict),
         .testTarget(name: "MembershipTests", dependencies: ["Membership"], swiftSettings: strict),
         .testTarget(

@@ -1,0 +1,167 @@
+/// How the packed layout stores integers, counts and lengths.
+@usableFromInline
+package enum IntegerLayout: Sendable {
+    /// Seven bits per byte, lowest first (LEB128). Used in logs and tables, and inside every numbered field.
+    case varint
+    /// Big-endian at full width; counts and lengths have 32 bits. Used in frames and datagrams.
+    case fixedWidth
+}
+
+/// Appends encoded values to an array of bytes.
+@usableFromInline
+package struct ByteWriter {
+    @usableFromInline package var bytes: [UInt8] = []
+    @usableFromInline var integers: IntegerLayout
+
+    @inlinable
+    package init(_ integers: IntegerLayout = .varint, capacity: Int = 0) {
+        self.integers = integers
+        if capacity > 0 { bytes.reserveCapacity(capacity) }
+    }
+
+    @inlinable
+    package mutating func put(_ value: some Coded) { value.write(to: &self) }
+
+    /// Appends values in sequence. The compiler does not specialize this call, so avoid it in code that runs per row.
+    package mutating func put<each Value: Coded>(_ first: some Coded, _ second: some Coded, _ rest: repeat each Value) {
+        put(first)
+        put(second)
+        for value in repeat each rest { put(value) }
+    }
+
+    /// Appends values without a count. Nothing may follow them.
+    @inlinable
+    package mutating func rows(_ rows: [some Coded]) {
+        for row in rows { row.write(to: &self) }
+    }
+
+    /// Appends bytes without a length.
+    @inlinable
+    package mutating func raw(_ value: some Collection<UInt8>) { bytes.append(contentsOf: value) }
+
+    @usableFromInline
+    package mutating func byte(_ value: UInt8) { bytes.append(value) }
+
+    @usableFromInline
+    package mutating func varint(_ value: UInt64) {
+        var rest = value
+        while rest > 0x7F {
+            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        bytes.append(UInt8(truncatingIfNeeded: rest))
+    }
+
+    @inlinable
+    package mutating func bigEndian(_ value: some FixedWidthInteger & BitwiseCopyable) {
+        withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
+    }
+}
+
+/// Takes encoded values from the front of an array of bytes.
+@usableFromInline
+package struct ByteReader {
+    @usableFromInline let bytes: [UInt8]
+    @usableFromInline var end: Int
+    @usableFromInline var integers: IntegerLayout
+    @usableFromInline var offset = 0
+
+    @inlinable
+    package init(_ bytes: [UInt8], _ integers: IntegerLayout = .varint) {
+        self.bytes = bytes
+        self.end = bytes.count
+        self.integers = integers
+    }
+
+    /// The index of the next byte.
+    @inlinable package var position: Int { offset }
+    @inlinable package var remaining: Int { end - offset }
+    @inlinable package var atEnd: Bool { offset == end }
+
+    @inlinable
+    package mutating func take<Value: Coded>(_ type: Value.Type = Value.self) throws(CodingError) -> Value {
+        try Value(from: &self)
+    }
+
+    /// Reads `count` values.
+    @inlinable
+    package mutating func take<Value: Coded>(count: Int) throws(CodingError) -> [Value] {
+        guard count >= 0, count <= remaining else { throw .cutShort }
+        var values: [Value] = []
+        // The count is untrusted. A list that is longer than one page grows as it is read.
+        values.reserveCapacity(min(count, 1000))
+        for _ in 0..<count { values.append(try take()) }
+        return values
+    }
+
+    /// Reads values until the input ends.
+    @inlinable
+    package mutating func rows<Row: Coded>() throws(CodingError) -> [Row] {
+        var rows: [Row] = []
+        // A typical row is a name of about a dozen bytes.
+        rows.reserveCapacity(min(remaining / 12, 1000))
+        while !atEnd { rows.append(try take()) }
+        return rows
+    }
+
+    /// Advances by `count` bytes and returns their indices.
+    @inlinable @discardableResult
+    package mutating func skip(_ count: Int) throws(CodingError) -> Range<Int> {
+        guard count >= 0, count <= remaining else { throw .cutShort }
+        defer { offset += count }
+        return offset..<offset + count
+    }
+
+    @inlinable
+    package mutating func raw(_ count: Int) throws(CodingError) -> ArraySlice<UInt8> { bytes[try skip(count)] }
+
+    /// Reads all remaining bytes.
+    package mutating func rest() -> [UInt8] {
+        defer { offset = end }
+        return Array(bytes[offset..<end])
+    }
+
+    /// Reads `count` bytes of valid UTF-8.
+    package mutating func text(_ count: Int) throws(CodingError) -> String {
+        let range = try skip(count)
+        return try bytes.withUnsafeBufferPointer { all -> String? in
+            let utf8 = UnsafeBufferPointer(rebasing: all[range])
+            let isASCII = utf8.reduce(0, |) < 0x80
+            return isASCII ? String(decoding: utf8, as: UTF8.self) : String(validating: utf8, as: UTF8.self)
+        }.orMalformed()
+    }
+
+    @inlinable
+    package mutating func byte() throws(CodingError) -> UInt8 {
+        guard offset < end else { throw .cutShort }
+        defer { offset += 1 }
+        return bytes[offset]
+    }
+
+    @usableFromInline
+    package mutating func varint() throws(CodingError) -> UInt64 {
+        var value: UInt64 = 0
+        var shift: UInt64 = 0
+        while true {
+            let next = try byte()
+            guard shift < 63 || next <= 1 else { throw .malformed("varint") }
+            value |= UInt64(next & 0x7F) &<< shift
+            if next < 0x80 { return value }
+            shift += 7
+        }
+    }
+
+    @inlinable
+    package mutating func bigEndian<Value: FixedWidthInteger & BitwiseCopyable>(
+        _ type: Value.Type = Value.self
+    ) throws(CodingError) -> Value {
+        let start = try skip(MemoryLayout<Value>.size).lowerBound
+        return Value(bigEndian: bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: start, as: Value.self) })
+    }
+
+    /// Throws unless all input was read.
+    @inlinable
+    package func finish() throws(CodingError) {
+        guard atEnd else { throw .leftOver(remaining) }
+    }
+}

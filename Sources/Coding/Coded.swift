@@ -1,0 +1,170 @@
+// The binary encoding of everything that a node stores or sends. There are two layouts:
+//
+// - Packed: values in sequence, without numbers. Small and fast, but the layout can never change.
+// - Numbered: the wire format of Protocol Buffers. A reader skips fields that it does not know, and takes a missing
+//   field as zero or empty. So a newer program can add a field.
+//
+// A struct conforms to ``NumberedRecord`` or ``PackedRecord``, an identifier or a plain enum to ``CodedByProxy``. For an
+// enum with payloads, see ``CaseTag``.
+//
+// The packed layout is inlinable, because it runs once per row. The numbered layout runs once per message.
+
+/// A value with a binary encoding. Decoding never traps: any input gives a value or a ``CodingError``.
+@usableFromInline
+package protocol Coded {
+    func write(to writer: inout ByteWriter)
+    init(from reader: inout ByteReader) throws(CodingError)
+
+    /// Writes the value as a numbered field. By default, the field holds the output of ``write(to:)``.
+    func write(as key: FieldKey, to writer: inout ByteWriter)
+    /// Reads the value from a numbered field, which may be absent.
+    init(field: Field) throws(CodingError)
+}
+
+extension Coded {
+    @inlinable
+    package func encoded(_ integers: IntegerLayout = .varint) -> [UInt8] {
+        var writer = ByteWriter(integers, capacity: 128)
+        write(to: &writer)
+        return writer.bytes
+    }
+
+    /// Decodes a value that must fill all of `bytes`.
+    @inlinable
+    package init(encoded bytes: [UInt8], _ integers: IntegerLayout = .varint) throws(CodingError) {
+        var reader = ByteReader(bytes, integers)
+        try self.init(from: &reader)
+        try reader.finish()
+    }
+
+    @usableFromInline
+    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key, write) }
+
+    @usableFromInline
+    package init(field: Field) throws(CodingError) {
+        var reader = try field.content()
+        try self.init(from: &reader)
+        try reader.finish()
+    }
+}
+
+/// Why bytes cannot be decoded.
+@usableFromInline
+package enum CodingError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The input ends inside a value.
+    case cutShort
+    /// This many bytes follow the value.
+    case leftOver(Int)
+    /// A case of an enum that this program does not know.
+    case unknownCase
+    /// A version of a format that this program does not know.
+    case unknownVersion(UInt32)
+    /// The named value is invalid.
+    case malformed(String)
+
+    @usableFromInline
+    package var description: String {
+        switch self {
+        case .cutShort: "the input ends too early"
+        case .leftOver(let count): "\(count) bytes are left over"
+        case .unknownCase: "unknown kind of message"
+        case .unknownVersion(let version): "unknown format \(version)"
+        case .malformed(let what): "invalid \(what)"
+        }
+    }
+}
+
+/// A value that consists of numbered fields. It has no end marker, so in a packed layout it must come last.
+package protocol Numbered: Coded {}
+
+extension Numbered {
+    /// A nested message is written even if it is empty.
+    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key.keepingDefault, write) }
+}
+
+/// A value that is coded as another value. A `RawRepresentable` type only has to declare the conformance.
+@usableFromInline
+package protocol CodedByProxy: Coded {
+    associatedtype Proxy: Coded
+    var proxy: Proxy { get }
+    /// Returns `nil` if `proxy` stands for no valid value.
+    init?(proxy: Proxy)
+}
+
+extension CodedByProxy {
+    @inlinable
+    package func write(to writer: inout ByteWriter) { proxy.write(to: &writer) }
+
+    @inlinable
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        self = try Self(proxy: reader.take()).orMalformed()
+    }
+
+    @usableFromInline
+    package func write(as key: FieldKey, to writer: inout ByteWriter) { proxy.write(as: key, to: &writer) }
+
+    @usableFromInline
+    package init(field: Field) throws(CodingError) { self = try Self(proxy: field.value()).orMalformed() }
+}
+
+extension CodedByProxy where Self: RawRepresentable, RawValue: Coded {
+    @inlinable
+    package var proxy: RawValue { rawValue }
+
+    @inlinable
+    package init?(proxy: RawValue) { self.init(rawValue: proxy) }
+}
+
+/// The numbers of the cases of an enum with payloads. A number is never reused.
+///
+/// Writing switches over the enum, and reading switches over its tags. So a forgotten case does not compile.
+///
+/// ```swift
+/// extension Shape: Numbered {
+///     private enum Tag: UInt8, CaseTag { case circle = 1, box = 2 }
+///
+///     func write(to writer: inout ByteWriter) {
+///         switch self {
+///         case .circle(let radius): writer.value(Tag.circle, radius)
+///         case .box(let width, let height): writer.message(Tag.box, width, height)
+///         }
+///     }
+///
+///     init(from reader: inout ByteReader) throws(CodingError) {
+///         let (tag, payload) = try reader.choice(Tag.self)
+///         switch tag {
+///         case .circle: self = try .circle(payload.value())
+///         case .box: self = try .box(payload.field(1), payload.field(2))
+///         }
+///     }
+/// }
+/// ```
+///
+/// In the packed layout, the tag is a byte: `writer.put(Tag.box, width, height)` and `reader.take(Tag.self)`.
+@usableFromInline
+package protocol CaseTag: Coded, RawRepresentable<UInt8> {}
+
+extension CaseTag {
+    @inlinable
+    package func write(to writer: inout ByteWriter) { writer.byte(rawValue) }
+
+    @inlinable
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        guard let tag = Self(rawValue: try reader.byte()) else { throw .unknownCase }
+        self = tag
+    }
+}
+
+extension Optional {
+    /// Unwraps the result of a validating initializer.
+    @inlinable
+    package func orMalformed() throws(CodingError) -> Wrapped {
+        guard let self else { throw CodingError(invalid: Wrapped.self) }
+        return self
+    }
+}
+
+extension CodingError {
+    @usableFromInline
+    init(invalid type: Any.Type) { self = .malformed("\(type)") }
+}
