@@ -131,6 +131,7 @@ let package = Package(
         .target(
             name: "ClusterSimulation",
             dependencies: ["Checks", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "ShardStore"],
+            path: "Tests/ClusterSimulation",
             swiftSettings: strict
         ),
         .target(name: "LocalCluster", swiftSettings: strict),

@@ -36,6 +36,7 @@ package struct Scenario {
     package var encodesMessages = false
 
     package var trace: Trace?
+    package var fingerprint: Fingerprint?
 
     package init() {}
 

@@ -47,6 +47,7 @@ final class ScenarioRun {
         crawl = scenario.crawls ? SimulatedCrawl(caller: caller, seed: seed) : nil
         auditor.watch(cluster)
         scenario.trace?.follow(cluster)
+        scenario.fingerprint?.follow(cluster)
     }
 
     // MARK: Preparing
@@ -141,7 +142,7 @@ final class ScenarioRun {
         try cluster.auditClients(clients, auditor, isSettled: true)
         if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
         try auditHistories()
-        try cluster.auditReplicas(auditor)
+        try cluster.auditReplicas(auditor, scenario.fingerprint)
         try auditOperations()
     }
 
@@ -346,7 +347,7 @@ extension SimulatedCluster {
     }
 
     /// I8: every replica has the same digest as a new state machine that replays the log up to the same index.
-    fileprivate func auditReplicas(_ auditor: Auditor) throws {
+    fileprivate func auditReplicas(_ auditor: Auditor, _ fingerprint: Fingerprint?) throws {
         for shard in allShards {
             var digests: [(node: String, applied: UInt64, digest: [UInt8])] = []
             for node in nodes {
@@ -354,6 +355,7 @@ extension SimulatedCluster {
                     case .digest(let digest) = try machine.query(.digest)
                 else { continue }
                 digests.append((node.identity.name, machine.appliedIndex, digest))
+                fingerprint?.add(digest: digest)
             }
             let log = auditor.log(of: shard)
             for applied in Set(digests.map(\.applied)).sorted() {
