@@ -8,7 +8,7 @@ import NIOPosix
 struct Bench: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmcheck-bench",
-        abstract: "Measures a node against raw SQLite on the same disk, in the same run.",
+        abstract: "Measures a node against raw SQLite and Redis on the same disk, in the same run.",
         discussion: "Scripts/bench calls this; it makes the folder, finds the ports and cleans up."
     )
 
@@ -22,7 +22,16 @@ struct Bench: AsyncParsableCommand {
     var port: Int
 
     @Option(help: "How many users are stored.")
-    var users = Limits.users
+    var users: Int?
+
+    @Option(help: "The redis-server program. Without it, the node is not compared with Redis.")
+    var redis: String?
+
+    @Flag(help: "Measure only throughput and, for one node, the latencies at half load.")
+    var quick = false
+
+    @Flag(help: "Count the node's instructions for each checked user, with callgrind.")
+    var instructions = false
 
     @Flag(help: "Print the figures as JSON.")
     var json = false
@@ -36,15 +45,19 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Compare throughput with and without sampled trust.")
     var trust = false
 
-    @Flag(help: "Only the baseline.")
+    @Flag(help: "Measure only the baselines.")
     var baselineOnly = false
 
     func validate() throws {
-        guard [cluster, relations, trust, baselineOnly].count(where: \.self) <= 1 else {
-            throw ValidationError("choose only one of --cluster, --relations, --trust and --baseline-only")
+        guard [cluster, relations, trust, instructions, baselineOnly].count(where: \.self) <= 1 else {
+            throw ValidationError(
+                "choose only one of --cluster, --relations, --trust, --instructions and --baseline-only")
+        }
+        if quick && (relations || trust || instructions) {
+            throw ValidationError("--quick goes only with the default measurement and with --cluster")
         }
         let minimum = relations ? 5000 : 50_000
-        guard users >= minimum else {
+        if let users, users < minimum {
             throw ValidationError("this measurement needs at least \(minimum) users")
         }
     }
@@ -54,24 +67,30 @@ struct Bench: AsyncParsableCommand {
         let began = clock.now
         // One thread: the client must leave the node its share of the machine.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let users = users ?? (instructions ? Limits.countedUsers : Limits.users)
         var run = Run(program: program, folder: folder, port: port, users: users, group: group) { text in
             let seconds = Int((clock.now - began).seconds)
             FileHandle.standardError.write(Data("[\(seconds) s] \(text)\n".utf8))
         }
         if baselineOnly {
             print(plain(try run.baseline()), "users/s")
+            if let redis {
+                print(plain(try await RedisBaseline(run: run, program: redis).measure()), "users/s in Redis")
+            }
         } else if cluster {
             var measured = ClusterRun(run: run)
-            let outcome = await outcome { try await measured.measure() }
+            let outcome = await outcome { try await measured.measure(quick: quick) }
             try show(measured.figures, outcome)
         } else if relations {
             var measured = RelationsRun(run: run)
             let outcome = await outcome { try await measured.measure() }
             try show(measured.figures, outcome)
+        } else if instructions {
+            try show(await InstructionsRun(run: run).measure(), .success(()))
         } else if trust {
             try show(await TrustRun(run: run).measure(), .success(()))
         } else {
-            let outcome = await outcome { try await run.measure() }
+            let outcome = await outcome { try await run.measure(redis: redis, quick: quick) }
             try show(run.figures, outcome)
         }
         try await group.shutdownGracefully()

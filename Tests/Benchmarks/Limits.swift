@@ -4,6 +4,8 @@ import NIOCore
 enum Limits {
     /// Users stored: the size for which the goals are given.
     static let users = 1_000_000
+    /// Users stored when instructions are counted. Callgrind slows the node down about fifty times.
+    static let countedUsers = 100_000
     /// Volunteers at once: the number for which the goals are given.
     static let volunteers = 16
     /// Users of a bucket: the platform's 180 look-ups in 15 minutes, and the service's default.

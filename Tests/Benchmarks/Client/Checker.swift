@@ -7,11 +7,17 @@ struct Checker: Sendable {
     let write: @Sendable (_ name: UnsafeRawBufferPointer, _ body: inout ByteBuffer) -> Void
 
     static let verdicts = Checker(service: "dmcheck") { name, body in
-        switch name[0] % 6 {
-        case 0: body.writeStaticString(#""verdict":"dm""#)
-        case 1: body.writeStaticString(#""verdict":"protected""#)
-        case 2: body.writeStaticString(#""verdict":"unknown""#)
-        default: body.writeStaticString(#""verdict":"non_dm""#)
+        body.writeStaticString(#""verdict":""#)
+        body.writeStaticString(verdict(forInitial: name[0]))
+        body.writeStaticString("\"")
+    }
+
+    static func verdict(forInitial letter: UInt8) -> StaticString {
+        switch letter % 6 {
+        case 0: "dm"
+        case 1: "protected"
+        case 2: "unknown"
+        default: "non_dm"
         }
     }
 }

@@ -13,7 +13,7 @@ struct HTTPResponse: Sendable {
 /// Cuts the bytes of a connection into responses: those with a length, those in chunks, and those without a body.
 ///
 /// It is lean on purpose: the client shares two cores with the node that it measures.
-struct ResponseParser {
+struct ResponseParser: ReplyParser {
     enum Failure: Error {
         case malformedHead, malformedChunk, tooLarge
     }

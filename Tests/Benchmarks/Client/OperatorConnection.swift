@@ -9,7 +9,7 @@ struct OperatorConnection: Sendable {
 
         var description: String {
             switch self {
-            case .closed: "the node closed the connection"
+            case .closed: "the server closed the connection"
             case .silent: "the node did not answer in time"
             case .refused(let call, let response):
                 "\(call) was answered \(response.status): \(response.text.prefix(300))"
@@ -24,7 +24,7 @@ struct OperatorConnection: Sendable {
     init(_ endpoint: Endpoint, token: String?) async throws {
         self.endpoint = endpoint
         self.token = token
-        channel = try await endpoint.connect { Exchange() }
+        channel = try await endpoint.connect { Exchange(ResponseParser()) }
     }
 
     /// Sends a request and waits for the answer, for so long. Throws unless its status is among the expected ones.
@@ -33,13 +33,10 @@ struct OperatorConnection: Sendable {
         _ method: String, _ path: String, type: String = "application/json", body: [UInt8] = [],
         expecting: Set<Int> = [200], patience: TimeAmount? = nil
     ) async throws -> HTTPResponse {
-        let answer = channel.eventLoop.makePromise(of: HTTPResponse.self)
+        let request = endpoint.request(method, path, token: token, type: type, body: body)
+        let answer = Exchange<ResponseParser>.send(request, on: channel)
         let silence = patience.map { channel.eventLoop.scheduleTask(in: $0) { answer.fail(Failure.silent) } }
         defer { silence?.cancel() }
-        let request = endpoint.request(method, path, token: token, type: type, body: body)
-        channel.writeAndFlush(Exchange.Call(request: request, answer: answer), promise: nil)
-        // A connection that closed before the write reached its handler fails the promise there.
-        channel.closeFuture.whenComplete { _ in answer.fail(Failure.closed) }
         let response = try await answer.futureResult.get()
         guard expecting.contains(response.status) else { throw Failure.refused("\(method) \(path)", response) }
         return response
@@ -53,19 +50,40 @@ struct OperatorConnection: Sendable {
     }
 }
 
-/// Sends requests and hands each response to the call that it answers, in order.
-private final class Exchange: ChannelDuplexHandler {
+/// Cuts the bytes of a connection into replies.
+protocol ReplyParser: Sendable {
+    associatedtype Reply: Sendable
+
+    mutating func append(_ bytes: inout ByteBuffer) throws
+    /// The next complete reply, or `nil` if more bytes are needed.
+    mutating func next() throws -> Reply?
+}
+
+/// Sends requests and matches the replies to them, in order.
+final class Exchange<Parser: ReplyParser>: ChannelDuplexHandler {
     struct Call: Sendable {
         let request: ByteBuffer
-        let answer: EventLoopPromise<HTTPResponse>
+        let answer: EventLoopPromise<Parser.Reply>
     }
 
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = Call
     typealias OutboundOut = ByteBuffer
 
-    private var parser = ResponseParser()
-    private var waiting: CircularBuffer<EventLoopPromise<HTTPResponse>> = []
+    private var parser: Parser
+    private var waiting: CircularBuffer<EventLoopPromise<Parser.Reply>> = []
+
+    init(_ parser: Parser) { self.parser = parser }
+
+    static func send(_ request: ByteBuffer, on channel: any Channel) -> EventLoopPromise<Parser.Reply> {
+        let answer = channel.eventLoop.makePromise(of: Parser.Reply.self)
+        channel.writeAndFlush(Call(request: request, answer: answer)).cascadeFailure(to: answer)
+        return answer
+    }
+
+    func channelInactive(context: ChannelHandlerContext) {
+        errorCaught(context: context, error: OperatorConnection.Failure.closed)
+    }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         let call = unwrapOutboundIn(data)

@@ -47,7 +47,7 @@ extension ClusterRun {
         let rate = try await rate(try names.map { try endpoint($0) }, node, operating)
         figures += [
             Figure("cluster", rate, "users/s", "the same, \(Limits.nodes) nodes that share the machine"),
-            Figure("clusterShare", 100 * rate / one, "%", "the same, as a share of one node's"),
+            Figure("clusterShare", 100 * rate / one, "%", goal: .atLeast(30), "the same, as a share of one node's"),
         ]
     }
 

@@ -12,33 +12,21 @@ struct ClusterRun {
 
     var names: [String] { nodes.keys.sorted() }
 
-    mutating func measure() async throws {
-        do {
-            try await measureNodes()
-        } catch {
-            endAll()
-            throw error
-        }
-        endAll()
-    }
-
-    private mutating func measureNodes() async throws {
+    mutating func measure(quick: Bool) async throws {
+        defer { for node in nodes.values { node.kill() } }
         let one = try await throughputOfOne()
         try await found()
         let operating = try await connection()
         try await importAndMark(operating)
         try await throughput(operating, against: one)
         await operating.close()
+        if quick { return }
         try await rest()
         try await grow()
         try await shrink()
         try await kills()
         try await pauses()
         try await rollingRestart()
-    }
-
-    private func endAll() {
-        for node in nodes.values { node.kill() }
     }
 
     func port(of name: String) -> Int { run.port + 10 * ((Int(name.dropFirst()) ?? 1) - 1) }

@@ -10,10 +10,11 @@ struct NodeUnderLoad {
 
     /// Starts node `number`, gives `service` the JSON `settings`, and runs `body`. Kills the node afterwards.
     static func with<Value>(
-        _ run: Run, number: Int = 1, service: String, settings: String, _ body: (NodeUnderLoad) async throws -> Value
+        _ run: Run, number: Int = 1, command: [String]? = nil, service: String, settings: String,
+        _ body: (NodeUnderLoad) async throws -> Value
     ) async throws -> Value {
-        let process = try NodeProcess(
-            program: run.program, folder: "\(run.folder)/n\(number)", port: run.port + 10 * (number - 1))
+        let process = NodeProcess(number, in: run.folder, basePort: run.port - 10)
+        try process.launch(command: command ?? [run.program])
         defer { process.kill() }
         try await run.ready(process)
         let connection = try await run.connect(process, asOperator: true)

@@ -30,7 +30,7 @@ extension Run {
 
     /// All volunteers as fast as they can, then at half of that, each lease at its time.
     mutating func load(
-        _ node: NodeProcess, _ connection: OperatorConnection, _ volunteers: [Enrolled], limit: Double
+        _ node: NodeProcess, _ connection: OperatorConnection, _ volunteers: [Enrolled], sqlite: Double?, redis: Double?
     ) async throws {
         note("\(volunteers.count) volunteers, as fast as they can")
         let before = node.figures()
@@ -44,12 +44,23 @@ extension Run {
 
         let checked = Double(full.users)
         let rate = checked / full.seconds
+        figures.append(
+            Figure("leaseAndSubmit", rate, "users/s", "lease and submit, \(volunteers.count) volunteers over TLS"))
+        if let sqlite {
+            figures += [
+                Figure("rawSQLite", sqlite, "users/s", "raw SQLite on this disk, a row for each result"),
+                Figure(
+                    "leaseAndSubmitShare", 100 * rate / sqlite, "%", goal: .atLeast(60),
+                    "the node, as a share of raw SQLite"),
+            ]
+        }
+        if let redis {
+            figures += [
+                Figure("redis", redis, "users/s", "the same job in Redis, appendfsync always, no TLS"),
+                Figure("redisShare", 100 * rate / redis, "%", goal: .atLeast(100), "the node, as a share of Redis"),
+            ]
+        }
         figures += [
-            Figure("rawSQLite", limit, "users/s", "raw SQLite on this disk, a row for each result"),
-            Figure("leaseAndSubmit", rate, "users/s", "lease and submit, \(volunteers.count) volunteers over TLS"),
-            Figure(
-                "leaseAndSubmitShare", 100 * rate / limit, "%", goal: .atLeast(60), "the same, as a share of raw SQLite"
-            ),
             Figure(
                 "nodeProcessorPerUser", 1e6 * (after.processorSeconds - before.processorSeconds) / checked, "us",
                 "processor time of the node for each checked user"),
@@ -72,7 +83,9 @@ extension Run {
         let steady = try await volunteer(volunteers, users: left * 4 / 5, usersPerSecond: rate / 2)
         figures += [
             Figure("leaseP50", steady.lease.milliseconds(at: 0.5), "ms", "lease at half of that load, p50"),
-            Figure("leaseP99", steady.lease.milliseconds(at: 0.99), "ms", "lease at half of that load, p99"),
+            Figure(
+                "leaseP99", steady.lease.milliseconds(at: 0.99), "ms", goal: .atMost(20),
+                "lease at half of that load, p99"),
             Figure("submitP50", steady.report.milliseconds(at: 0.5), "ms", "submit at half of that load, p50"),
             Figure("submitP99", steady.report.milliseconds(at: 0.99), "ms", "submit at half of that load, p99"),
         ]

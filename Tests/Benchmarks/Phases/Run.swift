@@ -22,8 +22,9 @@ struct Run {
     let note: @Sendable (String) -> Void
     var figures: [Figure] = []
 
-    mutating func measure() async throws {
-        let limit = try baseline()
+    mutating func measure(redis: String?, quick: Bool) async throws {
+        let sqliteRate = quick ? nil : try baseline()
+        let redisRate = try await redis.map { RedisBaseline(run: self, program: $0) }?.measure()
         var node = try NodeProcess(program: program, folder: "\(folder)/n1", port: port)
         defer { node.kill() }
         try await ready(node)
@@ -33,7 +34,8 @@ struct Run {
         // What the import has left to be compacted is not the volunteers' work.
         try await settle(node, connection)
         let volunteers = try await enrol(node, connection)
-        try await load(node, connection, volunteers, limit: limit)
+        try await load(node, connection, volunteers, sqlite: sqliteRate, redis: redisRate)
+        if quick { return }
         try await checkTheRest(node, connection, volunteers)
         await connection.close()
 
