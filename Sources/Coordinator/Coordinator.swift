@@ -29,7 +29,7 @@ package struct Coordinator: Sendable {
         precondition(keys.first == .registry && keys == keys.sorted(), "a node holds group 0 and shards, in order")
         let seeds = restored.groups.map { _ in random.next() as UInt64 }
         let node = NodeState(restored, faults: faults, seeds: seeds, gossipSeed: random.next(), now: now)
-        context = NodeContext(node: node)
+        context = NodeContext(leasing: LeasingContext(node: node))
     }
 
     /// Starts the node. It campaigns at once in groups where it is the only voter, and waits for a leader in the
@@ -88,11 +88,16 @@ package struct Coordinator: Sendable {
             while let event = context.node.agenda.takeEvent(for: &operations) {
                 let id = context.node.agenda.current
                 context.node.agenda.entropy.fill(using: &random)
-                if case .finished = operations[id]?.advance(event, in: &context) { operations[id] = nil }
+                do throws(Refusal) {
+                    if case .finished = try operations[id]?.advance(event, in: &context) { operations[id] = nil }
+                } catch {
+                    context.reply(.failure(error))
+                    operations[id] = nil
+                }
             }
             context.node.flush(using: &random)
         } while context.node.agenda.hasWork || context.node.requests.hasReleased
-        context.node.peers.sendPosted(in: &context.node.agenda)
+        context.leasing.node.peers.sendPosted(in: &context.leasing.node.agenda)
         return context.node.agenda.takeEffects()
     }
 }
@@ -102,7 +107,11 @@ package struct Coordinator: Sendable {
 /// The context stores the node's state, so handing it to an operation copies nothing. It is in this file because only
 /// the coordinator may look inside.
 struct NodeContext: Sendable {
-    fileprivate var node: NodeState
+    var leasing: LeasingContext
+    fileprivate var node: NodeState {
+        _read { yield leasing.node }
+        _modify { yield &leasing.node }
+    }
     private var current: OperationID { node.agenda.current }
 
     var now: Moment { node.now }
@@ -110,27 +119,30 @@ struct NodeContext: Sendable {
     var registry: Registry { node.registry }
     var faults: PlantedFaults { node.faults }
     var shards: [ShardID] { node.shards }
-    /// Whether new requests are refused.
-    var isDraining: Bool { node.requests.ending == .draining }
-    func has(_ shard: ShardID) -> Bool { node.has(shard) }
     func leads(_ shard: ShardID) -> Bool { node.leads(shard) }
     func home(of client: ClientID) -> ShardID { node.home(of: client) }
     func shard(of user: ScreenName) -> ShardID { node.shard(of: user) }
-    mutating func randomWord() -> UInt64 { node.agenda.entropy.word() }
-    mutating func randomKey() -> [UInt8] { node.agenda.entropy.key() }
+    var random: Entropy {
+        get { node.agenda.entropy }
+        set { node.agenda.entropy = newValue }
+    }
 
     // MARK: Replying and waiting
 
-    mutating func reply(_ request: RequestID, _ answer: Result<Response, Refusal>) {
-        node.requests.reply(request, answer, in: &node.agenda)
+    /// Answers the operation's request, if it has one that is still open.
+    mutating func reply(_ answer: Result<Response, Refusal>) {
+        leasing.node.requests.reply(answer, from: current, in: &leasing.node.agenda)
     }
-    mutating func reply(_ request: RequestID, _ response: Response) { reply(request, .success(response)) }
-    mutating func refuse(_ request: RequestID, _ refusal: Refusal) { reply(request, .failure(refusal)) }
-    mutating func refuse(_ request: RequestID, _ loss: Loss) { reply(request, .failure(loss.refusal)) }
+
+    /// Replies as the last step of an operation.
+    mutating func finish(_ response: Response) -> Progress {
+        reply(.success(response))
+        return .finished
+    }
+
     mutating func start(_ operation: any Operation) { node.agenda.start(operation) }
 
     /// The operation receives ``Event/due``.
-    mutating func wake(at due: Duration) { node.agenda.schedule(.operation(current), at: due) }
     mutating func wake(after delay: Duration) { node.agenda.wake(after: delay) }
     mutating func wakeNow() { node.agenda.send(.due, to: current) }
 
@@ -146,32 +158,29 @@ struct NodeContext: Sendable {
 
     // MARK: Commands and queries
 
-    /// Proposes `command` without waiting for its outcome.
-    mutating func propose(_ command: Command, to shard: ShardID) { node.propose(command, to: shard) }
-
-    /// Proposes `command` to `shard`. The operation receives the outcome under `step`.
-    mutating func propose(_ command: Command, to shard: ShardID, step: Int) {
-        node.propose(command, to: shard, ticket: node.agenda.ticket(step))
+    /// Proposes `command` to `shard`. The operation receives the outcome under `step`, if it names one.
+    mutating func propose(_ command: Command, to shard: ShardID, step: Int? = nil) {
+        node.propose(command, to: shard, ticket: step.map { Ticket(operation: current, step: $0) })
     }
 
     /// Queries `shard`, linearizably unless the request allows stale reads. The operation receives the result
     /// under `step`.
-    mutating func ask(_ query: Query, of shard: ShardID, step: Int) {
+    mutating func ask(_ query: Query, of shard: ShardID, step: Int = 0) {
         node.ask(query, of: shard, ticket: node.agenda.ticket(step))
     }
 
     /// Proposes `command` to the registry.
-    mutating func propose(_ command: RegistryCommand, step: Int) {
-        node.propose(command, ticket: node.agenda.ticket(step))
+    mutating func propose(_ command: RegistryCommand) {
+        node.propose(command, ticket: node.agenda.ticket())
     }
 
     /// Waits until `registry` includes everything committed so far. A stale read uses the local copy without waiting.
-    mutating func refreshRegistry(step: Int) {
+    mutating func refreshRegistry() {
         if readsStale, node.staleness(of: 0) != nil {
-            noteRegistryRead()
-            node.agenda.send(.registry(step, .success(.current)), to: node.agenda.current)
+            noteStaleness(of: [.registry])
+            node.agenda.send(.registry(0, .success(.current)), to: node.agenda.current)
         } else {
-            node.refreshRegistry(ticket: node.agenda.ticket(step))
+            node.refreshRegistry(ticket: node.agenda.ticket())
         }
     }
 
@@ -180,25 +189,25 @@ struct NodeContext: Sendable {
     ///
     /// A report that needs a preview is not proposed. The operation receives the ``ReportPreview`` and proposes the
     /// rows that must be written.
-    mutating func admit(_ command: Command, to shard: ShardID, step: Int) {
+    mutating func admit(_ command: Command, to shard: ShardID, step: Int = 0) {
         node.admit(command, to: shard, ticket: node.agenda.ticket(step))
     }
 
     /// Proposes an unauthenticated caller's registry command, unless a dry run on the local registry refuses it. A
-    /// refusal is not logged. Call ``refreshRegistry(step:)`` first.
-    mutating func admit(_ command: RegistryCommand, step: Int) {
+    /// refusal is not logged. Call ``refreshRegistry()`` first.
+    mutating func admit(_ command: RegistryCommand) {
         var trial = registry
         let outcome = trial.apply(command, at: now.wall, faults: faults)
         if case .refused = outcome {
-            node.agenda.send(.registry(step, .success(outcome)), to: node.agenda.current)
+            node.agenda.send(.registry(0, .success(outcome)), to: node.agenda.current)
         } else {
-            propose(command, step: step)
+            propose(command)
         }
     }
 
     /// Records the access of an authenticated client that its home shard would not otherwise see.
     mutating func touch(_ client: ClientID) {
-        if !readsStale { node.batches.touch(client, at: home(of: client), in: &node.agenda) }
+        if !readsStale { leasing.node.batches.touch(client, at: home(of: client), in: &leasing.node.agenda) }
     }
 
     // MARK: Stale reads
@@ -206,17 +215,11 @@ struct NodeContext: Sendable {
     /// Whether the operation allows stale reads. It then avoids writes and waits for other nodes only if it must.
     var readsStale: Bool { node.requests.readsStale(current) }
 
-    /// Adds the local registry's staleness to the operation's bound.
-    mutating func noteRegistryRead() { noteRead(of: 0) }
-
-    /// Adds the staleness of all local shards to the bound. An export reports the bound of its first page for all
-    /// pages. That is valid because later reads are at least as fresh.
-    mutating func noteAllShards() {
-        if readsStale { for position in node.groups.indices.dropFirst() { noteRead(of: position) } }
-    }
-
-    private mutating func noteRead(of position: Int) {
-        if let age = node.staleness(of: position) { node.requests.noteStaleness(age, of: current) }
+    /// Adds the staleness of these groups' local replicas to the operation's bound.
+    mutating func noteStaleness(of groups: [GroupKey]) {
+        for group in groups {
+            if let age = node.staleness(of: group.position) { node.requests.noteStaleness(age, of: current) }
+        }
     }
 
     // MARK: The cluster
@@ -228,13 +231,20 @@ struct NodeContext: Sendable {
     }
 
     /// Returns how many peers were asked. The operation receives a report or ``Event/silent(_:)`` for each.
-    mutating func askPeersForReports(step: Int) -> Int {
-        let (peers, ticket) = (node.peers.nodes, node.agenda.ticket(step))
+    mutating func askPeersForReports() -> Int {
+        let (peers, ticket) = (node.peers.nodes, node.agenda.ticket())
         for peer in peers { node.call(.report, at: peer, ticket: ticket, within: Limits.reportTimeout) }
         return peers.count
     }
+}
 
-    // MARK: The lease exchange
+/// What only the lease exchange needs: the queue of a client's requests, hints of work, long polls and budgets.
+struct LeasingContext: Sendable {
+    fileprivate var node: NodeState
+    private var current: OperationID { node.agenda.current }
+
+    /// Whether new requests are refused.
+    var isDraining: Bool { node.requests.ending == .draining }
 
     /// Whether a lease request may run now. Otherwise it receives ``Event/ready`` after the others with its key.
     mutating func enterQueue(of client: ClientID, key: String?) -> Bool {
@@ -246,18 +256,18 @@ struct NodeContext: Sendable {
         node.agenda.send(.ready, to: next)
     }
 
-    mutating func endLeaseRequests(of client: ClientID) {
+    mutating func endRequests(of client: ClientID) {
         for operation in node.requests.reservations.operations(of: client) { node.agenda.send(.ending, to: operation) }
     }
 
     /// Whether the client's credentials are cached.
     func isAdmitted(_ reservation: Reservation) -> Bool {
-        node.duties[home(of: reservation.client).index].callers.covers(.mayLease(reservation))
+        node.duties[node.home(of: reservation.client).index].callers.covers(.mayLease(reservation))
     }
 
     mutating func noteAdmitted(_ reservation: Reservation) {
-        let home = home(of: reservation.client)
-        if leads(home) { node.duties[home.index].callers.noteAdmitted(reservation) }
+        let home = node.home(of: reservation.client)
+        if node.leads(home) { node.duties[home.index].callers.noteAdmitted(reservation) }
     }
 
     /// The reachable shards that may have work in that lane.

@@ -144,7 +144,7 @@ struct NodeState: Sendable {
         case .group(let key): groups[key.position].tick(in: &agenda)
         case .request(let request):
             guard let id = requests.operation(of: request) else { return }
-            requests.reply(request, .failure(.timeout(operations[id]?.delivery ?? .unknown)), in: &agenda)
+            requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)
             // The caller may now make the opposite call, so the operation must start nothing new.
             agenda.send(.abandoned, to: id)
         case .operation(let id): agenda.send(.due, to: id)

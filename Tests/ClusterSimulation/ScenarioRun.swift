@@ -66,13 +66,13 @@ final class ScenarioRun {
                 .init(name: .epochSeconds, value: 3), .init(name: .coolDownSeconds, value: 4),
                 .init(name: .maxAttempts, value: 50), .init(name: .redundancy, value: scenario.redundancy),
             ])
-        _ = try cluster.answer(to: .putService(caller, .dmcheck, change))
+        _ = try cluster.answer(to: .changeRegistry(caller, .putService(.dmcheck, change)))
         var settings = ClusterSettings()
         settings.malfunction.enabled = false
         // All clients share one source address, and many leases are never reported.
         settings.unreportedUsersPerSource = 1_000_000
         settings.replaceAfterSeconds = 60
-        _ = try cluster.answer(to: .putSettings(caller, settings))
+        _ = try cluster.answer(to: .changeRegistry(caller, .putSettings(settings)))
         if scenario.samplesTrust { try prepareTrust() }
     }
 
@@ -84,7 +84,7 @@ final class ScenarioRun {
                 .init(name: .trust, value: 1), .init(name: .trustAfter, value: 20),
                 .init(name: .spotCheckShare, value: ServiceSettings.wholeShare / 5),
             ])
-        _ = try cluster.answer(to: .putService(caller, .dmcheck, change))
+        _ = try cluster.answer(to: .changeRegistry(caller, .putService(.dmcheck, change)))
         volunteers[0].lies = true
         for (number, volunteer) in volunteers.enumerated() {
             volunteer.source = Source("10.0.\(min(number, volunteers.count - 2)).\(number + 1)") ?? .local

@@ -93,14 +93,19 @@ extension Request {
                 schema: service == .lists ? .users : .verdict,
                 settings: service.settings.map { .init(name: valid(ServiceSettingName(rawValue: $0)), value: $1) },
                 discoverFor: service == .lists ? CrawlService.allCases.map(\.name) : nil)
-            self = .putService(caller, service.name, change)
+            self = .changeRegistry(caller, .putService(service.name, change))
         case .add(let user):
             self = .addUsers(caller, [UserReference(screenName: name(user))], mark: CrawlService.lists.marking)
         case .recheck(let users, let service): self = .recheck(caller, users.map(name), service.marking)
         case .delete(let user, let block): self = .deleteUser(caller, name(user), block: block)
-        case .revert(let client): self = .revert(caller, ClientWork(client: id(client)))
-        case .undo(let revert): self = .undoRevert(caller, valid(RevertID(revert)))
-        case .progress(let revert): self = .showRevert(caller, valid(RevertID(revert)))
+        case .revert(let client):
+            self = .command(caller, .revert(ClientWork(client: id(client))), to: .client(id(client)))
+        case .undo(let revert):
+            let revert = valid(RevertID(revert))
+            self = .command(caller, .undoRevert(revert), to: .revert(revert))
+        case .progress(let revert):
+            let revert = valid(RevertID(revert))
+            self = .query(caller, .audit(.revert(revert)), of: .revert(revert))
         case .reverts(let client): self = .reverts(caller, id(client), PageRequest())
         case .counts(let service): self = .counts(caller, service.name)
         case .user(let user): self = .user(caller, name(user), asOf: nil)
@@ -135,7 +140,8 @@ extension CrawlAnswer {
             self = .leases(answer.leases.map { ("\($0.id)", $0.users.map(\.screenName.folded)) })
         case .success(.reported(let receipt)):
             self = .receipt(accepted: receipt.accepted, replayed: receipt.replayed, discarded: receipt.discarded)
-        case .success(.revert(let revert)): self = .revert(id: "\(revert.order.id)", isDone: revert.isDone)
+        case .success(.outcome(.revert(let revert))), .success(.found(.audit(.revert(let revert)))):
+            self = .revert(id: "\(revert.order.id)", isDone: revert.isDone)
         case .success(.reverts(let page)): self = .reverts(count: page.items.count)
         case .success(.counts(let counts)): self = .waiting(counts.pending + counts.bucketed + counts.leased)
         case .success(.user(let user)): self = .user(Account(user))

@@ -60,9 +60,9 @@ extension ThreeNodes {
         let node = try node("n1")
         var change = SettingsChange()
         change.unreportedUsersPerSource = Self.budget
-        _ = try answer(to: .patchSettings(Self.caller, change), at: node)
+        _ = try answer(to: .changeRegistry(Self.caller, .patchSettings(change)), at: node)
         let small = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 5)])
-        _ = try answer(to: .putService(Self.caller, .dmcheck, small), at: node)
+        _ = try answer(to: .changeRegistry(Self.caller, .putService(.dmcheck, small)), at: node)
         let users = (0..<600).compactMap { ScreenName("u\($0)").map { UserReference(screenName: $0) } }
         let marking = Marking(service: .dmcheck, lane: .normal)
         _ = try answer(to: .addUsers(Self.caller, users, mark: marking), at: node)

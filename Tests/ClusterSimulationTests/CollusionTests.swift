@@ -50,7 +50,10 @@ private final class Lottery {
         settings.unreportedUsersPerSource = 10_000_000
         let change = ServiceChange(
             schema: nil, settings: [.init(name: .bucketSize, value: 1), .init(name: .coolDownSeconds, value: 1)])
-        try perform([.putSettings(ThreeNodes.caller, settings), .putService(ThreeNodes.caller, .dmcheck, change)])
+        try perform([
+            .changeRegistry(ThreeNodes.caller, .putSettings(settings)),
+            .changeRegistry(ThreeNodes.caller, .putService(.dmcheck, change)),
+        ])
         try three.cluster.run(for: .seconds(1))
         let marking = Marking(service: .dmcheck, lane: .normal)
         try perform([.addUsers(ThreeNodes.caller, users.map { UserReference(screenName: $0) }, mark: marking)])

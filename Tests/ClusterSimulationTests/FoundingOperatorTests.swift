@@ -20,13 +20,14 @@ struct FoundingOperatorTests {
             return
         }
         #expect(reason.contains("dmcheck operator create"))
-        _ = try three.answer(to: .changeOperator(root, .create(name: "ann", .simulated(1))), at: other)
+        _ = try three.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(1)))), at: other)
         guard case .success = try three.answer(to: .removeNode(root, name: "n1"), at: other) else {
             Issue.record("seed \(seed): not removed")
             return
         }
         guard
-            case .failure(.conflict) = try three.answer(to: .changeOperator(root, .revoke(name: "ann", nil)), at: other)
+            case .failure(.conflict) = try three.answer(
+                to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", nil))), at: other)
         else {
             Issue.record("seed \(seed): the one that stays is revoked while the other leaves")
             return
@@ -38,11 +39,11 @@ struct FoundingOperatorTests {
             return !isMember
         }
         #expect(isGone, "seed \(seed)")
-        guard case .failure(.unauthenticated) = try three.answer(to: .services(root), at: other) else {
+        guard case .failure(.unauthenticated) = try three.answer(to: .readRegistry(root), at: other) else {
             Issue.record("seed \(seed): a token from a removed node's folder opens the cluster")
             return
         }
-        guard case .success = try three.answer(to: .services(ann), at: other) else {
+        guard case .success = try three.answer(to: .readRegistry(ann), at: other) else {
             Issue.record("seed \(seed): nobody can run the cluster")
             return
         }

@@ -40,7 +40,7 @@ private final class SilentClient {
 
     func set(_ name: ServiceSettingName, _ value: Int) throws {
         let change = ServiceChange(schema: nil, settings: [.init(name: name, value: value)])
-        _ = try node.answer(to: .putService(boss, .dmcheck, change))
+        _ = try node.answer(to: .changeRegistry(boss, .putService(.dmcheck, change)))
     }
 
     func run(_ seconds: Int) throws { try node.run(for: .seconds(seconds)) }

@@ -190,11 +190,11 @@ struct LeaseCallTests {
         let id = LeaseID(shard: test.shards[1], secret: 3)
         #expect(try test.answer(to: .renew(test.operatorCaller, id)).refusal == .forbidden("only a client may do this"))
         #expect(
-            try test.answer(to: .settings(test.caller)).refusal == .forbidden("only an operator may do this"))
-        #expect(try test.answer(to: .settings(.nobody)).refusal == .unauthenticated)
+            try test.answer(to: .readRegistry(test.caller)).refusal == .forbidden("only an operator may do this"))
+        #expect(try test.answer(to: .readRegistry(.nobody)).refusal == .unauthenticated)
         #expect(
-            try test.answer(to: .settings(.operator(name: "root", .simulated(9)))).refusal == .unauthenticated)
+            try test.answer(to: .readRegistry(.operator(name: "root", .simulated(9)))).refusal == .unauthenticated)
         #expect(
-            try test.answer(to: .settings(.operator(name: "toor", .simulated(1)))).refusal == .unauthenticated)
+            try test.answer(to: .readRegistry(.operator(name: "toor", .simulated(1)))).refusal == .unauthenticated)
     }
 }

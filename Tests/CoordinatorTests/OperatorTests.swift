@@ -19,26 +19,37 @@ struct OperatorTests {
     @Test("one is let in from the moment it is made until it is revoked, at once and for good")
     func lifeOfAnOperator() throws {
         let test = try TestNode()
-        #expect(try test.answer(to: .services(ann)).refusal == .unauthenticated)
-        #expect(try test.answer(to: .changeOperator(root, .create(name: "ann", .simulated(2)))).isDone)
-        #expect(try test.answer(to: .services(ann)).refusal == nil)
+        #expect(try test.answer(to: .readRegistry(ann)).refusal == .unauthenticated)
+        #expect(try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(2))))).isDone)
+        #expect(try test.answer(to: .readRegistry(ann)).refusal == nil)
         #expect(try operators(of: test).map(\.name) == ["ann", "root"])
-        #expect(try test.answer(to: .changeOperator(ann, .revoke(name: "ann", nil))).isDone, "oneself, too")
-        #expect(try test.answer(to: .services(ann)).refusal == .unauthenticated)
-        #expect(try test.answer(to: .changeOperator(root, .revoke(name: "ann", nil))).isDone, "the answer was lost")
+        #expect(
+            try test.answer(to: .changeRegistry(ann, .changeOperator(.revoke(name: "ann", nil)))).isDone, "oneself, too"
+        )
+        #expect(try test.answer(to: .readRegistry(ann)).refusal == .unauthenticated)
+        #expect(
+            try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", nil)))).isDone,
+            "the answer was lost")
         #expect(try operators(of: test).map(\.name) == ["root"])
-        let again = try test.answer(to: .changeOperator(root, .create(name: "ann", .simulated(2))))
+        let again = try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(2)))))
         #expect(again.refusal?.isConflict == true, "a change that was kept comes after the revocation")
-        #expect(try test.answer(to: .changeOperator(root, .create(name: "ann", .simulated(3)))).isDone)
+        #expect(try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(3))))).isDone)
     }
 
     @Test("the last one stays; nobody else's business is an operator's")
     func lastOperator() throws {
         let test = try TestNode()
-        #expect(try test.answer(to: .changeOperator(root, .revoke(name: "root", nil))).refusal?.isConflict == true)
-        #expect(try test.answer(to: .changeOperator(.nobody, .revoke(name: "root", nil))).refusal == .unauthenticated)
-        #expect(try test.answer(to: .services(root)).refusal == nil)
-        guard case .notFound = try test.answer(to: .changeOperator(root, .revoke(name: "nobody", nil))).refusal else {
+        #expect(
+            try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "root", nil)))).refusal?.isConflict
+                == true)
+        #expect(
+            try test.answer(to: .changeRegistry(.nobody, .changeOperator(.revoke(name: "root", nil)))).refusal
+                == .unauthenticated)
+        #expect(try test.answer(to: .readRegistry(root)).refusal == nil)
+        guard
+            case .notFound = try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "nobody", nil))))
+                .refusal
+        else {
             Issue.record("somebody was revoked")
             return
         }
@@ -48,34 +59,37 @@ struct OperatorTests {
     func madeAgain() throws {
         let test = try TestNode()
         func make(_ name: String, _ secret: UInt8) throws -> Result<Response, Refusal> {
-            try test.answer(to: .changeOperator(root, .create(name: name, .simulated(secret))))
+            try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: name, .simulated(secret)))))
         }
         #expect(try make("ann", 2).isDone)
         #expect(try make("ann", 3).isDone)
-        #expect(try test.answer(to: .services(ann)).refusal == .unauthenticated, "the first token is worth nothing")
-        #expect(try test.answer(to: .services(.operator(name: "ann", .simulated(3)))).refusal == nil)
+        #expect(try test.answer(to: .readRegistry(ann)).refusal == .unauthenticated, "the first token is worth nothing")
+        #expect(try test.answer(to: .readRegistry(.operator(name: "ann", .simulated(3)))).refusal == nil)
         try test.node.run(for: .seconds(1))
         #expect(try make("ann", 4).refusal?.isConflict == true, "it is in use")
         #expect(try make("safe", 5).isDone)
         try test.node.run(for: .seconds(601))
         #expect(try make("safe", 6).refusal?.isConflict == true, "its token lies somewhere")
-        #expect(try test.answer(to: .services(.operator(name: "safe", .simulated(5)))).refusal == nil)
+        #expect(try test.answer(to: .readRegistry(.operator(name: "safe", .simulated(5)))).refusal == nil)
     }
 
     @Test("a revocation that names a secret spares a later operator of that name")
     func exactRevocation() throws {
         let test = try TestNode()
-        _ = try test.answer(to: .changeOperator(root, .create(name: "ann", .simulated(2))))
-        #expect(try test.answer(to: .changeOperator(root, .revoke(name: "ann", .simulated(9)))).refusal != nil)
-        #expect(try test.answer(to: .services(ann)).refusal == nil)
-        #expect(try test.answer(to: .changeOperator(root, .revoke(name: "ann", .simulated(2)))).isDone)
+        _ = try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(2)))))
+        #expect(
+            try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", .simulated(9))))).refusal
+                != nil)
+        #expect(try test.answer(to: .readRegistry(ann)).refusal == nil)
+        #expect(try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", .simulated(2))))).isDone)
     }
 
     @Test("there is a limit to their number")
     func manyOperators() throws {
         let test = try TestNode()
         let refusals = try (UInt8(2)...102).compactMap { number in
-            try test.answer(to: .changeOperator(root, .create(name: "o\(number)", .simulated(number)))).refusal
+            try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "o\(number)", .simulated(number)))))
+                .refusal
         }
         #expect(refusals.count == 2 && refusals.allSatisfy(\.isConflict))
     }
@@ -89,16 +103,16 @@ struct OperatorTests {
             }
             return view.registryVersion
         }
-        _ = try test.answer(to: .changeOperator(root, .create(name: "ann", .simulated(2))))
+        _ = try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(2)))))
         #expect(try operators(of: test)[0].lastUsedAt == nil)
         _ = try version()
         try test.node.run(for: .seconds(1))
         let before = try version()
-        for _ in 0..<50 { _ = try test.answer(to: .services(root)) }
+        for _ in 0..<50 { _ = try test.answer(to: .readRegistry(root)) }
         try test.node.run(for: .seconds(1))
         #expect(try version() == before)
         try test.node.run(for: .seconds(3600))
-        for _ in 0..<50 { _ = try test.answer(to: .services(root)) }
+        for _ in 0..<50 { _ = try test.answer(to: .readRegistry(root)) }
         try test.node.run(for: .seconds(1))
         #expect(try version() == before + 1)
         let now = test.node.now.wall

@@ -89,7 +89,7 @@ struct RecoveryTests {
     @Test("after every restart each shard is handed the registry's configuration before it serves")
     func configuration() throws {
         let test = try TestNode()
-        _ = try test.answer(to: .setServiceState(test.operatorCaller, .dmcheck, .paused))
+        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .setServiceState(.dmcheck, .paused)))
         test.script.forget()
         test.node.crash()
         try test.node.runUntilReady()
@@ -109,14 +109,16 @@ struct RecoveryTests {
         let change = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 50)])
         guard
             case .success(.service(_, created: true)) = try test.answer(
-                to: .putService(test.operatorCaller, name, change))
+                to: .changeRegistry(test.operatorCaller, .putService(name, change)))
         else {
             Issue.record("seed \(seed): not created")
             return
         }
         test.node.crash()
         try test.node.runUntilReady()
-        guard case .success(.service(let service, _)) = try test.answer(to: .service(test.operatorCaller, name)) else {
+        guard case .success(.registry(let registry)) = try test.answer(to: .readRegistry(test.operatorCaller)),
+            let service = registry.service(name)
+        else {
             Issue.record("seed \(seed): lost")
             return
         }

@@ -9,18 +9,15 @@ struct RegistryTests {
     @Test("a new cluster has the service that checks messages, a paused sample, and default settings")
     func N1_founding() throws {
         let test = try TestNode()
-        guard case .success(.services(let services)) = try test.answer(to: .services(test.operatorCaller)) else {
+        guard case .success(.registry(let registry)) = try test.answer(to: .readRegistry(test.operatorCaller)) else {
             Issue.record("no services")
             return
         }
+        let (services, settings) = (registry.services, registry.settings)
         #expect(
             services.map(\.name.text) == ["dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample"])
         #expect(services.map(\.state) == [.active, .active, .active, .active, .paused])
         #expect(services.map(\.platform) == [.x, .bluesky, .x, .x, .x])
-        guard case .success(.settings(let settings)) = try test.answer(to: .settings(test.operatorCaller)) else {
-            Issue.record("no settings")
-            return
-        }
         #expect(settings == ClusterSettings())
     }
 
@@ -28,7 +25,7 @@ struct RegistryTests {
     func N1_changesReachShards() throws {
         let test = try TestNode()
         let change = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 20)])
-        _ = try test.answer(to: .putService(test.operatorCaller, .dmcheck, change))
+        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putService(.dmcheck, change)))
         let configured = test.script.commands.compactMap { entry -> (ShardID, Int?)? in
             guard case .configure(let domain) = entry.command else { return nil }
             return (entry.shard, domain.services.first { $0.name == .dmcheck }?.settings.bucketSize)
@@ -43,7 +40,7 @@ struct RegistryTests {
         let change = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 0)])
         guard
             case .failure(.invalidFields(let field, _)) = try test.answer(
-                to: .putService(test.operatorCaller, .dmcheck, change))
+                to: .changeRegistry(test.operatorCaller, .putService(.dmcheck, change)))
         else {
             Issue.record("taken")
             return
@@ -68,7 +65,7 @@ struct RegistryTests {
         let change = ServiceChange(schema: nil, settings: settings)
         guard
             case .failure(.invalidFields(let named, _)) = try test.answer(
-                to: .putService(test.operatorCaller, .dmcheck, change))
+                to: .changeRegistry(test.operatorCaller, .putService(.dmcheck, change)))
         else {
             Issue.record("taken")
             return
@@ -79,8 +76,10 @@ struct RegistryTests {
     @Test("a revoked service stays revoked")
     func N1_revoked() throws {
         let test = try TestNode()
-        _ = try test.answer(to: .setServiceState(test.operatorCaller, .dmcheck, .revoked))
-        guard case .failure(.conflict) = try test.answer(to: .setServiceState(test.operatorCaller, .dmcheck, .active))
+        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .setServiceState(.dmcheck, .revoked)))
+        guard
+            case .failure(.conflict) = try test.answer(
+                to: .changeRegistry(test.operatorCaller, .setServiceState(.dmcheck, .active)))
         else {
             Issue.record("resumed")
             return
@@ -92,7 +91,7 @@ struct RegistryTests {
         let test = try TestNode()
         var settings = ClusterSettings()
         settings.enrollment = .invite
-        _ = try test.answer(to: .putSettings(test.operatorCaller, settings))
+        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putSettings(settings)))
         guard
             case .success(.invite(let text, _)) = try test.answer(
                 to: .createInvite(test.operatorCaller, uses: 1, expiresInSeconds: 60))
@@ -122,7 +121,7 @@ struct RegistryTests {
         let test = try TestNode()
         var settings = ClusterSettings()
         settings.enrollment = .invite
-        _ = try test.answer(to: .putSettings(test.operatorCaller, settings))
+        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putSettings(settings)))
         test.script.onQuery = { query, _ in
             if case .mayRegister(_, let registration) = query, !registration.invited {
                 .refused(.inviteRequired)
@@ -147,7 +146,7 @@ struct RegistryTests {
         let test = try TestNode()
         var settings = ClusterSettings()
         settings.enrollment = .invite
-        _ = try test.answer(to: .putSettings(test.operatorCaller, settings))
+        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putSettings(settings)))
         guard
             case .success(.invite(let text, _)) = try test.answer(
                 to: .createInvite(test.operatorCaller, uses: 5, expiresInSeconds: 60))

@@ -10,8 +10,9 @@ struct StaleReadTests {
     func exact() throws {
         let test = try TestNode()
         let reads: [Request] = [
-            .counts(test.operatorCaller, .dmcheck), .statistics(test.operatorCaller), .services(test.operatorCaller),
-            .settings(test.operatorCaller), .clients(test.operatorCaller, PageRequest()), .leases(test.caller),
+            .counts(test.operatorCaller, .dmcheck), .statistics(test.operatorCaller),
+            .readRegistry(test.operatorCaller),
+            .readRegistry(test.operatorCaller), .clients(test.operatorCaller, PageRequest()), .leases(test.caller),
             .authenticate(test.operatorCaller, as: .operator), .cluster(test.operatorCaller, digest: true),
         ]
         for read in reads {

@@ -8,7 +8,7 @@ import Testing
 struct StrangeMessageTests {
     /// Whether the node still answers.
     private func serves(_ test: TestNode) throws -> Bool {
-        if case .success = try test.answer(to: .settings(test.operatorCaller)) { true } else { false }
+        if case .success = try test.answer(to: .readRegistry(test.operatorCaller)) { true } else { false }
     }
 
     @Test("a snapshot that comes without what is in it is dropped")

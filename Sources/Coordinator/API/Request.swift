@@ -30,21 +30,29 @@ package enum Request: Sendable {
     case client(Caller, ClientID)
     case unregister(Caller, ClientID)
 
-    // Operators
+    // Operators: one step. Most endpoints need only these, and so no change in this module.
+    /// Answered with ``Response/outcome(_:)``. Here and below, a shard's refusal becomes a ``Refusal``.
+    case command(Caller, Command, to: Owner)
+    /// Answered with ``Response/outcomes(_:)``.
+    case commandToAll(Caller, Command)
+    /// Answered with ``Response/found(_:)``.
+    case query(Caller, Query, of: Owner)
+    /// Answered with ``Response/foundInAll(_:)``.
+    case queryOfAll(Caller, Query)
+    /// Answered with the changed service, the changed settings, or ``Response/done``.
+    indirect case changeRegistry(Caller, RegistryCommand)
+    /// Answered with ``Response/registry(_:)``.
+    case readRegistry(Caller)
+
+    // Operators: several steps
     case clients(Caller, PageRequest)
     case activity(Caller, ClientID, from: Timestamp?, to: Timestamp?, PageRequest)
-    case quarantine(Caller, ClientID, reason: String)
-    case reinstate(Caller, ClientID)
     case reset(Caller, ClientID)
 
-    case revert(Caller, ClientWork)
-    case undoRevert(Caller, RevertID)
-    case showRevert(Caller, RevertID)
     case reverts(Caller, ClientID, PageRequest)
     /// What a revert would take back.
     case countWork(Caller, ClientWork)
     case observations(Caller, ClientWork, PageRequest)
-    case origin(Caller, ScreenName, ServiceName, asOf: Timestamp?)
 
     /// At most ``Limits/usersPerRequest`` rows; a longer import comes as several.
     case addUsers(Caller, [UserReference], mark: Marking?, replacingAccounts: Bool = false)
@@ -55,9 +63,6 @@ package enum Request: Sendable {
     case userEvents(Caller, ScreenName, PageRequest)
     /// With `block`, imports refuse the name from now on.
     case deleteUser(Caller, ScreenName, block: Bool = false)
-    case unblock(Caller, ScreenName)
-    /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped.
-    case discover(Caller, ServiceName)
     case relations(Caller, ScreenName, RelationDirection?, RelationFilter, PageRequest)
     case exportRelations(Caller, RelationFilter, PageRequest)
     case mark(Caller, [ScreenName], Marking)
@@ -67,19 +72,8 @@ package enum Request: Sendable {
     case counts(Caller, ServiceName)
     case export(Caller, ServiceName, PageRequest)
 
-    case services(Caller)
-    case service(Caller, ServiceName)
-    /// Creates the service or changes the settings named.
-    case putService(Caller, ServiceName, ServiceChange)
-    case setServiceState(Caller, ServiceName, Service.State)
-    case settings(Caller)
-    case putSettings(Caller, ClusterSettings)
-    /// Changes the settings named, and no others.
-    case patchSettings(Caller, SettingsChange)
     case createInvite(Caller, uses: Int, expiresInSeconds: Int)
     case operators(Caller)
-    /// Answered once it is committed; a node that is cut off learns of it later.
-    case changeOperator(Caller, OperatorChange)
 
     // Nodes
     /// Joins a node with a join token. The answer, for that node only, is a registry that lists it as a member.
@@ -99,6 +93,25 @@ package enum Request: Sendable {
     case statistics(Caller)
     /// Whether every shard has a leader that this node reaches; open to anyone.
     case readiness
+}
+
+/// Names a shard by something that it stores.
+package enum Owner: Hashable, Sendable {
+    /// The client's home shard.
+    case client(ClientID)
+    case user(ScreenName)
+    case revert(RevertID)
+    case shard(ShardID)
+
+    /// An id from a caller may name a shard that the cluster does not have.
+    func shard(by placement: (PlacementKey) -> ShardID) -> ShardID {
+        switch self {
+        case .client(let client): placement(.client(client))
+        case .user(let name): placement(.user(name))
+        case .revert(let revert): revert.home
+        case .shard(let shard): shard
+        }
+    }
 }
 
 /// A node that wants to become a member.

@@ -8,6 +8,15 @@ package enum Response: Sendable {
     indirect case stale(Response, seconds: Int)
 
     case done
+    case outcome(Outcome)
+    /// In the order of the shards.
+    case outcomes([Outcome])
+    case found(QueryResult)
+    /// In the order of the shards.
+    case foundInAll([QueryResult])
+    /// Without the cluster's keys.
+    indirect case registry(Registry)
+
     case registered(ClientRecord, created: Bool)
     case leased(LeaseAnswer)
     case leases([LeaseRecord])
@@ -17,11 +26,9 @@ package enum Response: Sendable {
     case client(ClientRecord)
     case clients(Listing<ClientRecord>)
     case events(Listing<EventRecord>)
-    case revert(RevertRecord)
     case reverts(Listing<RevertRecord>)
     case workCounts(WorkCounts)
     case observations(Listing<ObservationItem>)
-    case origin(VerdictOrigin)
     case added(UserTally)
     case users(Listing<UserListItem>)
     case user(UserRecord)
@@ -30,7 +37,6 @@ package enum Response: Sendable {
     case rechecked(RecheckTally)
     case counts(ShardCounts)
     case export(Listing<ExportRow>)
-    case services([Service])
     case service(Service, created: Bool)
     case settings(ClusterSettings)
     case invite(String, expiresAt: Timestamp)

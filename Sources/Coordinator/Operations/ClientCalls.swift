@@ -7,125 +7,93 @@ import HashRing
 /// If the caller disconnects while an unregistration is in progress, the registration is dropped. The client may have
 /// asked to unregister since.
 struct RegistrationCall: Operation {
-    let request: RequestID
     let client: ClientID
     var registration: Registration
     let invite: [UInt8]?
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin:
             registration.invited = node.registry.settings.enrollment == .open
             if let invite, node.registry.invites.contains(where: { $0.digest == invite }) {
                 registration.invite = InviteID(digest: invite)
             }
-            node.admit(.register(client, registration), to: node.home(of: client), step: 0)
-            return .running
+            node.admit(.register(client, registration), to: node.home(of: client))
         case .outcome(_, .success(.registered(let record, let created))):
-            node.reply(request, .registered(record, created: created))
+            return node.finish(.registered(record, created: created))
         case .outcome(_, .success(.refused(.inviteRequired))):
-            guard invite != nil, !registration.invited else {
-                node.refuse(request, .inviteRequired)
-                return .finished
-            }
-            node.refreshRegistry(step: 1)
-            return .running
+            guard invite != nil, !registration.invited else { throw .inviteRequired }
+            node.refreshRegistry()
         case .registry(_, .success(.current)):
-            if let invite { node.admit(.useInvite(digest: invite, client), step: 1) }
-            return .running
+            if let invite { node.admit(.useInvite(digest: invite, client)) }
         case .registry(_, .success(.done)):
             registration.invited = true
             registration.invite = invite.map(InviteID.init(digest:))
             node.propose(.register(client, registration), to: node.home(of: client), step: 2)
-            return .running
         case .outcome(_, .success(.refused(.notFinished))):
             // An unregistration is in progress. Retry when it has had time to finish.
             node.wake(after: Limits.registrationRetry)
-            return .running
-        case .abandoned: break
+        case .abandoned: throw Loss.deposed.refusal
         case .due:
-            guard node.leads(node.home(of: client)) else { break }
+            guard node.leads(node.home(of: client)) else { throw Loss.deposed.refusal }
             node.admit(.register(client, registration), to: node.home(of: client), step: 2)
-            return .running
-        case .registry(_, .success(.refused(let refusal))): node.refuse(request, refusal.refusal)
-        case .outcome(_, .success(.refused(let refusal))): node.refuse(request, Refusal(refusal))
-        case .outcome(_, .success), .registry(_, .success): node.refuse(request, .unexpectedReply)
-        case .outcome(_, .failure(let loss)), .registry(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+        default: try event.refuseIfReply()
         }
-        // This has no effect if the request was answered above.
-        node.refuse(request, .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds))
-        return .finished
+        return .running
     }
 }
 
 /// Authenticates a client at its home shard, optionally counts a fault, and returns a fixed answer. Calls that end
 /// early use it, so that they reveal nothing to a caller without the secret.
 struct CredentialCheck: Operation {
-    let request: RequestID
     let client: ClientID
     let secret: SecretHash
-    var fault: (kind: ClientFault, lease: LeaseID?)?
+    var fault: ClientFault?
     let answer: Result<Response, Refusal>
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin:
-            node.ask(.authenticate(client, secret), of: node.home(of: client), step: 0)
-            return .running
+        case .begin: node.ask(.authenticate(client, secret), of: node.home(of: client))
         case .answer(_, .success(.authenticated)):
             if let fault {
-                let counted = Command.fault(client, fault.kind, count: 1, lease: fault.lease)
+                let counted = Command.fault(client, fault, count: 1, lease: nil)
                 if !node.readsStale {
-                    node.admit(counted, to: node.home(of: client), step: 1)
+                    node.admit(counted, to: node.home(of: client))
                     return .running
                 }
                 node.propose(counted, to: node.home(of: client))
             }
             node.touch(client)
-            node.reply(request, answer)
-        case .answer(_, .success): node.refuse(request, .unauthenticated)
-        case .outcome(_, .success): node.reply(request, answer)
-        case .answer(_, .failure(let loss)), .outcome(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+            return node.finish(try answer.get())
+        case .answer(_, .success): throw .unauthenticated
+        case .outcome(_, .success): return node.finish(try answer.get())
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
     }
 }
 
 /// Returns a client's own record, after authenticating it and delivering pending events to its home shard.
 struct ClientCall: Operation {
-    let request: RequestID
     let client: ClientID
     let secret: SecretHash
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         let home = node.home(of: client)
         switch event {
-        case .begin: node.ask(.authenticate(client, secret), of: home, step: 0)
+        case .begin: node.ask(.authenticate(client, secret), of: home)
         case .answer(_, .success(.authenticated)):
             node.touch(client)
             node.drain(toward: home)
-        case .drained: node.ask(.client(client), of: home, step: 1)
-        case .answer(_, .success(.client(let record))):
-            node.reply(request, .client(record))
-            return .finished
-        case .answer(_, .success(.refused(let refusal))):
-            node.refuse(request, Refusal(refusal))
-            return .finished
-        case .answer(_, .success):
-            node.refuse(request, .unexpectedReply)
-            return .finished
-        case .answer(_, .failure(let loss)):
-            node.refuse(request, loss)
-            return .finished
-        default: break
+        case .drained: node.ask(.client(client), of: home)
+        case .answer(_, .success(.client(let record))): return node.finish(.client(record))
+        default: try event.refuseIfReply()
         }
         return .running
     }
@@ -134,54 +102,37 @@ struct ClientCall: Operation {
 /// Lists a client's live leases. The home shard lists the open slots, and each lease's shard says whether it is live.
 /// So the list is correct even if the home shard has not yet recorded a grant or an end.
 struct LeasesCall: Operation {
-    let request: RequestID
     let client: ClientID
     let secret: SecretHash
-    private var outstanding = 0
-    private var found: [LeaseRecord] = []
-
-    init(request: RequestID, client: ClientID, secret: SecretHash) {
-        self.request = request
-        self.client = client
-        self.secret = secret
-    }
+    var outstanding = 0
+    var found: [LeaseRecord] = []
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         let home = node.home(of: client)
         switch event {
-        case .begin: node.ask(.authenticate(client, secret), of: home, step: 0)
+        case .begin: node.ask(.authenticate(client, secret), of: home)
         case .answer(_, .success(.authenticated)):
             node.touch(client)
-            node.ask(.slots(client), of: home, step: 0)
+            node.ask(.slots(client), of: home)
         case .answer(_, .success(.slots(let slots))):
             for (shard, leases) in slots.map(\.lease).grouped(by: \.shard) {
                 outstanding += 1
-                node.ask(.leases(leases, client), of: shard, step: 0)
+                node.ask(.leases(leases, client), of: shard)
             }
             if outstanding == 0 { return finish(in: &node) }
         case .answer(_, .success(.leases(let leases))):
             outstanding -= 1
             found += leases
             if outstanding == 0 { return finish(in: &node) }
-        case .answer(_, .success(.refused(let refusal))):
-            node.refuse(request, Refusal(refusal))
-            return .finished
-        case .answer(_, .success):
-            node.refuse(request, .unexpectedReply)
-            return .finished
-        case .answer(_, .failure(let loss)):
-            node.refuse(request, loss)
-            return .finished
-        default: break
+        default: try event.refuseIfReply()
         }
         return .running
     }
 
     private func finish(in node: inout NodeContext) -> Progress {
-        node.reply(request, .leases(found.sorted { ($0.grantedAt, $0.id) < ($1.grantedAt, $1.id) }))
-        return .finished
+        return node.finish(.leases(found.sorted { ($0.grantedAt, $0.id) < ($1.grantedAt, $1.id) }))
     }
 }
 
@@ -198,28 +149,19 @@ extension Array {
 ///
 /// Each shard has one bounded query under way at a time, so it applies other entries in between.
 struct WorkCount: Operation {
-    private let request: RequestID
-    private let work: ClientWork
-    private var outstanding = 0
-    private var counts = WorkCounts()
-
-    init(request: RequestID, work: ClientWork) {
-        self.request = request
-        self.work = work
-    }
+    let work: ClientWork
+    var outstanding = 0
+    var counts = WorkCounts()
 
     var delivery: DeliveryOutcome { .notApplied }
     var extraTime: Duration { Limits.workCountPatience }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin:
-            node.ask(.client(work.client), of: node.home(of: work.client), step: 0)
-            return .running
+        case .begin: node.ask(.client(work.client), of: node.home(of: work.client))
         case .answer(_, .success(.client)):
             outstanding = node.shards.count
             for shard in node.shards { node.ask(.audit(.count(work, after: 0)), of: shard, step: shard.index) }
-            return .running
         case .answer(let index, .success(.audit(.counted(let part, let next)))):
             counts.add(part)
             if let next {
@@ -228,13 +170,10 @@ struct WorkCount: Operation {
                 outstanding -= 1
             }
             guard outstanding == 0 else { return .running }
-            node.reply(request, .workCounts(counts))
-        case .answer(_, .success(.refused(let refusal))): node.refuse(request, Refusal(refusal))
-        case .answer(_, .success): node.refuse(request, .unexpectedReply)
-        case .answer(_, .failure(let loss)): node.refuse(request, loss)
-        case .abandoned: node.refuse(request, .timeout(.notApplied))
-        case .outcome, .registry, .room, .report, .silent, .drained, .ready, .ending, .due: return .running
+            return node.finish(.workCounts(counts))
+        case .abandoned: throw .timeout(.notApplied)
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
     }
 }

@@ -8,27 +8,21 @@ import HashRing
 /// polled until all digests are present. Digests from other indexes or calls are not shown. A stale read shows the
 /// latest existing digests.
 struct ClusterCall: Operation {
-    let request: RequestID
     let wantsDigest: Bool
-    private var outstanding = 0
-    private var survey = ReportSurvey()
+    var outstanding = 0
+    var survey = ReportSurvey()
     /// The leader's digest of each shard whose `digest` command succeeded.
-    private var taken: [ShardID: [UInt8]] = [:]
-    private var patience = Duration.zero
-
-    init(request: RequestID, wantsDigest: Bool) {
-        self.request = request
-        self.wantsDigest = wantsDigest
-    }
+    var taken: [ShardID: [UInt8]] = [:]
+    var patience = Duration.zero
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin:
             patience = node.now.monotonic + Limits.digestTimeout
             // Use the local registry, so that the view is available even if the registry has no leader.
-            node.noteRegistryRead()
+            node.noteStaleness(of: [.registry])
             if wantsDigest, !node.readsStale { takeDigests(in: &node) } else { return look(in: &node) }
         case .outcome(let shard, let result):
             if case .success(.digest(let digest)) = result { taken[node.shards[shard]] = digest }
@@ -38,7 +32,7 @@ struct ClusterCall: Operation {
             survey.take(event)
             if survey.isFinished { return conclude(in: &node) }
         case .due: return look(in: &node)
-        default: break
+        default: try event.refuseIfReply()
         }
         return .running
     }
@@ -60,8 +54,7 @@ struct ClusterCall: Operation {
             return .running
         }
         let digested = !wantsDigest ? [] : node.readsStale ? Set(node.shards) : Set(taken.keys)
-        node.reply(request, .cluster(node.view(from: survey, digested: digested)))
-        return .finished
+        return node.finish(.cluster(node.view(from: survey, digested: digested)))
     }
 
     /// Whether every replica has taken its digest at the same index as the others of its shard.
@@ -79,24 +72,17 @@ struct ReportSurvey: Sendable {
     private(set) var reports: [NodeID: NodeReport] = [:]
     private var outstanding = 0
 
-    /// The step number of the answers.
-    static let step = 1000
-
     var isFinished: Bool { outstanding == 0 && !reports.isEmpty }
 
     mutating func begin(in node: inout NodeContext) {
         reports = [node.identity.node: node.report]
-        outstanding = node.askPeersForReports(step: Self.step)
+        outstanding = node.askPeersForReports()
     }
 
+    /// Takes one node's ``Event/report(_:_:from:)`` or ``Event/silent(_:)``.
     mutating func take(_ event: Event) {
-        switch event {
-        case .report(_, let report, let node):
-            reports[node] = report
-            outstanding -= 1
-        case .silent: outstanding -= 1
-        default: break
-        }
+        if case .report(_, let report, let node) = event { reports[node] = report }
+        outstanding -= 1
     }
 
     /// The leader's view of the group. If several nodes claim to lead, the highest term wins.

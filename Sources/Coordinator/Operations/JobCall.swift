@@ -15,24 +15,17 @@ struct JobCall: Operation {
         static let countAfter = 2
     }
 
-    let request: RequestID
     let kind: Kind
     let marking: Marking
-    private var outstanding = 0
-    private var isStarted = false
-    private var isCounted = false
-    private var before = ShardCounts()
-    private var after = ShardCounts()
-
-    init(request: RequestID, kind: Kind, marking: Marking) {
-        self.request = request
-        self.kind = kind
-        self.marking = marking
-    }
+    var outstanding = 0
+    var isStarted = false
+    var isCounted = false
+    var before = ShardCounts()
+    var after = ShardCounts()
 
     var delivery: DeliveryOutcome { isStarted ? .unknown : .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin: askAll(Step.countBefore, in: &node)
         case .answer(let step, .success(.counts(let counts))):
@@ -49,19 +42,8 @@ struct JobCall: Operation {
             if outstanding == 0 { return count(in: &node) }
         case .due:
             if !isCounted { return count(in: &node) }
-        case .abandoned where !isStarted:
-            node.refuse(request, .timeout(.notApplied))
-            return .finished
-        case .outcome(_, .success(.refused(let refusal))), .answer(_, .success(.refused(let refusal))):
-            node.refuse(request, Refusal(refusal))
-            return .finished
-        case .outcome(_, .success), .answer(_, .success):
-            node.refuse(request, .unexpectedReply)
-            return .finished
-        case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)):
-            node.refuse(request, Loss(reason: loss.reason, outcome: delivery))
-            return .finished
-        default: break
+        case .abandoned where !isStarted: throw .timeout(.notApplied)
+        default: try event.refuseIfReply(outcome: delivery)
         }
         return .running
     }
@@ -101,13 +83,12 @@ struct JobCall: Operation {
         case .markUnmarked:
             var tally = MarkTally()
             tally.marked = before.unmarked
-            node.reply(request, .marked(tally))
+            return node.finish(.marked(tally))
         case .recheckOlder:
             var tally = RecheckTally()
             tally.requeued = max(0, before.ended - after.ended)
-            node.reply(request, .rechecked(tally))
+            return node.finish(.rechecked(tally))
         }
-        return .finished
     }
 }
 

@@ -27,7 +27,6 @@ struct LeaseCall: Operation {
         case counting(Result<Response, Refusal>)
     }
 
-    let request: RequestID
     let client: ClientID
     let secret: SecretHash
     let lease: LeaseID
@@ -38,8 +37,7 @@ struct LeaseCall: Operation {
     /// Rows outside the bucket that a preview kept from the lease's shard.
     private var unassignedRows = 0
 
-    init(request: RequestID, client: ClientID, secret: SecretHash, lease: LeaseID, kind: Kind) {
-        self.request = request
+    init(client: ClientID, secret: SecretHash, lease: LeaseID, kind: Kind) {
         self.client = client
         self.secret = secret
         self.lease = lease
@@ -55,46 +53,43 @@ struct LeaseCall: Operation {
         if case .show = kind { .notApplied } else { .unknown }
     }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch (state, event) {
         case (_, .begin): call(in: &node)
         case (.calling, .outcome(_, .success(.refused(let refusal)))),
             (.calling, .answer(_, .success(.refused(let refusal)))),
             (.writing, .outcome(_, .success(.refused(let refusal)))):
-            return refused(refusal, in: &node)
-        case (.calling, .outcome(_, .success(let outcome))), (.writing, .outcome(_, .success(let outcome))):
-            return called(outcome, in: &node)
-        case (.calling, .answer(_, .success(let result))): return answered(result, in: &node)
+            return try refused(refusal, in: &node)
+        case (.calling, .outcome(_, .success(.done))): return node.finish(.done)
+        case (.calling, .outcome(_, .success(.renewed(let deadline)))):
+            node.touch(client)
+            return node.finish(.renewed(deadline: deadline))
+        case (.calling, .answer(_, .success(.lease(let record)))):
+            node.touch(client)
+            return node.finish(.lease(record))
+        case (.calling, .answer(_, .success(.mayReport(let preview)))): return try judged(preview, in: &node)
+        case (_, .outcome(_, .success(.reported(let receipt)))): return try reported(receipt, in: &node)
         case (.authenticating(let answer), .answer(_, .success(.authenticated))):
-            return authenticated(answer, in: &node)
-        case (.authenticating, .answer(_, .success)):
-            node.refuse(request, .unauthenticated)
-            return .finished
+            return try authenticated(answer, in: &node)
+        case (.authenticating, .answer(_, .success)): throw .unauthenticated
         case (.remembering, .answer(_, .success(.lease))):
             node.touch(client)
-            node.refuse(request, .leaseGone)
-            return .finished
-        case (.remembering, .answer(_, .success)): return count(.unknownBucket, .failure(.leaseGone), in: &node)
-        case (.counting(let answer), .outcome(_, .success)):
-            node.reply(request, answer)
-            return .finished
+            throw .leaseGone
+        case (.remembering, .answer(_, .success)): return try count(.unknownBucket, .failure(.leaseGone), in: &node)
+        case (.counting(let answer), .outcome(_, .success)): return node.finish(try answer.get())
         case (.counting(.success(let response)), .outcome(_, .failure)):
             // The report succeeded even though its faults could not be counted.
-            node.reply(request, response)
-            return .finished
-        case (_, .outcome(_, .failure(let loss))), (_, .answer(_, .failure(let loss))):
-            node.refuse(request, batches.hasBegun ? Loss(reason: loss.reason, outcome: .unknown) : loss)
-            return .finished
-        default: break
+            return node.finish(response)
+        default: try event.refuseIfReply(outcome: batches.hasBegun ? .unknown : nil)
         }
         return .running
     }
 
     private func call(in node: inout NodeContext) {
         switch kind {
-        case .show: node.ask(.lease(lease, client, secret), of: lease.shard, step: 0)
-        case .renew: node.admit(.renew(lease, client, secret), to: lease.shard, step: 0)
-        case .giveBack: node.admit(.giveBack(lease, client, secret), to: lease.shard, step: 0)
+        case .show: node.ask(.lease(lease, client, secret), of: lease.shard)
+        case .renew: node.admit(.renew(lease, client, secret), to: lease.shard)
+        case .giveBack: node.admit(.giveBack(lease, client, secret), to: lease.shard)
         case .report(let rows, _, _):
             node.admit(
                 .report(lease, client, secret, rows: batches.rows, release: batches.release), to: lease.shard, step: 0)
@@ -102,45 +97,19 @@ struct LeaseCall: Operation {
             var receipt = ReportReceipt()
             receipt.accepted = rows.count
             receipt.state = .done
-            node.reply(request, .reported(receipt))
+            _ = node.finish(.reported(receipt))
         }
-    }
-
-    private mutating func called(_ outcome: Outcome, in node: inout NodeContext) -> Progress {
-        switch outcome {
-        case .renewed(let deadline):
-            node.touch(client)
-            node.reply(request, .renewed(deadline: deadline))
-        case .reported(let receipt): return reported(receipt, in: &node)
-        case .done: node.reply(request, .done)
-        default: node.refuse(request, .unexpectedReply)
-        }
-        return .finished
-    }
-
-    private mutating func answered(_ result: QueryResult, in node: inout NodeContext) -> Progress {
-        switch result {
-        case .lease(let record):
-            node.touch(client)
-            node.reply(request, .lease(record))
-        case .mayReport(let preview): return judged(preview, in: &node)
-        default: node.refuse(request, .unexpectedReply)
-        }
-        return .finished
     }
 
     // MARK: Reports
 
     /// Handles the preview of a report. Nothing has been written yet.
-    private mutating func judged(_ preview: ReportPreview, in node: inout NodeContext) -> Progress {
-        guard case .report = kind else {
-            node.refuse(request, .unexpectedReply)
-            return .finished
-        }
+    private mutating func judged(_ preview: ReportPreview, in node: inout NodeContext) throws(Refusal) -> Progress {
+        guard case .report = kind else { throw .unexpectedReply }
         unassignedRows += preview.unassignedRows
         guard preview.changesAnything else {
             if !preview.isOver { node.touch(client) }
-            return finishBatch(with: preview.receipt, isOver: preview.isOver, in: &node)
+            return try finishBatch(with: preview.receipt, isOver: preview.isOver, in: &node)
         }
         state = .writing(preview)
         node.propose(
@@ -149,17 +118,14 @@ struct LeaseCall: Operation {
         return .running
     }
 
-    private mutating func reported(_ receipt: ReportReceipt, in node: inout NodeContext) -> Progress {
-        guard case .report(_, _, let source) = kind else {
-            node.refuse(request, .unexpectedReply)
-            return .finished
-        }
+    private mutating func reported(_ receipt: ReportReceipt, in node: inout NodeContext) throws(Refusal) -> Progress {
+        guard case .report(_, _, let source) = kind else { throw .unexpectedReply }
         guard case .writing(let preview) = state else {
             countResults(receipt, of: batches.rows, from: source, in: &node)
-            return finishBatch(with: receipt, in: &node)
+            return try finishBatch(with: receipt, in: &node)
         }
         countResults(receipt, of: preview.written(of: batches.rows), from: source, in: &node)
-        return finishBatch(with: preview.answer(with: receipt), in: &node)
+        return try finishBatch(with: preview.answer(with: receipt), in: &node)
     }
 
     /// Credits conclusive results to the network's budget. All inconclusive rows are assumed to be among the accepted
@@ -168,12 +134,12 @@ struct LeaseCall: Operation {
         _ receipt: ReportReceipt, of rows: [ReportedResult], from source: Source, in node: inout NodeContext
     ) {
         let known = receipt.accepted - rows.count { !$0.isConclusive }
-        if known > 0 { node.note(SourceTally(source: source, reported: known)) }
+        if known > 0 { node.leasing.note(SourceTally(source: source, reported: known)) }
     }
 
     /// Sends the next batch. After the last, it counts the faults that the lease's shard did not see, and replies.
     private mutating func finishBatch(with part: ReportReceipt, isOver: Bool = false, in node: inout NodeContext)
-        -> Progress
+        throws(Refusal) -> Progress
     {
         batches.finishBatch(with: part)
         guard batches.isFinished else {
@@ -184,58 +150,51 @@ struct LeaseCall: Operation {
         let receipt = batches.receipt
         if isOver { return authenticate(.success(.reported(receipt)), in: &node) }
         if unassignedRows > 0 {
-            return count(.unassignedUser, times: unassignedRows, .success(.reported(receipt)), in: &node)
+            return try count(.unassignedUser, times: unassignedRows, .success(.reported(receipt)), in: &node)
         }
-        node.reply(request, .reported(receipt))
-        return .finished
+        return node.finish(.reported(receipt))
     }
 
     // MARK: Ended leases and leases of other clients
 
-    private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeContext) -> Progress {
-        if let receipt = batches.receipt(despite: refusal) { return finishBatch(with: receipt, in: &node) }
-        switch (refusal, kind) {
-        case (.givenBack, .giveBack): return authenticate(.success(.done), in: &node)
-        case (.notYours, _), (.leaseGone, _), (.givenBack, _): return authenticate(.failure(refusal), in: &node)
-        default:
-            node.refuse(request, Refusal(refusal))
-            return .finished
-        }
+    private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeContext) throws(Refusal) -> Progress {
+        if let receipt = batches.receipt(despite: refusal) { return try finishBatch(with: receipt, in: &node) }
+        if case (.givenBack, .giveBack) = (refusal, kind) { return authenticate(.success(.done), in: &node) }
+        guard [.notYours, .leaseGone, .givenBack].contains(refusal) else { throw Refusal(refusal) }
+        return authenticate(.failure(refusal), in: &node)
     }
 
     private mutating func authenticate(
         _ answer: Result<Response, CheckRefusal>, in node: inout NodeContext
     ) -> Progress {
         state = .authenticating(answer)
-        node.ask(.authenticate(client, secret), of: node.home(of: client), step: 0)
+        node.ask(.authenticate(client, secret), of: node.home(of: client))
         return .running
     }
 
     private mutating func authenticated(
         _ answer: Result<Response, CheckRefusal>, in node: inout NodeContext
-    ) -> Progress {
+    ) throws(Refusal) -> Progress {
         switch answer {
         case .success(let response):
             node.touch(client)
-            node.reply(request, response)
-            return .finished
-        case .failure(.notYours): return count(.notOwnBucket, .failure(.leaseNotYours), in: &node)
+            return node.finish(response)
+        case .failure(.notYours): return try count(.notOwnBucket, .failure(.leaseNotYours), in: &node)
         case .failure:
             state = .remembering
-            node.ask(.leaseAsGranted(lease, client), of: lease.shard, step: 0)
+            node.ask(.leaseAsGranted(lease, client), of: lease.shard)
             return .running
         }
     }
 
     private mutating func count(
         _ fault: ClientFault, times: Int = 1, _ answer: Result<Response, Refusal>, in node: inout NodeContext
-    ) -> Progress {
+    ) throws(Refusal) -> Progress {
         let counted = Command.fault(client, fault, count: times, lease: lease)
         if node.readsStale {
             // A stale read does not wait for a leader.
             node.propose(counted, to: node.home(of: client))
-            node.reply(request, answer)
-            return .finished
+            return node.finish(try answer.get())
         }
         state = .counting(answer)
         node.propose(counted, to: node.home(of: client), step: 0)

@@ -33,7 +33,6 @@ struct LeaseRequest: Operation {
         static let slot = 2
     }
 
-    let request: RequestID
     let client: ClientID
     let secret: SecretHash
     let order: LeaseOrder
@@ -70,8 +69,7 @@ struct LeaseRequest: Operation {
     private var isEnding = false
     private var isAbandoned = false
 
-    init(request: RequestID, client: ClientID, secret: SecretHash, order: LeaseOrder) {
-        self.request = request
+    init(client: ClientID, secret: SecretHash, order: LeaseOrder) {
         self.client = client
         self.secret = secret
         self.order = order
@@ -89,7 +87,7 @@ struct LeaseRequest: Operation {
         switch event {
         case .begin:
             patience = node.now.monotonic + .seconds(order.waitSeconds)
-            guard node.enterQueue(of: client, key: order.key?.key) else { return .running }
+            guard node.leasing.enterQueue(of: client, key: order.key?.key) else { return .running }
             return attempt(in: &node)
         case .ready: return becameReady(in: &node)
         case .drained: return attempt(in: &node)
@@ -124,12 +122,12 @@ struct LeaseRequest: Operation {
             exhaustedShards = []
             slotsConfirmed = false
             return attempt(in: &node)
-        default: return .running
+        case .counting, .reserving, .checking, .draining, .asking: return .running
         }
     }
 
     private mutating func becameDue(in node: inout NodeContext) -> Progress {
-        guard case .waiting = phase, node.now.monotonic >= patience || node.isDraining else { return .running }
+        guard case .waiting = phase, node.now.monotonic >= patience || node.leasing.isDraining else { return .running }
         return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node)
     }
 
@@ -140,13 +138,13 @@ struct LeaseRequest: Operation {
 
     /// Replies, and wakes the next request with the same key.
     private mutating func leave(with answer: Result<Response, Refusal>, in node: inout NodeContext) -> Progress {
-        if case .waiting = phase, !node.stopWaiting(for: order.service) {
+        if case .waiting = phase, !node.leasing.stopWaiting(for: order.service) {
             // This request was woken but ends without trying, so wake another one.
-            node.wakeNextWaiter(order.service)
+            node.leasing.wakeNextWaiter(order.service)
         }
         giveRoomBack(in: &node)
-        node.reply(request, answer)
-        node.leaveQueue(of: client, key: order.key?.key)
+        node.reply(answer)
+        node.leasing.leaveQueue(of: client, key: order.key?.key)
         return .finished
     }
 
@@ -154,14 +152,14 @@ struct LeaseRequest: Operation {
 
     /// Starts one attempt: a reservation if the hints show work, otherwise only a read-only check.
     private mutating func attempt(in node: inout NodeContext) -> Progress {
-        urgent = node.shuffledShards(of: order.service, lane: .urgent, without: exhaustedShards)
-        normal = node.shuffledShards(of: order.service, lane: .normal, without: exhaustedShards)
-        tried = node.workRound(of: order.service)
+        urgent = node.leasing.shuffledShards(of: order.service, lane: .urgent, without: exhaustedShards)
+        normal = node.leasing.shuffledShards(of: order.service, lane: .normal, without: exhaustedShards)
+        tried = node.leasing.workRound(of: order.service)
         slots = []
         countsNext = false
         isOverBudget = false
         // No check is needed if the home shard has just opened slots for this client, or its credentials are cached.
-        let isKnown = reserved?.slots.isEmpty == false || node.isAdmitted(reservation)
+        let isKnown = reserved?.slots.isEmpty == false || node.leasing.isAdmitted(reservation)
         if urgent.isEmpty, normal.isEmpty {
             check(in: &node)
         } else if isKnown, room > 0 {
@@ -182,7 +180,7 @@ struct LeaseRequest: Operation {
         phase = .counting
         countsNext = false
         wanted = users
-        node.askRoom(for: users, from: order.source)
+        node.leasing.askRoom(for: users, from: order.source)
     }
 
     private mutating func check(in node: inout NodeContext) {
@@ -200,7 +198,7 @@ struct LeaseRequest: Operation {
             room = found ?? 0
             return concludeEmpty(in: &node)
         }
-        room = found ?? node.roomWithoutCount(for: wanted, from: order.source)
+        room = found ?? node.leasing.roomWithoutCount(for: wanted, from: order.source)
         isOverBudget = room == 0
         if isOverBudget { check(in: &node) } else { reserve(in: &node) }
         return .running
@@ -209,7 +207,7 @@ struct LeaseRequest: Operation {
     /// Returns reserved room to the network's budget, except for `kept` users.
     private mutating func giveRoomBack(keeping kept: Int = 0, in node: inout NodeContext) {
         guard room > kept else { return }
-        node.note(SourceTally(source: order.source, returned: room - kept))
+        node.leasing.note(SourceTally(source: order.source, returned: room - kept))
         room = kept
     }
 
@@ -256,7 +254,7 @@ struct LeaseRequest: Operation {
             // are on.
             let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
             guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
-            node.noteAdmitted(reservation)
+            node.leasing.noteAdmitted(reservation)
             if isCounted || room > 0 { reserve(in: &node) } else { count(answer.users, in: &node) }
             return .running
         case .success(.refused(let refusal)): return refused(refusal, in: &node)
@@ -346,7 +344,7 @@ struct LeaseRequest: Operation {
             // The lease may have been granted, so its users count as shown.
             room = max(0, room - slots[position].ask.allowance)
             node.start(SlotSettlement(client: client, ask: slots[position].ask))
-        default: break
+        case (.recalling, _), (.granted, _), (.closed, _): break
         }
         return concludeIfDecided(in: &node)
     }
@@ -354,7 +352,7 @@ struct LeaseRequest: Operation {
     private mutating func take(_ lease: LeaseRecord, at position: Int, in node: inout NodeContext) {
         slots[position].state = .granted(lease)
         room = max(0, room - lease.users.count)
-        node.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
+        node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
     }
 
     /// After a shard has permanently refused the ask, tries the next shard or closes the slot.
@@ -374,7 +372,8 @@ struct LeaseRequest: Operation {
     private func nextShard(for position: Int, in node: NodeContext) -> ShardID? {
         let slot = slots[position]
         let order = slot.ask.lane == .urgent ? urgent : normal
-        let present = node.shardsWithWork(for: self.order.service, lane: slot.ask.lane, without: exhaustedShards)
+        let present = node.leasing.shardsWithWork(
+            for: self.order.service, lane: slot.ask.lane, without: exhaustedShards)
         return order.first { !slot.asked.contains($0) && present.contains($0) }
     }
 
@@ -403,7 +402,9 @@ struct LeaseRequest: Operation {
         switch result {
         case .success(.lease(let lease)):
             slots[position].state = .granted(lease)
-            if undecided { node.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client)) }
+            if undecided {
+                node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
+            }
         case .success where undecided: grant(position, in: &node)
         case .success: slots[position].state = .closed
         case .failure(let loss): return leave(with: .failure(loss.refusal), in: &node)
@@ -444,12 +445,14 @@ struct LeaseRequest: Operation {
         guard reserved?.more == true, saved > 0, rounds < Limits.reserveRounds, taken.count < order.count,
             mayFindMore(in: node)
         else { return handOut(in: &node) }
-        node.sendSettlements(of: node.home(of: client))
+        node.leasing.sendSettlements(of: node.home(of: client))
         return attempt(in: &node)
     }
 
     private func mayFindMore(in node: NodeContext) -> Bool {
-        Lane.allCases.contains { !node.shardsWithWork(for: order.service, lane: $0, without: exhaustedShards).isEmpty }
+        Lane.allCases.contains {
+            !node.leasing.shardsWithWork(for: order.service, lane: $0, without: exhaustedShards).isEmpty
+        }
     }
 
     /// Handles a round without grants. A long poll waits if new work could help. Otherwise the answer has a retry
@@ -459,21 +462,21 @@ struct LeaseRequest: Operation {
         if !taken.isEmpty { return handOut(in: &node) }
         if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
         let wantsWork = reserved?.retryAfterSeconds == nil && !isCapReached && !isOverBudget
-        guard wantsWork, !node.isDraining, node.now.monotonic < patience,
-            node.wait(for: order.service, triedIn: tried)
+        guard wantsWork, !node.leasing.isDraining, node.now.monotonic < patience,
+            node.leasing.wait(for: order.service, triedIn: tried)
         else { return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node) }
         giveRoomBack(in: &node)
         phase = .waiting
         if !hasWaitTimer {
             hasWaitTimer = true
-            node.wake(at: patience)
+            node.wake(after: patience - node.now.monotonic)
         }
-        if tried < node.workRound(of: order.service) {
+        if tried < node.leasing.workRound(of: order.service) {
             // New work arrived during this attempt.
-            node.wakeNextWaiter(order.service)
+            node.leasing.wakeNextWaiter(order.service)
         } else if wasWoken {
             wasWoken = false
-            node.wakeNextWaiter(order.service)
+            node.leasing.wakeNextWaiter(order.service)
         }
         return .running
     }

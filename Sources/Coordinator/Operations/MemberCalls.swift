@@ -4,135 +4,91 @@ import HashRing
 
 /// Checks a new node's join token, adds the node to the registry, and returns the registry.
 struct JoinCall: Operation {
-    let request: RequestID
     let newcomer: Newcomer
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin:
-            node.refreshRegistry(step: 0)
-            return .running
+        case .begin: node.refreshRegistry()
         case .registry(_, .success(.current)):
             let member = Registry.Member(
                 node: newcomer.node, key: newcomer.key, name: newcomer.name, http: newcomer.http, peer: newcomer.peer,
                 zone: newcomer.zone, weight: newcomer.weight, state: .joining, stateVersion: newcomer.stateVersion)
-            node.admit(.join(member, digest: newcomer.tokenDigest), step: 0)
-            return .running
-        case .registry(_, .success(.refused(let refusal))): node.refuse(request, refusal.refusal)
-        case .registry(_, .success):
+            node.admit(.join(member, digest: newcomer.tokenDigest))
+        case .registry(_, .success(.done)):
             guard node.registry.member(newcomer.node) != nil, let image = try? node.registry.image() else {
-                node.refuse(request, .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds))
-                return .finished
+                throw .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds)
             }
-            node.reply(request, .joined(registry: image))
-        case .registry(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+            return node.finish(.joined(registry: image))
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
     }
 }
 
 /// Creates a join token. Its secret is returned once, and only its digest is stored.
 struct JoinTokenCreation: Operation {
-    let request: RequestID
     let uses: Int
     let expiresAt: Timestamp
-    private var secret: [UInt8] = []
-
-    init(request: RequestID, uses: Int, expiresAt: Timestamp) {
-        self.request = request
-        self.uses = uses
-        self.expiresAt = expiresAt
-    }
+    var secret: [UInt8] = []
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin:
-            secret = node.randomKey()
+            secret = node.random.key()
             let token = Registry.JoinToken(
                 digest: node.identity.digest(secret), uses: uses, expiresAt: expiresAt, nodes: [])
-            node.propose(.createJoinToken(token), step: 0)
-            return .running
-        case .registry(_, .success(.refused(let refusal))): node.refuse(request, refusal.refusal)
-        case .registry(_, .success): node.reply(request, .joinToken(secret: secret, expiresAt: expiresAt))
-        case .registry(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+            node.propose(.createJoinToken(token))
+        case .registry(_, .success(.done)): return node.finish(.joinToken(secret: secret, expiresAt: expiresAt))
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
     }
 }
 
 /// Drains or removes a node. Refused if a shard would have no majority. Otherwise the change is committed to the
 /// registry, and the leaders move the replicas.
 struct MemberCall: Operation {
-    let request: RequestID
     let name: String
     let isLeaving: Bool
-    let isCompromised: Bool
+    var isCompromised = false
     /// The node that had the name when the call started. The name may be reused later.
-    private var member: NodeID?
-    private var isProposed = false
-    private var survey = ReportSurvey()
-
-    init(request: RequestID, name: String, isLeaving: Bool, isCompromised: Bool = false) {
-        self.request = request
-        self.name = name
-        self.isLeaving = isLeaving
-        self.isCompromised = isCompromised
-    }
+    var member: NodeID?
+    var isProposed = false
+    var survey = ReportSurvey()
 
     var delivery: DeliveryOutcome { isProposed ? .unknown : .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin: node.refreshRegistry(step: 0)
-        case .registry(0, .success):
+        case .begin: node.refreshRegistry()
+        case .registry(_, .success(.current)):
             member = node.registry.member(named: name)?.node
-            guard member != nil else {
-                node.refuse(request, .notFound("no such node"))
-                return .finished
-            }
+            guard member != nil else { throw .notFound("no such node") }
             survey.begin(in: &node)
-            if survey.isFinished { return propose(in: &node) }
+            if survey.isFinished { return try propose(in: &node) }
         case .report, .silent:
             survey.take(event)
-            if survey.isFinished { return propose(in: &node) }
-        case .registry(1, .success(.refused(let refusal))):
-            node.refuse(request, refusal.refusal)
-            return .finished
-        case .registry(1, .success):
-            node.reply(request, .done)
-            return .finished
-        case .registry(_, .failure(let loss)):
-            node.refuse(request, loss)
-            return .finished
-        case .abandoned where !isProposed:
-            node.refuse(request, .timeout(.notApplied))
-            return .finished
-        default: break
+            if survey.isFinished { return try propose(in: &node) }
+        case .registry(_, .success(.done)): return node.finish(.done)
+        case .abandoned where !isProposed: throw .timeout(.notApplied)
+        default: try event.refuseIfReply()
         }
         return .running
     }
 
-    private mutating func propose(in node: inout NodeContext) -> Progress {
-        guard let member, node.registry.member(member) != nil else {
-            node.refuse(request, .notFound("no such node"))
-            return .finished
-        }
+    private mutating func propose(in node: inout NodeContext) throws(Refusal) -> Progress {
+        guard let member, node.registry.member(member) != nil else { throw .notFound("no such node") }
         if let shard = shardLost(without: member, in: node) {
-            node.refuse(
-                request,
-                .conflict(
-                    "shard \(shard) has no majority without \(name): bring its other nodes back first"))
-            return .finished
+            throw .conflict(
+                "shard \(shard) has no majority without \(name): bring its other nodes back first")
         }
         isProposed = true
         node.propose(
-            .setMemberState(member, .draining, leaving: isLeaving, isCompromised: isCompromised), step: 1)
+            .setMemberState(member, .draining, leaving: isLeaving, isCompromised: isCompromised))
         return .running
     }
 
@@ -153,37 +109,25 @@ struct MemberCall: Operation {
 
 /// Moves a shard's leadership to a node, after adding a replica there if needed.
 struct MoveCall: Operation {
-    let request: RequestID
     let shard: ShardID
     let name: String
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin:
-            guard node.has(shard) else {
-                node.refuse(request, .notFound("no such shard"))
-                return .finished
-            }
-            node.refreshRegistry(step: 0)
-            return .running
-        case .registry(0, .success):
-            guard let member = node.registry.member(named: name) else {
-                node.refuse(request, .notFound("no such node"))
-                return .finished
-            }
+            guard node.shards.contains(shard) else { throw .notFound("no such shard") }
+            node.refreshRegistry()
+        case .registry(_, .success(.current)):
+            guard let member = node.registry.member(named: name) else { throw .notFound("no such node") }
             guard member.state == .active, !member.isLeaving else {
-                node.refuse(request, .conflict("the node is \(member.state.rawValue): only an active one takes shards"))
-                return .finished
+                throw .conflict("the node is \(member.state.rawValue): only an active one takes shards")
             }
-            node.propose(.pin(shard, member.node), step: 1)
-            return .running
-        case .registry(_, .success(.refused(let refusal))): node.refuse(request, refusal.refusal)
-        case .registry(_, .success): node.reply(request, .done)
-        case .registry(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+            node.propose(.pin(shard, member.node))
+        case .registry(_, .success(.done)): return node.finish(.done)
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
     }
 }

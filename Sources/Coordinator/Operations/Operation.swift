@@ -25,7 +25,9 @@ protocol Operation: Sendable {
     /// How much longer than usual the request may take.
     var extraTime: Duration { get }
     /// Handles one event. The first is always ``Event/begin``.
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress
+    ///
+    /// - Throws: the refusal for the caller. It ends the operation.
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress
 }
 
 extension Operation {
@@ -65,4 +67,23 @@ enum Event: Sendable {
     /// The caller no longer waits. It may have retried at another node or made the opposite call. The operation
     /// finishes what it has started and starts nothing new.
     case abandoned
+}
+
+extension Event {
+    /// Handles an event for which an operation has no step. A reply ends the request: it is a refusal, a loss, or of
+    /// the wrong type. So a forgotten reply is an error and never a silent wait. Notifications are ignored.
+    ///
+    /// - Parameter outcome: replaces the outcome of a loss, if other steps decide what the caller must assume.
+    func refuseIfReply(outcome: DeliveryOutcome? = nil) throws(Refusal) {
+        switch self {
+        case .outcome(_, .success(.refused(let refusal))), .answer(_, .success(.refused(let refusal))):
+            throw Refusal(refusal)
+        case .registry(_, .success(.refused(let refusal))): throw refusal.refusal
+        case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)), .registry(_, .failure(let loss)):
+            throw Loss(reason: loss.reason, outcome: outcome ?? loss.outcome).refusal
+        case .outcome(_, .success), .answer(_, .success), .registry(_, .success), .room, .report, .silent, .drained:
+            throw .unexpectedReply
+        case .begin, .ready, .ending, .due, .abandoned: break
+        }
+    }
 }

@@ -4,62 +4,43 @@ import HashRing
 /// Changes the registry. A change of services or settings is applied by every shard before the caller is answered, so
 /// it is then in force everywhere.
 struct RegistryCall: Operation {
-    let request: RequestID
     let command: RegistryCommand
-    /// The response for the outcome `done`. Service commands return the service instead.
-    let answer: Response
-    private var outcome: Response?
-    private var missing: [ShardID] = []
-    private var outstanding = 0
-
-    init(request: RequestID, command: RegistryCommand, answer: Response) {
-        self.request = request
-        self.command = command
-        self.answer = answer
-    }
+    var response = Response.done
+    var missing: [ShardID] = []
+    var outstanding = 0
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin: node.propose(command, step: 0)
-        case .registry(_, .success(let outcome)): return applied(outcome, in: &node)
-        case .registry(_, .failure(let loss)):
-            node.refuse(request, loss)
-            return .finished
+        case .begin: node.propose(command)
+        case .registry(_, .success(.done)): return applied(in: &node)
+        case .registry(_, .success(.service(let service, let created))):
+            response = .service(service, created: created)
+            return applied(in: &node)
         case .outcome(let shard, let result):
             outstanding -= 1
             if case .failure = result { missing.append(node.shards[shard]) }
             if outstanding == 0 { return configured(in: &node) }
         case .due: configure(in: &node)
-        default: break
+        default: try event.refuseIfReply()
         }
         return .running
     }
 
-    private mutating func applied(_ outcome: RegistryOutcome, in node: inout NodeContext) -> Progress {
-        switch outcome {
-        case .refused(let refusal):
-            node.refuse(request, refusal.refusal)
-            return .finished
-        case .service(let service, let created): self.outcome = .service(service, created: created)
-        case .done: self.outcome = answer
-        case .current: break
-        }
+    private mutating func applied(in node: inout NodeContext) -> Progress {
         switch command {
-        case .patchSettings:
-            self.outcome = .settings(node.registry.settings)
-            fallthrough
-        case .putService, .setServiceState, .putSettings:
-            missing = node.shards
-            configure(in: &node)
-            return .running
+        case .putSettings(let settings): response = .settings(settings)
+        case .patchSettings: response = .settings(node.registry.settings)
+        case .putService, .setServiceState: break
         case .found, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState, .removeMember, .addReplica,
             .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey, .raiseStateVersion,
             .changeOperator, .noteOperatorUse:
-            node.reply(request, answer)
-            return .finished
+            return node.finish(response)
         }
+        missing = node.shards
+        configure(in: &node)
+        return .running
     }
 
     private mutating func configure(in node: inout NodeContext) {
@@ -74,38 +55,51 @@ struct RegistryCall: Operation {
             node.wake(after: Limits.recoveryRetry)
             return .running
         }
-        node.reply(request, outcome ?? answer)
-        return .finished
+        return node.finish(response)
     }
 }
 
 /// A linearizable read of the registry.
 struct RegistryQuery: Operation {
-    let request: RequestID
-    let answer: @Sendable (Registry) -> Result<Response, Refusal>
+    let answer: @Sendable (Registry) -> Response
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin:
-            node.refreshRegistry(step: 0)
-            return .running
-        case .registry(_, .success): node.reply(request, answer(node.registry))
-        case .registry(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+        case .begin: node.refreshRegistry()
+        case .registry(_, .success): return node.finish(answer(node.registry))
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
+    }
+}
+
+extension RegistryCommand {
+    var needs: Needs {
+        switch self {
+        case .putService(_, let change): Needs(version: change.stateVersion)
+        case .putSettings(let settings): .bluesky(if: settings.publicPage)
+        case .patchSettings(let change): .bluesky(if: change.publicPage == true)
+        case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
+            .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
+            .raiseStateVersion, .changeOperator, .noteOperatorUse:
+            Needs()
+        }
     }
 }
 
 extension ServiceChange {
+    fileprivate var stateVersion: UInt32 {
+        let ofSettings = settings.map(\.name.stateVersion).max() ?? 1
+        if schema == .users || discoverFor != nil { return max(ofSettings, StateVersion.relationsAndTrust) }
+        return max(ofSettings, platform == .bluesky ? StateVersion.bluesky : 1)
+    }
+
     /// Refuses a change with a setting that is out of range or contradicts another.
-    func check(for name: ServiceName, in registry: Registry) throws(Refusal) {
-        for setting in settings { try Refusal.check(setting.value, in: setting.name.allowed, setting.name.rawValue) }
-        if let refusal = discoveryRefusal(of: name, in: registry) ?? contradiction(of: name, in: registry) {
-            throw refusal
-        }
+    func refusal(for name: ServiceName, in registry: Registry) -> Refusal? {
+        settings.compactMap { Refusal.ifOutside($0.name.allowed, $0.value, $0.name.rawValue) }.first
+            ?? discoveryRefusal(of: name, in: registry) ?? contradiction(of: name, in: registry)
     }
 
     /// Refuses a `discoverFor` that could never mark a user. It may name a service that does not exist yet, so that two
@@ -140,32 +134,22 @@ extension ServiceChange {
 
 /// Creates an invite with a random text. The text is returned only after the registry has committed its digest.
 struct InviteCreation: Operation {
-    let request: RequestID
     let uses: Int
     let expiresAt: Timestamp
-    private var text = ""
-
-    init(request: RequestID, uses: Int, expiresAt: Timestamp) {
-        self.request = request
-        self.uses = uses
-        self.expiresAt = expiresAt
-    }
+    var text = ""
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin:
-            text = Self.text(of: UInt128(node.randomWord()) << 64 | UInt128(node.randomWord()))
+            text = Self.text(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
             let digest = node.identity.inviteDigest(text)
-            node.propose(.createInvite(digest: digest, uses: uses, expiresAt: expiresAt), step: 0)
-            return .running
-        case .registry(_, .success(.refused(let refusal))): node.refuse(request, refusal.refusal)
-        case .registry(_, .success): node.reply(request, .invite(text, expiresAt: expiresAt))
-        case .registry(_, .failure(let loss)): node.refuse(request, loss)
-        default: return .running
+            node.propose(.createInvite(digest: digest, uses: uses, expiresAt: expiresAt))
+        case .registry(_, .success(.done)): return node.finish(.invite(text, expiresAt: expiresAt))
+        default: try event.refuseIfReply()
         }
-        return .finished
+        return .running
     }
 
     /// 22 characters of base64url.

@@ -12,48 +12,53 @@ struct RowFanOut: Operation {
         case recheck([ScreenName], Marking)
     }
 
-    private struct Part: Sendable {
+    struct Part: Sendable {
         let shard: ShardID
         /// Positions of its rows in the request.
         let rows: [Int]
     }
 
-    let request: RequestID
     let kind: Kind
-    private var parts: [Part] = []
+    var parts: [Part] = []
     /// Parts of each shard that are not sent yet, by their positions in `parts`.
-    private var unsent: [ShardID: Deque<Int>] = [:]
-    private var outstanding = 0
-    private var added = UserTally()
-    private var marked = MarkTally()
-    private var rechecked = RecheckTally()
-
-    init(request: RequestID, kind: Kind) {
-        self.request = request
-        self.kind = kind
-    }
+    var unsent: [ShardID: Deque<Int>] = [:]
+    var outstanding = 0
+    var added = UserTally()
+    var marked = MarkTally()
+    var rechecked = RecheckTally()
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin: split(in: &node)
-        case .outcome(let part, .success(let outcome)):
-            outstanding -= 1
-            if let refusal = add(outcome, of: parts[part]) {
-                node.refuse(request, refusal)
-                return .finished
-            }
-            sendNext(to: parts[part].shard, in: &node)
-        case .outcome(_, .failure(let loss)):
-            // Other parts may have been applied. The whole request is safe to repeat.
-            node.refuse(request, Loss(reason: loss.reason, outcome: .unknown))
-            return .finished
+        case .outcome(let part, .success(.added(let tally))):
+            added.added += tally.added
+            added.existing += tally.existing
+            added.marked += tally.marked
+            added.unsuitable += tally.unsuitable
+            let rows = parts[part].rows
+            added.accountMismatches += tally.accountMismatches.map { rows[$0] }
+            added.blocked += tally.blocked.map { rows[$0] }
+        case .outcome(_, .success(.marked(let tally))):
+            marked.marked += tally.marked
+            marked.already += tally.already
+            marked.unknown += tally.unknown
+            marked.unsuitable += tally.unsuitable
+        case .outcome(_, .success(.rechecked(let tally))):
+            rechecked.requeued += tally.requeued
+            rechecked.running += tally.running
+            rechecked.unknown += tally.unknown
+            rechecked.unsuitable += tally.unsuitable
         case .abandoned:
             // Do not send the remaining parts: they could undo the caller's next request.
-            node.refuse(request, .timeout(.unknown))
-            return .finished
-        default: return .running
+            throw .timeout(.unknown)
+        // Other parts may have been applied. The whole request is safe to repeat.
+        default: try event.refuseIfReply(outcome: .unknown)
+        }
+        if case .outcome(let part, _) = event {
+            outstanding -= 1
+            sendNext(to: parts[part].shard, in: &node)
         }
         return outstanding == 0 ? finish(in: &node) : .running
     }
@@ -104,47 +109,21 @@ struct RowFanOut: Operation {
         }
     }
 
-    private mutating func add(_ outcome: Outcome, of part: Part) -> Refusal? {
-        switch outcome {
-        case .added(let tally):
-            added.added += tally.added
-            added.existing += tally.existing
-            added.marked += tally.marked
-            added.unsuitable += tally.unsuitable
-            added.accountMismatches += tally.accountMismatches.map { part.rows[$0] }
-            added.blocked += tally.blocked.map { part.rows[$0] }
-        case .marked(let tally):
-            marked.marked += tally.marked
-            marked.already += tally.already
-            marked.unknown += tally.unknown
-            marked.unsuitable += tally.unsuitable
-        case .rechecked(let tally):
-            rechecked.requeued += tally.requeued
-            rechecked.running += tally.running
-            rechecked.unknown += tally.unknown
-            rechecked.unsuitable += tally.unsuitable
-        case .refused(let refusal): return Refusal(refusal)
-        default: return .unexpectedReply
-        }
-        return nil
-    }
-
     private mutating func finish(in node: inout NodeContext) -> Progress {
         switch kind {
         case .add, .addKnown:
             added.accountMismatches.sort()
             added.blocked.sort()
-            node.reply(request, .added(added))
+            return node.finish(.added(added))
         case .mark(let names, _):
             marked.unknown = inOrder(marked.unknown, of: names)
             marked.unsuitable = inOrder(marked.unsuitable, of: names)
-            node.reply(request, .marked(marked))
+            return node.finish(.marked(marked))
         case .recheck(let names, _):
             rechecked.unknown = inOrder(rechecked.unknown, of: names)
             rechecked.unsuitable = inOrder(rechecked.unsuitable, of: names)
-            node.reply(request, .rechecked(rechecked))
+            return node.finish(.rechecked(rechecked))
         }
-        return .finished
     }
 
     /// Some names in the order in which the request named them.

@@ -34,7 +34,6 @@ struct Unregistration: Operation {
     }
 
     let client: ClientID
-    private let request: RequestID?
     private var state: State
     private var slots: [SlotAsk]
     private var hasLost = false
@@ -44,8 +43,7 @@ struct Unregistration: Operation {
     }
 
     /// Starts an unregistration for a caller.
-    init(request: RequestID, client: ClientID, cause: EndingCause) {
-        self.request = request
+    init(client: ClientID, cause: EndingCause) {
         self.client = client
         state = .looking(cause)
         slots = []
@@ -53,67 +51,36 @@ struct Unregistration: Operation {
 
     /// Resumes an unregistration that a previous leader started.
     init(resuming ending: OpenWork.Ending) {
-        request = nil
         client = ending.client
         slots = ending.open
         state = .cancelling(generation: ending.generation, outstanding: 0)
     }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch (state, event) {
         case (.looking(let cause), .begin):
             node.ask(.mayUnregister(client, by: cause), of: home(in: node), step: Step.begin)
-        case (.looking(let cause), .answer(_, let result)): return looked(result, cause, in: &node)
-        case (.looking, .abandoned):
-            refuse(.timeout(.notApplied), in: &node)
-            return .finished
+        case (.looking(let cause), .answer(_, .success(.registration(let generation)))):
+            state = .beginning
+            node.admit(
+                .beginUnregister(client, by: cause, generation: generation), to: home(in: node), step: Step.begin)
+        case (.looking, .abandoned): throw .timeout(.notApplied)
         case (.cancelling(let generation, _), .begin): cancel(generation, in: &node)
-        case (.beginning, .outcome(_, let result)): return begun(result, in: &node)
+        case (.beginning, .outcome(_, .success(.ending(let generation, let open)))):
+            slots = open
+            if node.faults.contains(.answerBeforeCancels) { _ = node.finish(.done) }
+            node.leasing.endRequests(of: client)
+            cancel(generation, in: &node)
         case (.cancelling(let generation, let outstanding), .outcome(let step, let result)):
-            return cancelled(step, result, generation, outstanding, in: &node)
-        case (.finishing(let generation), .outcome(_, let result)): return finished(result, generation, in: &node)
+            return try cancelled(step, result, generation, outstanding, in: &node)
+        case (.finishing(let generation), .outcome(_, let result)): return try finished(result, generation, in: &node)
         case (.resting(let generation), .due): finish(generation, in: &node)
-        default: break
+        default: try event.refuseIfReply()
         }
         return .running
     }
 
     private func home(in node: NodeContext) -> ShardID { node.home(of: client) }
-
-    private mutating func looked(
-        _ result: Result<QueryResult, Loss>, _ cause: EndingCause, in node: inout NodeContext
-    ) -> Progress {
-        switch result {
-        case .success(.registration(let generation)):
-            state = .beginning
-            node.admit(
-                .beginUnregister(client, by: cause, generation: generation), to: home(in: node), step: Step.begin)
-            return .running
-        case .success(.refused(let refusal)): refuse(Refusal(refusal), in: &node)
-        case .success: refuse(.unexpectedReply, in: &node)
-        case .failure(let loss): refuse(loss.refusal, in: &node)
-        }
-        return .finished
-    }
-
-    private mutating func begun(_ result: Result<Outcome, Loss>, in node: inout NodeContext) -> Progress {
-        switch result {
-        case .success(.ending(let generation, let open)):
-            slots = open
-            if let request, node.faults.contains(.answerBeforeCancels) { node.reply(request, .done) }
-            node.endLeaseRequests(of: client)
-            cancel(generation, in: &node)
-            return .running
-        case .success(.refused(let refusal)): refuse(Refusal(refusal), in: &node)
-        case .success: refuse(.unexpectedReply, in: &node)
-        case .failure(let loss): refuse(loss.refusal, in: &node)
-        }
-        return .finished
-    }
-
-    private func refuse(_ refusal: Refusal, in node: inout NodeContext) {
-        if let request { node.refuse(request, refusal) }
-    }
 
     private mutating func cancel(_ generation: UInt64, in node: inout NodeContext) {
         guard !slots.isEmpty else {
@@ -130,7 +97,7 @@ struct Unregistration: Operation {
     private mutating func cancelled(
         _ step: Int, _ result: Result<Outcome, Loss>, _ generation: UInt64, _ outstanding: Int,
         in node: inout NodeContext
-    ) -> Progress {
+    ) throws(Refusal) -> Progress {
         if step >= Step.cancel, case .success = result {
             let slot = slots[step - Step.cancel]
             node.propose(.slotCancelled(slot: slot.slot, lease: slot.lease), to: home(in: node), step: Step.closed)
@@ -139,7 +106,7 @@ struct Unregistration: Operation {
         if case .failure = result { hasLost = true }
         state = .cancelling(generation: generation, outstanding: outstanding - 1)
         guard outstanding == 1 else { return .running }
-        if hasLost { return rest(generation, in: &node) }
+        if hasLost { return try rest(generation, in: &node) }
         finish(generation, in: &node)
         return .running
     }
@@ -151,25 +118,20 @@ struct Unregistration: Operation {
 
     private mutating func finished(
         _ result: Result<Outcome, Loss>, _ generation: UInt64, in node: inout NodeContext
-    ) -> Progress {
+    ) throws(Refusal) -> Progress {
         switch result {
         case .success(.ending(_, let open)):
             slots = open
             cancel(generation, in: &node)
             return .running
-        case .failure: return rest(generation, in: &node)
-        case .success:
-            if let request { node.reply(request, .done) }
-            return .finished
+        case .failure: return try rest(generation, in: &node)
+        case .success: return node.finish(.done)
         }
     }
 
     /// Schedules a retry if this node still leads the home shard. Otherwise the next leader resumes the work.
-    private mutating func rest(_ generation: UInt64, in node: inout NodeContext) -> Progress {
-        guard node.leads(home(in: node)) else {
-            refuse(.unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds), in: &node)
-            return .finished
-        }
+    private mutating func rest(_ generation: UInt64, in node: inout NodeContext) throws(Refusal) -> Progress {
+        guard node.leads(home(in: node)) else { throw Loss.deposed.refusal }
         state = .resting(generation: generation)
         node.wake(after: Limits.recoveryRetry)
         return .running
@@ -182,11 +144,6 @@ struct SlotSettlement: Operation {
     let client: ClientID
     let ask: SlotAsk
 
-    init(client: ClientID, ask: SlotAsk) {
-        self.client = client
-        self.ask = ask
-    }
-
     private enum Step {
         static let fence = 0
         static let settle = 1
@@ -194,7 +151,7 @@ struct SlotSettlement: Operation {
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         let home = node.home(of: client)
         switch event {
         case .begin, .due:
@@ -210,7 +167,7 @@ struct SlotSettlement: Operation {
             // Retry while this node leads the home shard. Otherwise the next leader starts again.
             guard node.leads(home) else { return .finished }
             node.wake(after: Limits.recoveryRetry)
-        default: break
+        default: try event.refuseIfReply()
         }
         return .running
     }

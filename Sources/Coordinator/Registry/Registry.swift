@@ -84,8 +84,8 @@ package struct Registry: Hashable, Sendable {
     /// The maximum of all stamps.
     package internal(set) var time = Timestamp(milliseconds: 0)
 
-    /// The empty registry, before the founding.
-    package init() {}
+    /// A registry before the founding.
+    package init(services: [Service] = []) { self.services = services }
 
     /// The service with this name. A linear search is enough for at most a hundred services.
     package func service(_ name: ServiceName) -> Service? { services.first { $0.name == name } }

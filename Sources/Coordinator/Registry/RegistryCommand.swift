@@ -4,7 +4,7 @@ import HashRing
 import Wire
 
 /// Everything that changes the registry.
-enum RegistryCommand: Hashable, Sendable {
+package enum RegistryCommand: Hashable, Sendable {
     /// The first registry; a no-op once there is one.
     case found(Registry)
     /// Creates the service or changes the settings named.

@@ -1,248 +1,267 @@
 import Checks
 import HashRing
 
-// What each request means. No switch here has a default, so a new request does not compile until both describe it.
+/// What a request means: who may make it, what it needs, and the operation that executes it.
+struct Plan {
+    let caller: Caller
+    /// The role that the caller needs; `nil` if the request is open to anyone.
+    let role: Role?
+    /// `nil` if the request asks only for the checks.
+    let operation: (any Operation)?
+    var needs: Needs
+    /// What is wrong with the request's fields. Only an authorized caller is told.
+    let refusal: Refusal?
 
-extension Request {
-    /// Who may make a request, and where it runs.
-    struct Terms {
-        var caller = Caller.nobody
-        /// The role that the caller needs; `nil` if the request is open to anyone.
-        var role: Role?
-        /// The shard whose leader handles the whole request; `nil` if any node can handle it through remote calls.
-        var owner: ShardID?
+    fileprivate init(
+        _ caller: Caller, as role: Role? = .operator, _ operation: (any Operation)?, _ needs: Needs = Needs(),
+        unless refusal: Refusal? = nil
+    ) {
+        self.caller = caller
+        self.role = role
+        self.operation = operation
+        self.needs = needs
+        self.refusal = refusal
     }
 
-    func terms(in node: NodeState) -> Terms {
-        switch self {
-        case .stale, .join, .readiness: Terms()
-        case .register(let client, _, _): Terms(owner: node.home(of: client))
-        case .authenticate(let caller, let role): Terms(caller: caller, role: role)
-        case .malformedReport(let caller), .unknownLease(let caller): Terms(caller: caller, role: .client)
-        case .lease(let caller, _), .leases(let caller):
-            Terms(caller: caller, role: .client, owner: caller.clientID.map { node.home(of: $0) })
-        case .showLease(let caller, let lease), .renew(let caller, let lease), .giveBack(let caller, let lease),
-            .report(let caller, let lease, _, _, _):
-            Terms(caller: caller, role: .client, owner: lease.shard)
-        // The dashboard renders its pages itself.
-        case .client(.node, _): Terms(caller: .node, role: .either)
-        case .client(let caller, let client), .unregister(let caller, let client):
-            Terms(caller: caller, role: .either, owner: node.home(of: caller.clientID ?? client))
-        case .quarantine(let caller, let client, _), .reinstate(let caller, let client), .reset(let caller, let client):
-            Terms(caller: caller, role: .operator, owner: node.home(of: client))
-        case .backUp(let caller, let shard): Terms(caller: caller, role: .operator, owner: shard)
-        case .clients(let caller, _), .activity(let caller, _, _, _, _), .revert(let caller, _),
-            .undoRevert(let caller, _),
-            .showRevert(let caller, _), .reverts(let caller, _, _), .countWork(let caller, _),
-            .observations(let caller, _, _), .origin(let caller, _, _, _), .addUsers(let caller, _, _, _),
-            .addKnown(let caller, _, _), .users(let caller, _, _), .user(let caller, _, _),
-            .userEvents(let caller, _, _), .deleteUser(let caller, _, _), .unblock(let caller, _),
-            .discover(let caller, _),
-            .relations(let caller, _, _, _, _), .exportRelations(let caller, _, _), .mark(let caller, _, _),
-            .markUnmarked(let caller, _), .recheck(let caller, _, _), .recheckOlder(let caller, _, _),
-            .counts(let caller, _), .export(let caller, _, _), .services(let caller), .service(let caller, _),
-            .putService(let caller, _, _), .setServiceState(let caller, _, _), .settings(let caller),
-            .putSettings(let caller, _), .patchSettings(let caller, _), .createInvite(let caller, _, _),
-            .operators(let caller), .changeOperator(let caller, _), .createJoinToken(let caller, _, _),
-            .drainNode(let caller, _), .removeNode(let caller, _, _), .moveShard(let caller, _, _),
-            .cluster(let caller, _), .statistics(let caller):
-            Terms(caller: caller, role: .operator)
-        }
+    /// A client's request. The operation must verify the credentials.
+    fileprivate static func client(
+        _ caller: Caller, as role: Role = .client, _ operation: (ClientID, SecretHash) -> any Operation
+    ) -> Plan {
+        guard case .client(let client, let secret) = caller else { return Plan(caller, as: role, nil) }
+        return Plan(caller, as: role, operation(client, secret))
     }
 
-    /// Checks the fields of a request whose caller meets its terms, and returns the operation that executes it. Returns
-    /// `nil` if the request asked only for these checks.
-    func operation(_ id: RequestID, in node: NodeState) throws(Refusal) -> (any Operation)? {
-        func require(_ service: ServiceName?, users: Int = 0) throws(Refusal) {
-            if let service, node.registry.service(service) == nil { throw Refusal(.unknownService) }
-            guard users <= Limits.usersPerRequest else {
-                throw .invalidFields(field: "users", detail: "at most \(Limits.usersPerRequest)")
-            }
-        }
-        func expiry(after seconds: Int) throws(Refusal) -> Timestamp {
-            try Refusal.check(seconds, in: 1...Limits.inviteSeconds, "expiresInSeconds")
-            return node.now.wall.adding(seconds: seconds)
-        }
-        func count(_ fault: ClientFault, of caller: Caller, _ answer: Result<Response, Refusal>) throws(Refusal)
-            -> any Operation
-        {
-            let (client, secret) = try caller.credentials()
-            return CredentialCheck(request: id, client: client, secret: secret, fault: (fault, nil), answer: answer)
-        }
-        func call(_ caller: Caller, _ lease: LeaseID, _ kind: LeaseCall.Kind) throws(Refusal) -> any Operation {
-            guard node.has(lease.shard) else { return try count(.unknownBucket, of: caller, .failure(.leaseGone)) }
-            let (client, secret) = try caller.credentials()
-            return LeaseCall(request: id, client: client, secret: secret, lease: lease, kind: kind)
-        }
-        func commit(_ command: Command, at shard: ShardID) -> any Operation {
-            SingleCommand(request: id, shard: shard, command: command) { if case .done = $0 { .done } else { nil } }
-        }
-        func orderRevert(_ command: Command, at home: ShardID) -> any Operation {
-            // The home shard must know of the client's latest results to tell a new order from a repeated one.
-            SingleCommand(request: id, shard: home, command: command, drains: true) {
-                if case .revert(let record) = $0 { .revert(record) } else { nil }
-            }
-        }
+    /// Authenticates a client, counts its fault, and gives a fixed answer.
+    fileprivate static func check(
+        _ caller: Caller, as role: Role = .client, fault: ClientFault? = nil, _ answer: Result<Response, Refusal>
+    ) -> Plan {
+        client(caller, as: role) { CredentialCheck(client: $0, secret: $1, fault: fault, answer: answer) }
+    }
 
-        switch self {
+    /// An operator's request with many users.
+    fileprivate static func rows(_ caller: Caller, _ kind: RowFanOut.Kind, count: Int, like command: Command) -> Plan {
+        let tooMany = Refusal.invalidFields(field: "users", detail: "at most \(Limits.usersPerRequest)")
+        return Plan(
+            caller, RowFanOut(kind: kind), command.needs, unless: count > Limits.usersPerRequest ? tooMany : nil)
+    }
+}
+
+extension NodeState {
+    /// The only switch over requests.
+    func plan(for request: Request) -> Plan {
+        switch request {
+        // One step
+        case .command(let caller, let command, let owner):
+            let call = CommandCall(command: command, shard: owner.shard(by: identity.placement))
+            return Plan(caller, call, command.needs, unless: absence(of: owner))
+        case .commandToAll(let caller, let command): return Plan(caller, Broadcast(command: command), command.needs)
+        case .query(let caller, let query, let owner):
+            let shard = owner.shard(by: identity.placement)
+            let call = QueryCall(query: query, shards: [shard]) { results, _ in .found(results[0]) }
+            return Plan(caller, call, query.needs, unless: absence(of: owner))
+        case .queryOfAll(let caller, let query):
+            let call = QueryCall(query: query, shards: shards) { results, _ in .foundInAll(results) }
+            return Plan(caller, call, query.needs)
+        case .changeRegistry(let caller, let command):
+            var refusal: Refusal?
+            if case .putService(let name, let change) = command { refusal = change.refusal(for: name, in: registry) }
+            return Plan(caller, RegistryCall(command: command), command.needs, unless: refusal)
+        case .readRegistry(let caller):
+            let query = RegistryQuery { registry in
+                var shown = registry
+                shown.secrets = ClusterSecrets()
+                return .registry(shown)
+            }
+            return Plan(caller, query)
+
         // Leases
         case .lease(let caller, let order):
-            let (client, secret) = try caller.credentials()
-            return LeaseRequest(request: id, client: client, secret: secret, order: order)
-        case .leases(let caller):
-            let (client, secret) = try caller.credentials()
-            return LeasesCall(request: id, client: client, secret: secret)
-        case .showLease(let caller, let lease): return try call(caller, lease, .show)
-        case .renew(let caller, let lease): return try call(caller, lease, .renew)
-        case .giveBack(let caller, let lease): return try call(caller, lease, .giveBack)
+            return .client(caller) { LeaseRequest(client: $0, secret: $1, order: order) }
+        case .leases(let caller): return .client(caller) { LeasesCall(client: $0, secret: $1) }
+        case .showLease(let caller, let lease): return plan(.show, on: lease, by: caller)
+        case .renew(let caller, let lease): return plan(.renew, on: lease, by: caller)
+        case .giveBack(let caller, let lease): return plan(.giveBack, on: lease, by: caller)
         case .report(let caller, let lease, let rows, let release, let source):
-            return try call(caller, lease, .report(rows, release: release, from: source))
-        case .malformedReport(let caller): return try count(.malformed, of: caller, .success(.done))
-        case .unknownLease(let caller): return try count(.unknownBucket, of: caller, .failure(.leaseGone))
+            var plan = plan(.report(rows, release: release, from: source), on: lease, by: caller)
+            // This reads every row, and matters only during an upgrade.
+            if registry.stateVersion < StateVersion.newest { plan.needs = rows.needs }
+            return plan
+        case .malformedReport(let caller): return .check(caller, fault: .malformed, .success(.done))
+        case .unknownLease(let caller): return .check(caller, fault: .unknownBucket, .failure(.leaseGone))
 
         // Clients
         case .register(let client, let registration, let invite):
-            let digest = invite.map { node.identity.inviteDigest($0) }
-            return RegistrationCall(request: id, client: client, registration: registration, invite: digest)
-        case .authenticate(let caller, _):
-            guard case .client(let client, let secret) = caller else { return nil }
-            return CredentialCheck(request: id, client: client, secret: secret, answer: .success(.done))
-        case .client(.client(let client, let secret), let other) where other != client,
-            .unregister(.client(let client, let secret), let other) where other != client:
-            return CredentialCheck(request: id, client: client, secret: secret, answer: .failure(.ownOnly))
-        case .client(.client(let client, let secret), _): return ClientCall(request: id, client: client, secret: secret)
-        case .client(_, let client):
-            return SingleQuery(request: id, shard: node.home(of: client), query: .client(client), drains: true) {
-                if case .client(let record) = $0 { .client(record) } else { nil }
+            let call = RegistrationCall(
+                client: client, registration: registration, invite: invite.map(identity.inviteDigest))
+            return Plan(.nobody, as: nil, call, Command.register(client, registration).needs)
+        case .authenticate(let caller, let role): return .check(caller, as: role, .success(.done))
+        case .client(let caller, let client):
+            if let plan = plan(for: caller, as: client, { ClientCall(client: $0, secret: $1) }) { return plan }
+            let call = QueryCall(query: .client(client), shards: [home(of: client)]) { results, _ in
+                if case .client(let record) = results[0] { .client(record) } else { nil }
             }
-        case .unregister(.client(let client, let secret), _):
-            return Unregistration(request: id, client: client, cause: .client(secret))
-        case .unregister(_, let client): return Unregistration(request: id, client: client, cause: .operatorUnregisters)
-        case .reset(_, let client): return Unregistration(request: id, client: client, cause: .operatorResets)
-        case .clients(_, let page): return ListingCall(request: id, kind: .clients, page: page)
-        case .activity(_, let client, let from, let to, let page):
-            return ListingCall(request: id, kind: .activity(client, from: from, to: to), page: page)
-        case .quarantine(_, let client, let reason):
-            return commit(.quarantine(client, reason: reason), at: node.home(of: client))
-        case .reinstate(_, let client): return commit(.reinstate(client), at: node.home(of: client))
-
-        // Tracing and reverting a client's work
-        case .revert(_, let work): return orderRevert(.revert(work), at: node.home(of: work.client))
-        case .undoRevert(_, let revert):
-            guard node.has(revert.home) else { throw Refusal(.unknownRevert) }
-            return orderRevert(.undoRevert(revert), at: revert.home)
-        case .showRevert(_, let revert):
-            guard node.has(revert.home) else { throw Refusal(.unknownRevert) }
-            return SingleQuery(request: id, shard: revert.home, query: .audit(.revert(revert))) {
-                if case .audit(.revert(let record)) = $0 { .revert(record) } else { nil }
-            }
-        case .reverts(_, let client, let page): return ListingCall(request: id, kind: .reverts(client), page: page)
-        case .countWork(_, let work): return WorkCount(request: id, work: work)
-        case .observations(_, let work, let page):
-            return ListingCall(request: id, kind: .observations(work), page: page)
-        case .origin(_, let name, let service, let asOf):
-            try require(service)
-            let query = Query.audit(.origin(name, service, asOf: asOf))
-            return SingleQuery(request: id, shard: node.shard(of: name), query: query) {
-                if case .audit(.origin(let origin)) = $0 { .origin(origin) } else { nil }
-            }
+            return Plan(caller, call)
+        case .unregister(let caller, let client):
+            return plan(for: caller, as: client) { Unregistration(client: $0, cause: .client($1)) }
+                ?? Plan(caller, Unregistration(client: client, cause: .operatorUnregisters))
+        case .reset(let caller, let client): return Plan(caller, Unregistration(client: client, cause: .operatorResets))
+        case .countWork(let caller, let work):
+            return Plan(caller, WorkCount(work: work), Needs(version: StateVersion.relationsAndTrust))
 
         // Users
-        case .addUsers(_, let users, let mark, let replacingAccounts):
-            try require(mark?.service, users: users.count)
-            return RowFanOut(request: id, kind: .add(users, mark, replacingAccounts: replacingAccounts))
-        case .addKnown(_, let answers, let service):
-            try require(service, users: answers.count)
-            return RowFanOut(request: id, kind: .addKnown(answers, service))
-        case .mark(_, let names, let marking):
-            try require(marking.service, users: names.count)
-            return RowFanOut(request: id, kind: .mark(names, marking))
-        case .recheck(_, let names, let marking):
-            try require(marking.service, users: names.count)
-            return RowFanOut(request: id, kind: .recheck(names, marking))
-        case .markUnmarked(_, let marking):
-            try require(marking.service)
-            return JobCall(request: id, kind: .markUnmarked, marking: marking)
-        case .recheckOlder(_, let seconds, let marking):
-            try require(marking.service)
-            let time = node.now.wall.adding(seconds: -seconds)
-            return JobCall(request: id, kind: .recheckOlder(than: time), marking: marking)
-        case .users(_, let filter, let page):
-            try require(filter.service)
-            return ListingCall(request: id, kind: .users(filter), page: page)
-        case .export(_, let service, let page):
-            try require(service)
-            return ListingCall(request: id, kind: .export(service), page: page)
-        case .counts(_, let service):
-            try require(service)
-            return Survey(request: id, kind: .counts(service))
-        case .user(_, let name, let asOf): return UserCall(request: id, name: name, asOf: asOf)
-        case .userEvents(_, let name, let page): return ListingCall(request: id, kind: .events(name), page: page)
-        case .deleteUser(_, let name, let block): return UserDeletion(request: id, name: name, blocks: block)
-        case .unblock(_, let name): return commit(.graph(.block(name, false)), at: node.shard(of: name))
-        case .discover(_, let service):
-            try require(service)
-            return Broadcast(request: id, command: .graph(.discover(service)))
-        case .relations(_, let name, let direction, let filter, let page):
-            try require(filter.service)
-            return RelationListing(request: id, subject: .user(name, direction), filter: filter, page: page)
-        case .exportRelations(_, let filter, let page):
-            try require(filter.service)
-            return RelationListing(request: id, subject: .everyone, filter: filter, page: page)
+        case .addUsers(let caller, let users, let mark, let replacing):
+            let kind = RowFanOut.Kind.add(users, mark, replacingAccounts: replacing)
+            return .rows(caller, kind, count: users.count, like: .addUsers(users, mark: mark))
+        case .addKnown(let caller, let answers, let service):
+            return .rows(caller, .addKnown(answers, service), count: answers.count, like: .addKnown(answers, service))
+        case .mark(let caller, let names, let marking):
+            return .rows(caller, .mark(names, marking), count: names.count, like: .mark(names, marking))
+        case .recheck(let caller, let names, let marking):
+            return .rows(caller, .recheck(names, marking), count: names.count, like: .recheck(names, marking))
+        case .markUnmarked(let caller, let marking):
+            return Plan(caller, JobCall(kind: .markUnmarked, marking: marking), Needs(service: marking.service))
+        case .recheckOlder(let caller, let seconds, let marking):
+            let call = JobCall(kind: .recheckOlder(than: now.wall.adding(seconds: -seconds)), marking: marking)
+            return Plan(caller, call, Needs(service: marking.service))
+        case .counts(let caller, let service):
+            return Plan(caller, CountsCall(service: service), Needs(service: service))
+        case .user(let caller, let name, let asOf):
+            return Plan(caller, UserCall(name: name, asOf: asOf), Query.user(name, asOf: asOf).needs)
+        case .deleteUser(let caller, let name, let block):
+            let first = block ? Command.graph(.block(name, true)) : .deleteUser(name)
+            return Plan(caller, UserDeletion(name: name, blocks: block), first.needs)
 
-        // Services, settings, invites and operators
-        case .services: return RegistryQuery(request: id) { .success(.services($0.services)) }
-        case .service(_, let name):
-            return RegistryQuery(request: id) { registry in
-                guard let service = registry.service(name) else { return .failure(Refusal(.unknownService)) }
-                return .success(.service(service, created: false))
+        // Listings
+        case .clients(let caller, let page):
+            let listing = ListingCall(
+                kind: .clients, page: page, response: Response.clients, query: { .clients($0) },
+                part: { if case .clients(let part) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .activity(let caller, let client, let from, let to, let page):
+            let listing = ListingCall(
+                kind: .activity, page: page, shard: home(of: client), response: Response.events,
+                query: { .activity(client, from: from, to: to, $0) },
+                part: { if case .activity(let part) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .reverts(let caller, let client, let page):
+            let listing = ListingCall(
+                kind: .reverts, page: page, shard: home(of: client), response: Response.reverts,
+                query: { .audit(.reverts(client, $0)) },
+                part: { if case .audit(.reverts(let part)) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .observations(let caller, let work, let page):
+            let listing = ListingCall(
+                kind: .observations, page: page, client: work.client, response: Response.observations,
+                query: { .audit(.observations(work, $0)) },
+                part: { if case .audit(.observations(let part)) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .users(let caller, let filter, let page):
+            let listing = ListingCall(
+                kind: .users, page: page, response: Response.users, query: { .users(filter, $0) },
+                part: { if case .users(let part) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .export(let caller, let service, let page):
+            let listing = ListingCall(
+                kind: .export, page: page, response: Response.export, query: { .export(service, $0) },
+                part: { if case .export(let part) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .userEvents(let caller, let name, let page):
+            let listing = ListingCall(
+                kind: .events, page: page, shard: shard(of: name), response: Response.events,
+                query: { .events(name, $0) },
+                part: { if case .events(let part) = $0 { part } else { nil } })
+            return Plan(caller, listing, listing.needs)
+        case .relations(let caller, let name, let direction, let filter, let page):
+            let listing = RelationListing(subject: .user(name, direction), filter: filter, page: page)
+            return Plan(caller, listing, Needs(version: StateVersion.relationsAndTrust, service: filter.service))
+        case .exportRelations(let caller, let filter, let page):
+            let listing = RelationListing(subject: .everyone, filter: filter, page: page)
+            return Plan(caller, listing, Needs(version: StateVersion.relationsAndTrust, service: filter.service))
+
+        // Invites and operators
+        case .createInvite(let caller, let uses, let seconds):
+            return planToken(caller, uses: uses, atMost: Limits.usesPerInvite, seconds: seconds) {
+                InviteCreation(uses: uses, expiresAt: $0)
             }
-        case .putService(_, let name, let change):
-            try change.check(for: name, in: node.registry)
-            return RegistryCall(request: id, command: .putService(name, change), answer: .done)
-        case .setServiceState(_, let name, let state):
-            return RegistryCall(request: id, command: .setServiceState(name, state), answer: .done)
-        case .settings: return RegistryQuery(request: id) { .success(.settings($0.settings)) }
-        case .putSettings(_, let settings):
-            return RegistryCall(request: id, command: .putSettings(settings), answer: .settings(settings))
-        case .patchSettings(_, let change):
-            return RegistryCall(request: id, command: .patchSettings(change), answer: .done)
-        case .createInvite(_, let uses, let seconds):
-            try Refusal.check(uses, in: 1...Limits.usesPerInvite, "uses")
-            return InviteCreation(request: id, uses: uses, expiresAt: try expiry(after: seconds))
-        case .operators:
-            let uses = node.requests.operatorUses
-            return RegistryQuery(request: id) { .success(.operators($0.operatorRecords(uses))) }
-        case .changeOperator(_, let change):
-            return RegistryCall(request: id, command: .changeOperator(change), answer: .done)
+        case .operators(let caller):
+            let uses = requests.operatorUses
+            return Plan(caller, RegistryQuery { .operators($0.operatorRecords(uses)) })
 
         // Nodes
-        case .join(let newcomer): return JoinCall(request: id, newcomer: newcomer)
-        case .createJoinToken(_, let uses, let seconds):
-            try Refusal.check(uses, in: 1...Limits.usesPerJoinToken, "uses")
-            return JoinTokenCreation(request: id, uses: uses, expiresAt: try expiry(after: seconds))
-        case .drainNode(_, let name): return MemberCall(request: id, name: name, isLeaving: false)
-        case .removeNode(_, let name, let isCompromised):
-            return MemberCall(request: id, name: name, isLeaving: true, isCompromised: isCompromised)
-        case .moveShard(_, let shard, let name): return MoveCall(request: id, shard: shard, name: name)
-        case .backUp(_, let shard):
-            guard node.has(shard) else { throw .notFound("no such shard") }
-            return nil
-        case .cluster(_, let digest): return ClusterCall(request: id, wantsDigest: digest)
-        case .statistics: return Survey(request: id, kind: .statistics)
+        case .join(let newcomer): return Plan(.nobody, as: nil, JoinCall(newcomer: newcomer))
+        case .createJoinToken(let caller, let uses, let seconds):
+            return planToken(caller, uses: uses, atMost: Limits.usesPerJoinToken, seconds: seconds) {
+                JoinTokenCreation(uses: uses, expiresAt: $0)
+            }
+        case .drainNode(let caller, let name): return Plan(caller, MemberCall(name: name, isLeaving: false))
+        case .removeNode(let caller, let name, let isCompromised):
+            return Plan(caller, MemberCall(name: name, isLeaving: true, isCompromised: isCompromised))
+        case .moveShard(let caller, let shard, let name):
+            return Plan(caller, MoveCall(shard: shard, name: name))
+        case .backUp(let caller, let shard): return Plan(caller, nil, unless: absence(of: .shard(shard)))
+        case .cluster(let caller, let digest): return Plan(caller, ClusterCall(wantsDigest: digest))
+        case .statistics(let caller):
+            let call = QueryCall(query: .statistics, shards: shards) { results, now in
+                var totals = ShardStatistics()
+                for result in results {
+                    guard case .statistics(let part) = result else { return nil }
+                    totals.add(part)
+                }
+                return .statistics(ClusterStatistics(totals: totals, at: now))
+            }
+            return Plan(caller, call)
 
         // These are handled on arrival, and cannot be wrapped in a stale read.
-        case .stale, .readiness: throw .notFound("no such call")
+        case .stale, .readiness: return Plan(.nobody, as: nil, nil, unless: .notFound("no such call"))
+        }
+    }
+
+    private func plan(_ kind: LeaseCall.Kind, on lease: LeaseID, by caller: Caller) -> Plan {
+        guard has(lease.shard) else { return plan(for: .unknownLease(caller)) }
+        return .client(caller) { LeaseCall(client: $0, secret: $1, lease: lease, kind: kind) }
+    }
+
+    /// A request that a client may make only about itself; `nil` if the caller is not a client.
+    private func plan(for caller: Caller, as subject: ClientID, _ operation: (ClientID, SecretHash) -> any Operation)
+        -> Plan?
+    {
+        guard case .client(let client, _) = caller else { return nil }
+        return client == subject ? .client(caller, operation) : .check(caller, .failure(.ownOnly))
+    }
+
+    /// The creation of an invite or a join token. The operation gets the time of expiry.
+    private func planToken(
+        _ caller: Caller, uses: Int, atMost limit: Int, seconds: Int, _ operation: (Timestamp) -> any Operation
+    ) -> Plan {
+        let refusal =
+            Refusal.ifOutside(1...limit, uses, "uses")
+            ?? Refusal.ifOutside(1...Limits.inviteSeconds, seconds, "expiresInSeconds")
+        return Plan(caller, refusal == nil ? operation(now.wall.adding(seconds: seconds)) : nil, unless: refusal)
+    }
+
+    /// Refuses an id that names a shard which the cluster does not have.
+    private func absence(of owner: Owner) -> Refusal? {
+        switch owner {
+        case .client, .user: nil
+        case .revert(let revert): has(revert.home) ? nil : Refusal(.unknownRevert)
+        case .shard(let shard): has(shard) ? nil : .notFound("no such shard")
         }
     }
 }
 
-extension Caller {
-    fileprivate var clientID: ClientID? { if case .client(let client, _) = self { client } else { nil } }
-
-    /// A client's credentials, which its operation must verify.
-    fileprivate func credentials() throws(Refusal) -> (ClientID, SecretHash) {
-        guard case .client(let client, let secret) = self else { throw .clientsOnly }
-        return (client, secret)
+extension Request {
+    /// The shard whose leader handles the whole request; `nil` if any node can.
+    var owner: Owner? {
+        switch self {
+        case .register(let client, _, _), .lease(.client(let client, _), _), .leases(.client(let client, _)),
+            .client(.client(let client, _), _), .unregister(.client(let client, _), _), .client(.operator, let client),
+            .unregister(_, let client), .reset(_, let client), .command(_, .quarantine(let client, _), _),
+            .command(_, .reinstate(let client), _):
+            .client(client)
+        case .showLease(_, let lease), .renew(_, let lease), .giveBack(_, let lease), .report(_, let lease, _, _, _):
+            .shard(lease.shard)
+        case .backUp(_, let shard): .shard(shard)
+        default: nil
+        }
     }
 }

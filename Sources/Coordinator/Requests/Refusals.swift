@@ -31,7 +31,7 @@ package struct Loss: Error, Hashable, Sendable {
 
 extension Refusal {
     /// Maps a shard's refusal to the one returned to the caller.
-    init(_ refusal: CheckRefusal) {
+    package init(_ refusal: CheckRefusal) {
         switch refusal {
         case .unauthenticated: self = .unauthenticated
         case .notYours: self = .leaseNotYours
@@ -61,14 +61,13 @@ extension Refusal {
     /// No row of a report is of the schema of its lease's service.
     package static let wrongSchema = Refusal.invalidFields(field: "results", detail: "rows of another schema")
 
+    static let invalidCursor = Refusal.invalidRequest(field: "cursor", detail: "not a cursor of this listing")
     static let operatorsOnly = Refusal.forbidden("only an operator may do this")
     static let clientsOnly = Refusal.forbidden("only a client may do this")
     static let ownOnly = Refusal.forbidden("a client may only do this for itself")
 
     /// Refuses a field whose value is out of range.
-    static func check(_ value: Int, in range: ClosedRange<Int>, _ field: String) throws(Refusal) {
-        guard range.contains(value) else {
-            throw .invalidFields(field: field, detail: "\(range.lowerBound) to \(range.upperBound)")
-        }
+    static func ifOutside(_ range: ClosedRange<Int>, _ value: Int, _ field: String) -> Refusal? {
+        range.contains(value) ? nil : .invalidFields(field: field, detail: "\(range.lowerBound) to \(range.upperBound)")
     }
 }

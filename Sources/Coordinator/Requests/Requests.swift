@@ -22,8 +22,8 @@ struct Requests: Sendable {
     var reservations = PendingReservations()
     var operatorUses = OperatorUses()
     private var running: [RequestID: OperationID] = [:]
-    /// The operations that allow stale reads, each with the staleness bound of its reads so far.
-    private var ages: [OperationID: Duration] = [:]
+    /// Each operation's request. If it allows stale reads, `age` is the staleness bound of its reads so far.
+    private var served: [OperationID: (request: RequestID, age: Duration?)] = [:]
     /// The requests that wait for an election, by group.
     private var parked: [[Arrival]]
     private var parkedCount = 0
@@ -41,14 +41,14 @@ struct Requests: Sendable {
     ) {
         let started = agenda.start(operation)
         running[id] = started
-        if isStale { ages[started] = .zero }
+        served[started] = (id, isStale ? .zero : nil)
         agenda.schedule(.request(id), after: Limits.requestTimeout + operation.extraTime)
     }
 
     /// Answers a request once. A second answer, or one after the timeout, is dropped.
-    mutating func reply(_ id: RequestID, _ answer: Result<Response, Refusal>, in agenda: inout Agenda) {
-        guard let operation = running.removeValue(forKey: id) else { return }
-        let age = ages.removeValue(forKey: operation)
+    mutating func reply(_ answer: Result<Response, Refusal>, from operation: OperationID, in agenda: inout Agenda) {
+        guard let (id, age) = served.removeValue(forKey: operation) else { return }
+        running[id] = nil
         agenda.emit(.reply(id, answer.map { $0.asOld(as: age) }))
         if ending == .draining, running.isEmpty { agenda.emit(.drained) }
     }
@@ -74,11 +74,11 @@ struct Requests: Sendable {
 
     // MARK: Stale reads
 
-    func readsStale(_ operation: OperationID) -> Bool { ages[operation] != nil }
+    func readsStale(_ operation: OperationID) -> Bool { served[operation]?.age != nil }
 
     /// Records the staleness of one read. The maximum is kept.
     mutating func noteStaleness(_ age: Duration, of operation: OperationID) {
-        if let known = ages[operation] { ages[operation] = max(known, age) }
+        if let known = served[operation]?.age { served[operation]?.age = max(known, age) }
     }
 
     // MARK: Waiting for a leader
@@ -120,17 +120,16 @@ extension NodeState {
         var (asked, isStale) = (request, false)
         if case .stale(let read) = request { (asked, isStale) = (read, true) }
         // Checked before forwarding, because an older leader does not know the route.
-        let version = registry.stateVersion
-        if version < StateVersion.newest, registry.version > 0, version < asked.stateVersion {
+        let plan = plan(for: asked)
+        if registry.version > 0, registry.stateVersion < plan.needs.version {
             let refusal = Refusal.conflict("this request needs the new program on every node; finish the upgrade")
             return agenda.emit(.reply(id, .failure(refusal)))
         }
-        let terms = asked.terms(in: self)
-        guard let shard = terms.owner, let position = position(of: shard),
+        guard let shard = asked.owner?.shard(by: identity.placement), let position = position(of: shard),
             !isStale || staleness(of: position) == nil
-        else { return beginHere(id, asked, terms, isStale: isStale) }
+        else { return beginHere(id, plan, isStale: isStale) }
         switch route(to: position) {
-        case .here: beginHere(id, asked, terms, isStale: isStale)
+        case .here: beginHere(id, plan, isStale: isStale)
         case .elsewhere(let peer) where !isForwarded:
             agenda.emit(.forward(id, to: peer))
             groups[position].watchLeader(in: &agenda)
@@ -146,12 +145,12 @@ extension NodeState {
         while let parked = requests.takeReleased() { begin(parked.id, parked.request, isForwarded: parked.isForwarded) }
     }
 
-    private mutating func beginHere(_ id: RequestID, _ request: Request, _ terms: Request.Terms, isStale: Bool) {
+    private mutating func beginHere(_ id: RequestID, _ plan: Plan, isStale: Bool) {
         do throws(Refusal) {
-            guard let operation = try accept(id, request, terms) else {
+            guard let operation = try accept(plan) else {
                 var age: Duration?
                 // Only the registry was read, so its staleness is that of the answer.
-                if isStale, case .authenticate(.operator, _) = request { age = staleness(of: 0) ?? .zero }
+                if isStale, case .operator = plan.caller { age = staleness(of: 0) ?? .zero }
                 return agenda.emit(.reply(id, .success(Response.done.asOld(as: age))))
             }
             requests.start(operation, for: id, isStale: isStale, in: &agenda)
@@ -161,21 +160,21 @@ extension NodeState {
     }
 
     /// Checks the caller's role, and returns the request's operation.
-    private mutating func accept(_ id: RequestID, _ request: Request, _ terms: Request.Terms) throws(Refusal) -> (
-        any Operation
-    )? {
-        switch (terms.caller, terms.role) {
+    private mutating func accept(_ plan: Plan) throws(Refusal) -> (any Operation)? {
+        switch (plan.caller, plan.role) {
         case (_, nil), (.client, .client), (.client, .either): break
         case (.nobody, _): throw .unauthenticated
         case (.client(let client, let secret), .operator):
             // Only the client's home can tell whether the answer is "unauthenticated" or "forbidden".
-            return CredentialCheck(request: id, client: client, secret: secret, answer: .failure(.operatorsOnly))
+            return CredentialCheck(client: client, secret: secret, answer: .failure(.operatorsOnly))
         case (.operator(let name, let secret), let role):
             guard admits(operator: name, secret) else { throw .unauthenticated }
             if role == .client { throw .clientsOnly }
         case (.node, let role): if role == .client { throw .clientsOnly }
         }
-        return try request.operation(id, in: self)
+        if let service = plan.needs.service, registry.service(service) == nil { throw Refusal(.unknownService) }
+        if let refusal = plan.refusal { throw refusal }
+        return plan.operation
     }
 
     /// The first stage of shutdown: transfers leaderships. With `drainsThen`, draining follows.

@@ -93,27 +93,6 @@ struct KnownCallers: Sendable {
     }
 }
 
-extension Command {
-    /// The admission query for this command. `nil` for commands of nodes and operators, and for
-    /// ``beginUnregister(_:by:generation:)``, which its operation has already checked.
-    var check: Query? {
-        switch self {
-        case .register(let client, let registration): .mayRegister(client, registration)
-        case .reserve(let reservation): .mayLease(reservation)
-        case .report(let lease, let client, let secret, let rows, let release):
-            .mayReport(lease, client, secret, rows: rows, release: release)
-        case .renew(let lease, let client, let secret): .mayRenew(lease, client, secret)
-        case .giveBack(let lease, let client, let secret): .lease(lease, client, secret)
-        case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
-            .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
-            .addKnown, .mark,
-            .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse, .release,
-            .keepSources, .revert, .undoRevert, .graph:
-            nil
-        }
-    }
-}
-
 extension NodeState {
     mutating func admit(_ command: Command, to shard: ShardID, ticket: Ticket) {
         guard let position = position(of: shard), groups[position].isEstablishedLeader else {
@@ -122,7 +101,7 @@ extension NodeState {
         if groups[position].inFlight >= Limits.proposalsPerGroup {
             agenda.raise(.overloaded(shard))
             agenda.complete(ticket, outcome: .failure(.overloaded))
-        } else if let check = command.check, !duties[shard.index].callers.covers(check) {
+        } else if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
             groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
         } else {
             duties[shard.index].callers.noteWritten(command)
@@ -132,7 +111,7 @@ extension NodeState {
 
     /// Runs the admission query of a command.
     mutating func check(_ command: Command, at shard: ShardID, ticket: Ticket) {
-        guard let check = command.check else { return propose(command, to: shard, ticket: ticket) }
+        guard let check = command.admissionQuery else { return propose(command, to: shard, ticket: ticket) }
         agenda.query(check, to: shard, ticket: ticket, admitting: command)
     }
 

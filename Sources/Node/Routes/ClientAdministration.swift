@@ -36,13 +36,15 @@ extension Endpoints {
                 replies: [.json(200, "The client", .client)], problems: [.invalidFields, .forbidden, .notFound]
             ) { call in
                 try await administer(
-                    .quarantine(call.caller, call.client(), reason: call.fields().string("reason")), call)
+                    .command(
+                        call.caller, .quarantine(call.client(), reason: call.fields().string("reason")),
+                        to: .client(call.client())), call)
             },
             Route(
                 .post, "/v1/clients/{id}/reinstate", "End quarantine or throttling", access: .token(.operator),
                 replies: [.json(200, "The client", .client)], problems: [.forbidden, .notFound]
             ) { call in
-                try await administer(.reinstate(call.caller, call.client()), call)
+                try await administer(.command(call.caller, .reinstate(call.client()), to: .client(call.client())), call)
             },
             Route(
                 .post, "/v1/clients/{id}/reset", "End its leases and let the id register again",
@@ -56,8 +58,8 @@ extension Endpoints {
 
     /// Performs the request and answers with the updated client.
     private func administer(_ request: Request, _ call: Call) async throws -> Answer {
-        var response = try await perform(request)
-        if case .done = response { response = try await perform(.client(call.caller, call.client())) }
+        _ = try await perform(request)
+        let response = try await perform(.client(call.caller, call.client()))
         guard case .client(let record) = response else { throw UnexpectedResponse(response: response) }
         return .json { $0.members(of: record, isOwn: false) }
     }

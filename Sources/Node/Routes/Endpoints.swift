@@ -32,6 +32,17 @@ package struct Endpoints: Sendable {
         return read
     }
 
+    func registry(for caller: Caller) async throws -> Registry {
+        let response = try await perform(.readRegistry(caller))
+        guard case .registry(let registry) = response else { throw UnexpectedResponse(response: response) }
+        return registry
+    }
+
+    func service(_ name: ServiceName, for caller: Caller) async throws -> Service {
+        guard let service = try await registry(for: caller).service(name) else { throw Refusal(.unknownService) }
+        return service
+    }
+
     /// The coordinator's response does not match the request. This is a bug and gives `500`.
     struct UnexpectedResponse: Error, CustomStringConvertible {
         let response: Response

@@ -45,7 +45,7 @@ extension Endpoints {
     }
 
     private func change(_ change: OperatorChange, _ call: Call) async throws {
-        let response = try await perform(.changeOperator(call.caller, change))
+        let response = try await perform(.changeRegistry(call.caller, .changeOperator(change)))
         guard case .done = response else { throw UnexpectedResponse(response: response) }
         call.logger.notice("\(change)", metadata: ["by": "\(call.caller)"])
     }

@@ -35,8 +35,10 @@ extension Endpoints {
 
     private func origin(_ call: Call) async throws -> Answer {
         let name = try call.screenName()
-        let response = try await perform(.origin(call.caller, name, call.query.service, asOf: call.query.time("asOf")))
-        guard case .origin(let origin) = response else { throw UnexpectedResponse(response: response) }
+        let response = try await perform(
+            .query(
+                call.caller, .audit(.origin(name, call.query.service, asOf: call.query.time("asOf"))), of: .user(name)))
+        guard case .found(.audit(.origin(let origin))) = response else { throw UnexpectedResponse(response: response) }
         var sources: [VerdictSource] = []
         for said in origin.observations where origin.verdict?.leases.contains(said.lease) == true {
             let sameLease = try await count(ClientWork(client: said.client, lease: said.lease), for: call.caller)

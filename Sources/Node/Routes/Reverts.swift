@@ -19,7 +19,8 @@ extension Endpoints {
             ) { call in
                 let work = try call.workToRevert()
                 guard try call.fields().optionalBoolean("dryRun") == true else {
-                    return try await revertAnswer(202, to: .revert(call.caller, work))
+                    return try await revertAnswer(
+                        202, to: .command(call.caller, .revert(work), to: .client(work.client)))
                 }
                 let counts = try await count(work, for: call.caller)
                 return .json {
@@ -41,14 +42,16 @@ extension Endpoints {
                 .get, "/v1/reverts/{revert}", "A revert and its progress", access: .token(.operator),
                 replies: [.json(200, "The revert", .revert)], problems: [.forbidden, .notFound, .conflict]
             ) { call in
-                try await revertAnswer(200, to: .showRevert(call.caller, call.revert()))
+                try await revertAnswer(
+                    200, to: .query(call.caller, .audit(.revert(call.revert())), of: .revert(call.revert())))
             },
             Route(
                 .post, "/v1/reverts/{revert}/undo", "Let reverted work count again", access: .token(.operator),
                 replies: [.json(202, "The revert, running until it is undone", .revert)],
                 problems: [.forbidden, .notFound, .conflict]
             ) { call in
-                try await revertAnswer(202, to: .undoRevert(call.caller, call.revert()))
+                try await revertAnswer(
+                    202, to: .command(call.caller, .undoRevert(call.revert()), to: .revert(call.revert())))
             },
         ]
     }
@@ -61,8 +64,11 @@ extension Endpoints {
 
     private func revertAnswer(_ status: Int, to request: Request) async throws -> Answer {
         let response = try await perform(request)
-        guard case .revert(let record) = response else { throw UnexpectedResponse(response: response) }
-        return .json(status) { $0.members(of: record) }
+        switch response {
+        case .outcome(.revert(let record)), .found(.audit(.revert(let record))):
+            return .json(status) { $0.members(of: record) }
+        default: throw UnexpectedResponse(response: response)
+        }
     }
 }
 

@@ -10,16 +10,14 @@ extension Endpoints {
                 .get, "/v1/services", "All services", access: .token(.operator), query: [.limit, .cursor],
                 replies: [.json(200, "A page of services", .page(of: .service))], problems: [.forbidden]
             ) { call in
-                let response = try await perform(.services(call.caller))
-                guard case .services(let services) = response else { throw UnexpectedResponse(response: response) }
+                let services = try await registry(for: call.caller).services
                 return try .listing(all: services, call.page) { $1.write($0) }
             },
             Route(
                 .get, "/v1/services/{name}", "One service", access: .token(.operator),
                 replies: [.json(200, "The service", .service)], problems: [.forbidden, .notFound]
             ) { call in
-                let response = try await perform(.service(call.caller, call.serviceName()))
-                guard case .service(let service, _) = response else { throw UnexpectedResponse(response: response) }
+                let service = try await service(call.serviceName(), for: call.caller)
                 return .json { $0.members(of: service) }
             },
             Route(
@@ -36,7 +34,7 @@ extension Endpoints {
                 access: .token(.operator), replies: [.empty("Discovery is under way; the counts show its progress")],
                 problems: [.forbidden, .notFound, .conflict]
             ) { call in
-                _ = try await perform(.discover(call.caller, call.serviceName()))
+                _ = try await perform(.commandToAll(call.caller, .graph(.discover(call.serviceName()))))
                 return .noContent
             },
         ]
@@ -64,7 +62,7 @@ extension Endpoints {
             guard let value = try setting.read(from: fields) else { continue }
             change.settings.append(ServiceChange.Setting(name: setting, value: value))
         }
-        let response = try await perform(.putService(call.caller, name, change))
+        let response = try await perform(.changeRegistry(call.caller, .putService(name, change)))
         guard case .service(let service, let created) = response else { throw UnexpectedResponse(response: response) }
         return .json(created ? 201 : 200) { $0.members(of: service) }
     }
@@ -74,7 +72,7 @@ extension Endpoints {
             .post, RoutePath(stringLiteral: "/v1/services/{name}/\(verb)"), summary, access: .token(.operator),
             replies: [.json(200, "The service", .service)], problems: [.forbidden, .notFound, .conflict]
         ) { call in
-            let response = try await perform(.setServiceState(call.caller, call.serviceName(), state))
+            let response = try await perform(.changeRegistry(call.caller, .setServiceState(call.serviceName(), state)))
             guard case .service(let service, _) = response else { throw UnexpectedResponse(response: response) }
             return .json { $0.members(of: service) }
         }

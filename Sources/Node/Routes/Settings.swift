@@ -10,8 +10,7 @@ extension Endpoints {
                 .get, "/v1/settings", "The cluster's settings", access: .token(.operator),
                 replies: [.json(200, "The settings", .settings)], problems: [.forbidden]
             ) { call in
-                let response = try await perform(.settings(call.caller))
-                guard case .settings(let settings) = response else { throw UnexpectedResponse(response: response) }
+                let settings = try await registry(for: call.caller).settings
                 return .json { $0.members(of: settings) }
             },
             Route(
@@ -20,8 +19,8 @@ extension Endpoints {
                 replies: [.json(200, "The settings", .settings)],
                 problems: [.invalidFields, .forbidden]
             ) { call in
-                var response = try await perform(.patchSettings(call.caller, Self.change(call.fields())))
-                if case .done = response { response = try await perform(.settings(call.caller)) }
+                let response = try await perform(
+                    .changeRegistry(call.caller, .patchSettings(Self.change(call.fields()))))
                 guard case .settings(let settings) = response else { throw UnexpectedResponse(response: response) }
                 return .json { $0.members(of: settings) }
             },

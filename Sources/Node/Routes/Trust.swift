@@ -49,11 +49,10 @@ extension Endpoints {
         guard let users = fields.value["users"], users.count <= HTTPLimits.usersPerRequest else {
             throw MalformedCall(.tooLarge("One request may carry \(HTTPLimits.usersPerRequest) users."))
         }
-        var response = try await perform(.service(call.caller, fields.service()))
-        guard case .service(let service, _) = response else { throw UnexpectedResponse(response: response) }
+        let service = try await service(fields.service(), for: call.caller)
         var known = KnownImport(service: service)
         for (index, row) in users.elements.enumerated() { known.judge(row, line: index + 1) }
-        response = try await perform(.addKnown(call.caller, known.answers, service.name))
+        let response = try await perform(.addKnown(call.caller, known.answers, service.name))
         guard case .added(let stored) = response else { throw UnexpectedResponse(response: response) }
         var tally = ImportTally()
         tally.add(known.batch, stored)

@@ -59,7 +59,8 @@ extension Endpoints {
                 .delete, "/v1/blocks/{screenName}", "Let imports add a blocked name again", access: .token(.operator),
                 replies: [.empty("The name is not blocked")], problems: [.forbidden, .notFound, .conflict]
             ) { call in
-                _ = try await perform(.unblock(call.caller, call.screenName()))
+                _ = try await perform(
+                    .command(call.caller, .graph(.block(call.screenName(), false)), to: .user(call.screenName())))
                 return .noContent
             },
         ]

@@ -1,3 +1,4 @@
+import Checks
 import Coordinator
 import Cryptography
 import Foundation

@@ -57,7 +57,7 @@ struct OwnerAccess: Service {
         let kept = QueuedOperatorChanges(path: folder.operatorChanges)
         do {
             while let change = try kept.read().first {
-                switch await environment.performer.perform(.changeOperator(.node, change)) {
+                switch await environment.performer.perform(.changeRegistry(.node, .changeOperator(change))) {
                 case .elsewhere, .answered(.failure(.unavailable)), .answered(.failure(.timeout)):
                     try await Task.sleep(for: Self.retry)
                     continue

@@ -41,7 +41,8 @@ struct CallTests {
             #expect(made.status == 201)
             let text = try #require(try JSONDocument(parsing: made.body).root["token"]?.string)
             guard case .operator("night-shift-2", let secret) = Caller(authorization: "Bearer \(text)"),
-                case .changeOperator(_, .create("night-shift-2", secret)) = server.coordinator.requests.last
+                case .changeRegistry(_, .changeOperator(.create("night-shift-2", secret))) = server.coordinator.requests
+                    .last
             else {
                 Issue.record("\(text)")
                 return

@@ -26,7 +26,7 @@ struct PublicPagesTests {
         }
 
         private func response(to request: Request) -> Response {
-            if case .services = request { return .services(StandInCoordinator.services) }
+            if case .readRegistry = request { return .registry(Registry(services: StandInCoordinator.services)) }
             if case .clients = request { return .clients(Listing(items: clients, next: hasEndlessClients ? [1] : nil)) }
             var counts = ShardCounts()
             (counts.done, counts.pending, counts.leased) = (done.value, 300, 100)

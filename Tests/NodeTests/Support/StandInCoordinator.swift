@@ -98,12 +98,15 @@ final class StandInCoordinator: RequestPerforming {
             receipt.accepted = rows.count
             return .success(.reported(receipt))
         case .client(_, let id): return .success(.client(StandInRecords.client(id, "someone")))
-        case .revert, .undoRevert, .showRevert: return .success(.revert(StandInRecords.revert))
+        case .command(_, .revert, _), .command(_, .undoRevert, _):
+            return .success(.outcome(.revert(StandInRecords.revert)))
+        case .command: return .success(.outcome(.done))
+        case .query(_, .audit(.revert), _): return .success(.found(.audit(.revert(StandInRecords.revert))))
         case .reverts: return .success(.reverts(Listing(items: [StandInRecords.revert], next: nil)))
         case .countWork: return .success(.workCounts(WorkCounts()))
         case .observations:
             return .success(.observations(Listing(items: StandInRecords.origin.observations, next: nil)))
-        case .origin: return .success(.origin(StandInRecords.origin))
+        case .query(_, .audit(.origin), _): return .success(.found(.audit(.origin(StandInRecords.origin))))
         case .clients: return .success(.clients(Listing(items: StandInRecords.clients, next: [1, 2, 3])))
         case .activity, .userEvents: return .success(.events(Listing(items: [StandInRecords.event], next: nil)))
         case .addUsers(_, let users, let mark, _):
@@ -133,11 +136,10 @@ final class StandInCoordinator: RequestPerforming {
             }
             return .success(.counts(StandInRecords.counts))
         case .export(_, _, let page): return .success(.export(StandInRecords.exportPage(page)))
-        case .services: return .success(.services(Self.services))
-        case .service, .putService, .setServiceState: return .success(.service(Self.services[0], created: false))
-        case .settings: return .success(.settings(ClusterSettings()))
-        case .putSettings(_, let settings): return .success(.settings(settings))
-        case .patchSettings: return .success(.settings(ClusterSettings()))
+        case .readRegistry: return .success(.registry(Registry(services: Self.services)))
+        case .changeRegistry(_, .putService), .changeRegistry(_, .setServiceState):
+            return .success(.service(Self.services[0], created: false))
+        case .changeRegistry(_, .patchSettings): return .success(.settings(ClusterSettings()))
         case .createJoinToken: return .success(.joinToken(secret: Array(repeating: 7, count: 32), expiresAt: now))
         case .createInvite: return .success(.invite("invite", expiresAt: now))
         case .cluster: return .success(.cluster(StandInRecords.cluster))
@@ -166,24 +168,12 @@ extension Request {
         case .malformedReport(let caller), .lease(let caller, _), .leases(let caller), .showLease(let caller, _),
             .renew(let caller, _), .report(let caller, _, _, _, _), .giveBack(let caller, _), .unknownLease(let caller):
             (caller, .client)
-        case .revert(let caller, _), .undoRevert(let caller, _), .showRevert(let caller, _), .reverts(let caller, _, _),
-            .countWork(let caller, _), .observations(let caller, _, _), .origin(let caller, _, _, _):
-            (caller, .operator)
         case .client(let caller, _), .unregister(let caller, _): (caller, .either)
-        case .clients(let caller, _), .activity(let caller, _, _, _, _), .quarantine(let caller, _, _),
-            .reinstate(let caller, _), .reset(let caller, _), .addUsers(let caller, _, _, _), .users(let caller, _, _),
-            .user(let caller, _, _), .userEvents(let caller, _, _), .deleteUser(let caller, _, _),
-            .unblock(let caller, _), .discover(let caller, _), .relations(let caller, _, _, _, _),
-            .exportRelations(let caller, _, _),
-            .mark(let caller, _, _), .markUnmarked(let caller, _), .recheck(let caller, _, _),
-            .recheckOlder(let caller, _, _), .counts(let caller, _), .export(let caller, _, _), .services(let caller),
-            .service(let caller, _), .putService(let caller, _, _), .setServiceState(let caller, _, _),
-            .settings(let caller), .putSettings(let caller, _), .patchSettings(let caller, _),
-            .createInvite(let caller, _, _), .createJoinToken(let caller, _, _), .drainNode(let caller, _),
-            .removeNode(let caller, _, _), .moveShard(let caller, _, _),
-            .operators(let caller), .changeOperator(let caller, _), .backUp(let caller, _),
-            .addKnown(let caller, _, _), .cluster(let caller, _), .statistics(let caller):
-            (caller, .operator)
+        default:
+            // All others are for operators, and have the caller as their first value.
+            Mirror(reflecting: self).children.first
+                .flatMap { $0.value as? Caller ?? Mirror(reflecting: $0.value).children.first?.value as? Caller }
+                .map { ($0, .operator) }
         }
     }
 }

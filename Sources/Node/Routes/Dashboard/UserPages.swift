@@ -14,8 +14,8 @@ struct UserPages {
             return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)
         }
         let service = visit.call.query.service
-        let services = try await visit.read(.services(visit.caller)) {
-            if case .services(let all) = $0 { all } else { nil }
+        let services = try await visit.read(.readRegistry(visit.caller)) {
+            if case .registry(let registry) = $0 { registry.services } else { nil }
         }
         let choices = services.map(\.name).map { other -> HTML in
             other == service
@@ -63,8 +63,12 @@ struct UserPages {
     private func observations(of record: UserRecord) async throws -> HTML {
         var items: [ObservationItem] = []
         for task in record.tasks {
-            items += try await visit.read(.origin(visit.caller, record.user.screenName, task.service, asOf: nil)) {
-                if case .origin(let origin) = $0 { origin.observations } else { nil }
+            items += try await visit.read(
+                .query(
+                    visit.caller, .audit(.origin(record.user.screenName, task.service, asOf: nil)),
+                    of: .user(record.user.screenName))
+            ) {
+                if case .found(.audit(.origin(let origin))) = $0 { origin.observations } else { nil }
             }
         }
         return .observations(items.sorted { $0.at > $1.at }, "client") { .link($0.client) }

@@ -71,8 +71,9 @@ extension Endpoints {
     /// Reads the figures with the node's own authority. Any replica may answer, so the leaders have no extra work.
     private func publicFigures() async throws -> PublicFigures {
         let caller = environment.ownCaller ?? .nobody
-        var response = try await readStale(.services(caller))
-        guard case .services(let services) = response else { throw UnexpectedResponse(response: response) }
+        var response = try await readStale(.readRegistry(caller))
+        guard case .registry(let registry) = response else { throw UnexpectedResponse(response: response) }
+        let services = registry.services
         response = try await readStale(.statistics(caller))
         guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
         var figures = PublicFigures(statistics.totals, services: services, now: environment.now())

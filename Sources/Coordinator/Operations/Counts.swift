@@ -1,65 +1,36 @@
 import Checks
 import HashRing
 
-/// Sends the same query to every shard and sums the results.
-struct Survey: Operation {
-    enum Kind: Sendable {
-        case counts(ServiceName)
-        case statistics
-    }
-
-    let request: RequestID
-    let kind: Kind
-    private var outstanding = 0
-    private var counts = ShardCounts()
-    private var statistics = ShardStatistics()
-    private var began = Duration.zero
-    private var rounds = 0
+/// Sums the counts of a service over all shards.
+struct CountsCall: Operation {
+    let service: ServiceName
+    var outstanding = 0
+    var counts = ShardCounts()
+    var began = Duration.zero
+    var rounds = 0
     /// The counts of the round before.
-    private var previous: ShardCounts?
-
-    init(request: RequestID, kind: Kind) {
-        self.request = request
-        self.kind = kind
-    }
+    var previous: ShardCounts?
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
         case .begin:
             began = node.now.monotonic
             return askAll(in: &node)
         case .outcome: return askAll(in: &node)
         case .answer(_, .success(.counts(let part))): counts.add(part)
-        case .answer(_, .success(.statistics(let part))): statistics.add(part)
-        case .answer(_, .success(.refused(let refusal))):
-            node.refuse(request, Refusal(refusal))
-            return .finished
-        case .answer(_, .success):
-            node.refuse(request, .unexpectedReply)
-            return .finished
-        case .answer(_, .failure(let loss)):
-            node.refuse(request, loss)
-            return .finished
-        default: return .running
+        default: try event.refuseIfReply()
         }
         outstanding -= 1
         guard outstanding == 0 else { return .running }
-        switch kind {
-        case .counts:
-            if waitsForDiscovery(in: node) { return beginNextRound(in: &node) }
-            node.reply(request, .counts(counts))
-        case .statistics:
-            node.reply(request, .statistics(ClusterStatistics(totals: statistics, at: node.now.wall)))
-        }
-        return .finished
+        return waitsForDiscovery(in: node) ? beginNextRound(in: &node) : node.finish(.counts(counts))
     }
 
     private mutating func askAll(in node: inout NodeContext) -> Progress {
         rounds += 1
         outstanding = node.shards.count
-        for shard in node.shards { node.ask(query, of: shard, step: 0) }
+        for shard in node.shards { node.ask(.counts(service), of: shard) }
         return .running
     }
 
@@ -79,13 +50,6 @@ struct Survey: Operation {
         if previous?.discovery?.underWay == 0, hasWork || previous == counts { return false }
         let patience = hasWork ? Limits.countsPatience : Limits.finalCountsPatience
         return rounds < patience.rounds && node.now.monotonic - began < patience.time
-    }
-
-    private var query: Query {
-        switch kind {
-        case .counts(let service): .counts(service)
-        case .statistics: .statistics
-        }
     }
 }
 
