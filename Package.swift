@@ -78,17 +78,13 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Checks",
-            dependencies: [
-                "Cryptography", "HashRing", "ShardStore", "Wire",
-                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
+            name: "Checks", dependencies: ["Coding", "Cryptography", "HashRing", "ShardStore"],
             swiftSettings: strict
         ),
         .target(
             name: "Coordinator",
             dependencies: [
-                "Checks", "Consensus", "HashRing", "Membership", "ShardStore", "Wire",
+                "Checks", "Coding", "Consensus", "HashRing", "Membership", "ShardStore", "Wire",
                 .product(name: "DequeModule", package: "swift-collections"),
             ],
             swiftSettings: strict
@@ -96,7 +92,8 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "Checks", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership", "ShardStore", "Wire",
+                "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership", "ShardStore",
+                "Wire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "Logging", package: "swift-log"),
@@ -130,7 +127,9 @@ let package = Package(
         ),
         .target(
             name: "ClusterSimulation",
-            dependencies: ["Checks", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "ShardStore"],
+            dependencies: [
+                "Checks", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "ShardStore",
+            ],
             path: "Tests/ClusterSimulation",
             swiftSettings: strict
         ),
@@ -203,18 +202,18 @@ let package = Package(
         .testTarget(name: "MembershipTests", dependencies: ["Membership"], swiftSettings: strict),
         .testTarget(
             name: "CoordinatorTests",
-            dependencies: ["Checks", "ClusterSimulation", "Consensus", "Coordinator", "HashRing", "Wire"],
+            dependencies: ["Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Wire"],
             swiftSettings: strict
         ),
         .testTarget(
             name: "ClusterSimulationTests",
-            dependencies: ["Checks", "ClusterSimulation", "Coordinator", "HashRing"], swiftSettings: strict),
+            dependencies: ["Checks", "ClusterSimulation", "Coding", "Coordinator", "HashRing"], swiftSettings: strict),
         .testTarget(
             name: "WireTests", dependencies: ["Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
             swiftSettings: strict),
         .testTarget(name: "ShardStoreTests", dependencies: ["ShardStore"], swiftSettings: strict),
         .testTarget(
-            name: "ChecksTests", dependencies: ["Checks", "HashRing", "SeededRandom", "ShardStore"],
+            name: "ChecksTests", dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore"],
             swiftSettings: strict),
         .testTarget(name: "HashRingTests", dependencies: ["HashRing"], swiftSettings: strict),
         .testTarget(
@@ -223,7 +222,7 @@ let package = Package(
         .testTarget(
             name: "NodeTests",
             dependencies: [
-                "Checks", "Coordinator", "Cryptography", "HashRing", "Node", "SeededRandom", "ShardStore",
+                "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "Node", "SeededRandom", "ShardStore",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
@@ -250,7 +249,7 @@ let package = Package(
         .target(
             name: "FuzzedDecoders",
             dependencies: [
-                "Checks", "Coordinator", "Membership", "Node", "Wire",
+                "Checks", "Coding", "Coordinator", "Membership", "Node", "Wire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),

@@ -33,7 +33,8 @@ package enum Limits {
     /// Clients whose records stay in memory between commits, by shard.
     package static let rememberedClients = 4096
 
-    /// Bytes of a result's note; a longer one makes its row `malformedRow`. 180 of them stay below an entry's 256 KiB.
+    /// Bytes of a result's note and numbered fields together; more make its row `malformedRow`.
+    /// 180 of them stay below an entry's 256 KiB.
     package static let noteLength = 1000
 
     /// Account mismatches stored per user, one per client. Enough for an operator to identify the right account.

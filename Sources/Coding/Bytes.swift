@@ -83,6 +83,12 @@ package struct ByteReader {
         try Value(from: &self)
     }
 
+    /// Reads a value that an earlier flag announces.
+    @inlinable
+    package mutating func take<Value: Coded>(if isPresent: Bool) throws(CodingError) -> Value? {
+        isPresent ? try Value(from: &self) : nil
+    }
+
     /// Reads `count` values.
     @inlinable
     package mutating func take<Value: Coded>(count: Int) throws(CodingError) -> [Value] {
@@ -164,4 +170,15 @@ package struct ByteReader {
     package func finish() throws(CodingError) {
         guard atEnd else { throw .leftOver(remaining) }
     }
+}
+
+/// For bytes that hold several flags.
+extension UInt8 {
+    /// These bits if `condition` holds, otherwise none.
+    @inlinable
+    package func when(_ condition: Bool) -> UInt8 { condition ? self : 0 }
+
+    /// Whether any of `bits` is set.
+    @inlinable
+    package func has(_ bits: UInt8) -> Bool { self & bits != 0 }
 }

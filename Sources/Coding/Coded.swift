@@ -115,6 +115,26 @@ extension CodedByProxy where Self: RawRepresentable, RawValue: Coded {
     package init?(proxy: RawValue) { self.init(rawValue: proxy) }
 }
 
+/// An enum without payloads that is packed as the position of its case. New cases must come last.
+@usableFromInline
+package protocol CodedByPosition: Coded, CaseIterable, Equatable {}
+
+extension CodedByPosition {
+    @inlinable
+    package var position: UInt8 { UInt8(Self.allCases.prefix { $0 != self }.count) }
+
+    @inlinable
+    package init(position: UInt8) throws(CodingError) {
+        self = try Self.allCases.dropFirst(Int(position)).first.orMalformed()
+    }
+
+    @inlinable
+    package func write(to writer: inout ByteWriter) { writer.byte(position) }
+
+    @inlinable
+    package init(from reader: inout ByteReader) throws(CodingError) { try self.init(position: reader.byte()) }
+}
+
 /// The numbers of the cases of an enum with payloads. A number is never reused.
 ///
 /// Writing switches over the enum, and reading switches over its tags. So a forgotten case does not compile.

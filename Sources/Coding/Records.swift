@@ -141,6 +141,22 @@ package struct PackedCoder<Record> {
         return value
     }
 
+    /// Two flags in one byte.
+    @inlinable
+    package mutating func flags(_ get: (Record) -> (Bool, Bool)) throws(CodingError) -> (Bool, Bool) {
+        let byte = try next { UInt8(1).when(get($0).0) | UInt8(2).when(get($0).1) }
+        try require(byte < 4, "flags")
+        return (byte.has(1), byte.has(2))
+    }
+
+    /// A last field that is a list without a count.
+    @inlinable
+    package mutating func rows<Row: Coded>(_ get: (Record) -> [Row]) throws(CodingError) -> [Row] {
+        guard let rows = record.map(get) else { return try reader.rows() }
+        writer.rows(rows)
+        return rows
+    }
+
     /// An optional last field, which is present if any input remains.
     @inlinable
     package mutating func trailing<Value: Coded>(_ get: (Record) -> Value?) throws(CodingError) -> Value? {

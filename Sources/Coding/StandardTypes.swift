@@ -170,6 +170,13 @@ extension Array: Coded where Element: Coded {
         return writer.bytes
     }
 
+    /// Decodes the output of ``encodedRows()``.
+    @inlinable
+    package init(encodedRows bytes: [UInt8]) throws(CodingError) {
+        var reader = ByteReader(bytes)
+        self = try reader.rows()
+    }
+
     // Swift allows only one conformance for all arrays, so the byte array is told apart here.
     @inlinable static var holdsBytes: Bool { Element.self == UInt8.self }
     @inlinable var asBytes: [UInt8] { unsafeBitCast(self, to: [UInt8].self) }

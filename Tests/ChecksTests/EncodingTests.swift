@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import HashRing
 import Testing
 
@@ -103,9 +104,9 @@ struct EncodingTests {
         var later = entry
         let version = try #require(later.firstIndex(of: 8).map { $0 + 1 })
         later[version] = 2
-        #expect(throws: CommandDecodingError.unknownVersion(2)) { try CommandEnvelope(encoded: later) }
-        #expect(throws: CommandDecodingError.unknownCommand) { try CommandEnvelope(encoded: [8, 1]) }
-        #expect(throws: CommandDecodingError.self) { try CommandEnvelope(encoded: [255, 255, 255]) }
+        #expect(throws: CodingError.unknownVersion(2)) { try CommandEnvelope(encoded: later) }
+        #expect(throws: CodingError.unknownCase) { try CommandEnvelope(encoded: [8, 1]) }
+        #expect(throws: CodingError.self) { try CommandEnvelope(encoded: [255, 255, 255]) }
     }
 
     @Test("an entry cut short anywhere never passes for another one and never traps")
@@ -124,8 +125,8 @@ struct EncodingTests {
     @Test("a machine that meets an entry it does not know halts, and goes on from its last commit")
     func halts() throws {
         let machine = try ShardMachine(path: nil, shard: shard, keys: Shards.keys)
-        #expect(throws: CommandDecodingError.self) { try machine.apply([(1, 1, [8, 1])]) }
-        #expect(throws: CommandDecodingError.self) { try machine.apply([(2, 1, nil)]) }
+        #expect(throws: UnreadableEntry.self) { try machine.apply([(1, 1, [8, 1])]) }
+        #expect(throws: UnreadableEntry.self) { try machine.apply([(2, 1, nil)]) }
         #expect(machine.appliedIndex == 0)
     }
 }

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Testing
 
 @Suite("Names as the interface writes them")

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Foundation
 import HashRing
 import ShardStore
@@ -43,19 +44,17 @@ struct PreviousVersionTests {
     @Test("a sample of every message between nodes is read, and written again unchanged")
     func messages() throws {
         let recording = try Recording.load()
-        func check<Message>(_ samples: [Data], _ read: ([UInt8]) throws -> Message, _ write: (Message) -> [UInt8])
-            throws
-        {
+        func check<Message: Coded>(_ samples: [Data], _ type: Message.Type) throws {
             #expect(!samples.isEmpty)
             for sample in samples {
-                let message = try read(Array(sample))
-                #expect(Data(write(message)) == sample, "\(message)")
+                let message = try Message(encoded: Array(sample))
+                #expect(Data(message.encoded()) == sample, "\(message)")
             }
         }
-        try check(recording.commands, Command.init(encoded:)) { $0.encoded() }
-        try check(recording.outcomes, Outcome.init(encoded:)) { $0.encoded() }
-        try check(recording.queries, Query.init(encoded:)) { $0.encoded() }
-        try check(recording.results, QueryResult.init(encoded:)) { $0.encoded() }
+        try check(recording.commands, Command.self)
+        try check(recording.outcomes, Outcome.self)
+        try check(recording.queries, Query.self)
+        try check(recording.results, QueryResult.self)
     }
 
     @Test("record this version", .enabled(if: ProcessInfo.processInfo.environment["DMCHECK_RECORD"] != nil))

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Foundation
 import HashRing
 import Testing
@@ -40,13 +41,15 @@ struct RecordedBytesTests {
 
     private static var samples: Checksums {
         var all = ["readiness": [checksum(Sample.readiness.encoded())]]
-        func add<Case: CallCase>(_ cases: Case.Type, _ encode: (Case.Value) -> [UInt8]) {
-            for kind in Case.allCases { all["\(Case.Value.self).\(kind)"] = kind.samples.map { checksum(encode($0)) } }
+        func add<Case: CallCase>(_ cases: Case.Type) where Case.Value: Coded {
+            for kind in Case.allCases {
+                all["\(Case.Value.self).\(kind)"] = kind.samples.map { checksum($0.encoded()) }
+            }
         }
-        add(CommandCase.self) { $0.encoded() }
-        add(OutcomeCase.self) { $0.encoded() }
-        add(QueryCase.self) { $0.encoded() }
-        add(QueryResultCase.self) { $0.encoded() }
+        add(CommandCase.self)
+        add(OutcomeCase.self)
+        add(QueryCase.self)
+        add(QueryResultCase.self)
         return all
     }
 

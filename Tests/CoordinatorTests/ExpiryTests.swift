@@ -1,5 +1,6 @@
 import Checks
 import ClusterSimulation
+import Coding
 import Consensus
 import Coordinator
 import HashRing

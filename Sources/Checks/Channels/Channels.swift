@@ -1,5 +1,25 @@
+import Coding
 import HashRing
 import ShardStore
+
+/// The undelivered events of an outbox toward one target: numbers `first` to `last`, without gaps.
+package struct OutboxHead: Hashable, Sendable, PackedRecord {
+    package var target: ShardID
+    /// The first unacknowledged event.
+    package var first: UInt64
+    /// The last emitted event.
+    package var last: UInt64
+
+    package init(target: ShardID, first: UInt64, last: UInt64) {
+        self.target = target
+        self.first = first
+        self.last = last
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(target: coder.next(\.target), first: coder.next(\.first), last: coder.next(\.last))
+    }
+}
 
 /// FIFO channels for events between shards, including from a shard to itself. Each event takes effect exactly once.
 ///
@@ -49,7 +69,7 @@ final class Channels {
         changed.insert(target)
         insert.bind(1, Int(target.rawValue))
         insert.bind(2, Int64(bitPattern: number))
-        insert.bind(3, event.packed())
+        insert.bind(3, record: event)
         try insert.run()
         emitted.append(AppliedBatch.EmittedEvent(target: target, number: number, event: event))
     }
@@ -102,13 +122,10 @@ final class Channels {
         select.bind(3, limit)
         var first = after + 1
         var events: [OutboxEvent] = []
+        defer { select.reset() }
         while try select.next() {
-            guard let event = OutboxEvent(packed: select.blob(1)) else {
-                select.reset()
-                throw CommandDecodingError.malformed("an event in the outbox")
-            }
             if events.isEmpty { first = UInt64(bitPattern: select.int(0)) }
-            events.append(event)
+            events.append(try OutboxEvent(encoded: select.blob(1)))
         }
         return (first, events)
     }

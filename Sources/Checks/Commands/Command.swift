@@ -1,10 +1,14 @@
+import Coding
 import HashRing
 
 /// One entry of a shard's log: a command with the proposer's time and random seed.
 ///
 /// Apply makes all choices and repeats all checks. A command that no longer fits the state is a no-op with a typed
 /// outcome. The shard's time is the maximum of all stamps.
-package struct CommandEnvelope: Hashable, Sendable {
+package struct CommandEnvelope: Hashable, Sendable, NumberedRecord {
+    /// The only version that this program writes and applies.
+    package static let version: UInt32 = 1
+
     /// The proposer's clock.
     package var stamp: Timestamp
     /// 128 random bits from which apply derives lease ids and choices.
@@ -16,10 +20,21 @@ package struct CommandEnvelope: Hashable, Sendable {
         self.seed = seed
         self.command = command
     }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try coder.version(1, is: version)
+        let stamp = try coder.field(2, \.stamp)
+        let high = try coder.field(3) { LittleEndian(UInt64($0.seed.rawValue >> 64)) }.value
+        let low = try coder.field(4) { LittleEndian(UInt64(truncatingIfNeeded: $0.seed.rawValue)) }.value
+        let command = try coder.inline { CommandField($0.command) }.command
+        return Self(stamp: stamp, seed: RandomSeed(rawValue: UInt128(high) << 64 | UInt128(low)), command: command)
+    }
 }
 
 /// A change to a shard. Each shard has two parts: ``ClientStore`` for the clients whose *home* it is (registration,
 /// slots, statistics), and ``TaskStore`` for its users (tasks, buckets, leases).
+///
+/// To add a command, add its case. The compiler then asks for each of its other parts, and all are in this file.
 package enum Command: Hashable, Sendable {
     // The whole shard
     /// Adopts the registry's services and settings. An older version is ignored.
@@ -95,176 +110,204 @@ package enum Command: Hashable, Sendable {
     case release([LeaseDeadline])
 }
 
-/// A lease and the deadline that the leader saw: a renewal in between makes the command a no-op for it.
-package struct LeaseDeadline: Hashable, Sendable {
-    package var lease: LeaseID
-    /// The deadline that the leader saw.
-    package var deadline: Timestamp
-
-    package init(lease: LeaseID, deadline: Timestamp) {
-        self.lease = lease
-        self.deadline = deadline
+extension ShardMachine {
+    /// Dispatches a command to the store that handles it.
+    func apply(_ command: Command) throws -> Outcome {
+        switch command {
+        case .configure(let configuration):
+            try context.configure(configuration)
+            users.leases.noteAllLive()
+            return .done
+        case .digest: return .digest(try digest())
+        case .jobStep:
+            // A step of each kind, so that a long revert does not hold up the other jobs.
+            try users.jobStep()
+            try users.graph.step(in: users)
+            try revertJobs.step()
+            return .jobStep(more: hasJobs)
+        case .purge:
+            try users.purge()
+            try home.purge()
+            return .done
+        case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
+        case .outboxDelivered(let target, let through):
+            try channels.delivered(target, through: through)
+            return .done
+        case .addUsers(let references, let marking, let replacingAccounts):
+            return try users.add(references, mark: marking, replacingAccounts: replacingAccounts)
+        case .addKnown(let answers, let service): return try users.addKnown(answers, to: service)
+        case .mark(let names, let marking): return try users.mark(names, marking)
+        case .markUnmarked(let marking): return try users.start(.markUnmarked, marking)
+        case .recheck(let names, let marking): return try users.recheck(names, marking)
+        case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
+        case .deleteUser(let name): return try users.delete(name)
+        case .graph(let command): return try users.graph.apply(command, in: users)
+        case .grant(let order): return try users.grant(order)
+        case .fence(let lease, let client): return try users.fence(lease, client: client)
+        case .cancel(let lease, let client): return try users.cancel(lease, client: client)
+        case .report(let lease, let client, let secret, let rows, let release):
+            return try users.report(lease, client, secret, rows: rows, release: release)
+        case .renew(let lease, let client, let secret): return try users.renew(lease, client, secret)
+        case .giveBack(let lease, let client, let secret): return try users.giveBack(lease, client, secret)
+        case .lapse(let leases): return try users.lapse(leases)
+        case .release(let leases): return try users.release(leases)
+        case .register(let id, let registration): return try home.register(id, registration)
+        case .reserve(let reservation): return try home.reserve(reservation)
+        case .ask(let slot, let lease, let shard): return try home.ask(slot, after: lease, shard: shard)
+        case .granted(let slot, let lease, let users, _): return try home.granted(slot, lease: lease, users: users)
+        case .exhausted(let slot, let lease): return try home.exhausted(slot, lease: lease)
+        case .fault(let id, let fault, let count, let lease):
+            return try home.countFault(id, fault, count: count, lease: lease)
+        case .touch(let ids): return try home.touch(ids)
+        case .beginUnregister(let id, let cause, let generation):
+            return try home.beginUnregister(id, by: cause, generation: generation)
+        case .slotCancelled(let slot, let lease): return try home.slotCancelled(slot, lease: lease)
+        case .finishUnregister(let id, let generation): return try home.finishUnregister(id, generation: generation)
+        case .revert(let work):
+            guard let client = try home.clients.find(work.client) else { return .refused(.unknownClient) }
+            return try home.reverts.start(work, of: client)
+        case .undoRevert(let id): return try home.reverts.undo(id)
+        case .quarantine(let id, let reason): return try home.quarantine(id, reason: reason)
+        case .reinstate(let id): return try home.reinstate(id)
+        case .keepSources(let records): return try home.keep(records)
+        }
     }
 }
 
-/// A client's registration data. It is validated before it is proposed.
-package struct Registration: Hashable, Sendable {
-    /// The screen name as it was given.
-    package var screenName: String
-    /// The hash of the client's own secret.
-    package var secret: SecretHash
-    /// `nil`: the defaults of ``Capability``.
-    package var capability: Capability?
-    /// The registry has admitted an invite for this client (or enrollment is open).
-    package var invited: Bool
-    /// The valid invite that came with the registration.
-    package var invite: InviteID?
+// MARK: Encoding
 
-    package init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
-        self.screenName = screenName
-        self.secret = secret
-        self.capability = capability
-        self.invited = invited
+/// Between nodes, a command is an entry without time and seed. The node that proposes it adds them.
+extension Command: CodedByProxy {
+    package var proxy: CommandEnvelope {
+        CommandEnvelope(stamp: Timestamp(milliseconds: 0), seed: RandomSeed(rawValue: 0), command: self)
     }
+
+    package init(proxy: CommandEnvelope) { self = proxy.command }
 }
 
-/// Why and by whom a client's leases are ended.
-package enum EndingCause: Hashable, Sendable {
-    /// The client itself; its secret is checked in the apply.
-    case client(SecretHash)
-    case operatorUnregisters
-    /// Afterwards the id may register with a new secret and screen name.
-    case operatorResets
-}
+/// The field of an entry that holds the command. Numbers below 10 belong to the envelope.
+private struct CommandField: Numbered {
+    let command: Command
 
-/// Identifies a slot within its home shard. A slot is a client's right to one bucket. It counts against the client's
-/// cap from the time it is reserved.
-package struct SlotID: Hashable, Comparable, Sendable {
-    package let rawValue: UInt64
-    package init(rawValue: UInt64) { self.rawValue = rawValue }
-    package static func < (lhs: SlotID, rhs: SlotID) -> Bool { lhs.rawValue < rhs.rawValue }
-}
+    init(_ command: Command) { self.command = command }
 
-/// A lease request as its home shard commits it.
-package struct Reservation: Hashable, Sendable {
-    /// An `Idempotency-Key` with the digest of the body it came with.
-    package struct Key: Hashable, Sendable {
-        /// 1 to 64 visible ASCII characters.
-        package var key: String
-        /// SHA-256 of the parsed body in canonical form.
-        package var body: [UInt8]
-        package init(key: String, body: [UInt8]) {
-            self.key = key
-            self.body = body
+    private enum Tag: UInt8, CaseTag {
+        case configure = 10, digest = 11, jobStep = 12, purge = 13, inbox = 14, outboxDelivered = 15, register = 20
+        case reserve = 21, ask = 22, granted = 23, exhausted = 24, fault = 25, touch = 26, beginUnregister = 27
+        case slotCancelled = 28, finishUnregister = 29, quarantine = 30, reinstate = 31, keepSources = 32
+        case addUsers = 40, mark = 41, markUnmarked = 42, recheck = 43, recheckOlder = 44, deleteUser = 45
+        case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
+        case graph = 60, addKnown = 70, revert = 80, undoRevert = 81
+    }
+
+    func write(to writer: inout ByteWriter) {
+        switch command {
+        case .configure(let configuration): writer.value(Tag.configure, configuration)
+        case .digest: writer.message(Tag.digest)
+        case .jobStep: writer.message(Tag.jobStep)
+        case .purge: writer.message(Tag.purge)
+        case .inbox(let source, let first, let events):
+            writer.message(Tag.inbox) {
+                $0.field(1, source)
+                $0.field(2, first)
+                $0.repeated(3, events)
+            }
+        case .outboxDelivered(let target, let through): writer.message(Tag.outboxDelivered, target, through)
+        case .register(let client, let registration):
+            writer.message(Tag.register) {
+                $0.field(1, client)
+                $0.put(registration)
+            }
+        case .reserve(let reservation): writer.value(Tag.reserve, reservation)
+        case .ask(let slot, let after, let shard): writer.message(Tag.ask, slot, after, shard)
+        case .granted(let slot, let lease, let users, let deadline):
+            writer.message(Tag.granted, slot, lease, users, deadline)
+        case .exhausted(let slot, let lease): writer.message(Tag.exhausted, slot, lease)
+        case .fault(let client, let fault, let count, let lease): writer.message(Tag.fault, client, fault, count, lease)
+        case .touch(let clients): writer.message(Tag.touch, clients.map { LittleEndian($0.rawValue) }.encodedRows())
+        case .beginUnregister(let client, let cause, let generation):
+            writer.message(Tag.beginUnregister) {
+                $0.field(1, client)
+                $0.put(cause)
+                $0.field(4, generation)
+            }
+        case .slotCancelled(let slot, let lease): writer.message(Tag.slotCancelled, slot, lease)
+        case .finishUnregister(let client, let generation): writer.message(Tag.finishUnregister, client, generation)
+        case .revert(let work): writer.value(Tag.revert, work)
+        case .undoRevert(let id): writer.value(Tag.undoRevert, id.encoded())
+        case .quarantine(let client, let reason): writer.message(Tag.quarantine, client, reason)
+        case .reinstate(let client): writer.message(Tag.reinstate, client)
+        case .keepSources(let records): writer.value(Tag.keepSources, records)
+        case .addUsers(let users, let marking, let replacing):
+            writer.message(Tag.addUsers, users.encodedRows(), marking, replacing)
+        case .addKnown(let answers, let service): writer.message(Tag.addKnown, answers, service)
+        case .mark(let names, let marking): writer.message(Tag.mark, names.encodedRows(), marking)
+        case .markUnmarked(let marking): writer.value(Tag.markUnmarked, marking)
+        case .recheck(let names, let marking): writer.message(Tag.recheck, names.encodedRows(), marking)
+        case .recheckOlder(let moment, let marking): writer.message(Tag.recheckOlder, moment, marking)
+        case .deleteUser(let name): writer.message(Tag.deleteUser, name)
+        case .graph(let command): writer.value(Tag.graph, command)
+        case .grant(let order): writer.value(Tag.grant, order)
+        case .fence(let lease, let client): writer.message(Tag.fence, lease, client)
+        case .cancel(let lease, let client): writer.message(Tag.cancel, lease, client)
+        case .report(let lease, let client, let secret, let rows, let release):
+            writer.message(Tag.report, lease, client, secret, rows.encodedRows(), release)
+        case .renew(let lease, let client, let secret): writer.message(Tag.renew, lease, client, secret)
+        case .giveBack(let lease, let client, let secret): writer.message(Tag.giveBack, lease, client, secret)
+        case .lapse(let leases): writer.message(Tag.lapse) { $0.repeated(1, leases) }
+        case .release(let leases): writer.message(Tag.release) { $0.repeated(1, leases) }
         }
     }
 
-    package var client: ClientID
-    package var secret: SecretHash
-    package var service: ServiceName
-    /// Buckets asked for, 1 or more; clamped by apply.
-    package var count: Int
-    /// Identifies a repeated request.
-    package var key: Key?
-    /// Shards whose hints show urgent work, in the proposer's random order; not filtered by anything the client sent.
-    package var urgentShards: [ShardID]
-    /// The same for normal work.
-    package var normalShards: [ShardID]
-    /// Whether pending events for the home shard were delivered, so its slot count is current. Only then is a refusal
-    /// because of the cap final.
-    package var slotsConfirmed: Bool
-    /// Whether this is a later round of a request that the usage window limited. New slots are added to the same key.
-    package var continues = false
-    /// Users that the client's network may still be shown; `nil`: any number.
-    package var room: Int?
-
-    package init(
-        client: ClientID, secret: SecretHash, service: ServiceName, count: Int, key: Key?, urgentShards: [ShardID],
-        normalShards: [ShardID], slotsConfirmed: Bool
-    ) {
-        self.client = client
-        self.secret = secret
-        self.service = service
-        self.count = count
-        self.key = key
-        self.urgentShards = urgentShards
-        self.normalShards = normalShards
-        self.slotsConfirmed = slotsConfirmed
+    init(from reader: inout ByteReader) throws(CodingError) {
+        let (tag, payload) = try reader.choice(Tag.self)
+        switch tag {
+        case .configure: command = try .configure(payload.value())
+        case .digest: command = .digest
+        case .jobStep: command = .jobStep
+        case .purge: command = .purge
+        case .inbox:
+            command = try .inbox(source: payload.field(1), first: payload.field(2), events: payload.repeated(3))
+        case .outboxDelivered: command = try .outboxDelivered(target: payload.field(1), through: payload.field(2))
+        case .register: command = try .register(payload.field(1), payload.value())
+        case .reserve: command = try .reserve(payload.value())
+        case .ask: command = try .ask(slot: payload.field(1), after: payload.field(2), shard: payload.field(3))
+        case .granted:
+            command = try .granted(
+                slot: payload.field(1), lease: payload.field(2), users: payload.field(3), deadline: payload.field(4))
+        case .exhausted: command = try .exhausted(slot: payload.field(1), lease: payload.field(2))
+        case .fault:
+            command = try .fault(payload.field(1), payload.field(2), count: payload.field(3), lease: payload.field(4))
+        case .touch:
+            command = try .touch(payload.rows(1).map { (id: LittleEndian<UInt64>) in ClientID(rawValue: id.value) })
+        case .beginUnregister:
+            command = try .beginUnregister(payload.field(1), by: payload.value(), generation: payload.field(4))
+        case .slotCancelled: command = try .slotCancelled(slot: payload.field(1), lease: payload.field(2))
+        case .finishUnregister: command = try .finishUnregister(payload.field(1), generation: payload.field(2))
+        case .revert: command = try .revert(payload.value())
+        case .undoRevert: command = try .undoRevert(RevertID(encoded: payload.value()))
+        case .quarantine: command = try .quarantine(payload.field(1), reason: payload.field(2))
+        case .reinstate: command = try .reinstate(payload.field(1))
+        case .keepSources: command = try .keepSources(payload.value())
+        case .addUsers:
+            command = try .addUsers(payload.rows(1), mark: payload.field(2), replacingAccounts: payload.field(3))
+        case .addKnown: command = try .addKnown(payload.field(1), payload.field(2))
+        case .mark: command = try .mark(payload.rows(1), payload.field(2))
+        case .markUnmarked: command = try .markUnmarked(payload.value())
+        case .recheck: command = try .recheck(payload.rows(1), payload.field(2))
+        case .recheckOlder: command = try .recheckOlder(than: payload.field(1), payload.field(2))
+        case .deleteUser: command = try .deleteUser(payload.field(1))
+        case .graph: command = try .graph(payload.value())
+        case .grant: command = try .grant(payload.value())
+        case .fence: command = try .fence(payload.field(1), client: payload.field(2))
+        case .cancel: command = try .cancel(payload.field(1), client: payload.field(2))
+        case .report:
+            command = try .report(
+                payload.field(1), payload.field(2), payload.field(3), rows: payload.rows(4), release: payload.field(5))
+        case .renew: command = try .renew(payload.field(1), payload.field(2), payload.field(3))
+        case .giveBack: command = try .giveBack(payload.field(1), payload.field(2), payload.field(3))
+        case .lapse: command = try .lapse(payload.repeated(1))
+        case .release: command = try .release(payload.repeated(1))
+        }
     }
-}
-
-/// A request to a user shard to grant a bucket.
-package struct GrantOrder: Hashable, Sendable {
-    /// The id of the new lease. It makes the order idempotent.
-    package var lease: LeaseID
-    package var client: ClientID
-    /// The hash that later calls on the lease are checked against.
-    package var secret: SecretHash
-    package var service: ServiceName
-    package var lane: Lane
-    /// Users that the client's window still allows, at least 1.
-    package var allowance: Int
-    /// The shard that receives the lease's events.
-    package var home: ShardID
-    /// The slot that asked.
-    package var slot: SlotID
-    /// The order is void once the shard's time has passed this.
-    package var notAfter: Timestamp
-    /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
-    package var isProven: Bool
-    /// The ``Source/network`` that the client asks from.
-    package var network: Source
-
-    package init(
-        lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
-        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool, network: Source = .local
-    ) {
-        self.lease = lease
-        self.client = client
-        self.secret = secret
-        self.service = service
-        self.lane = lane
-        self.allowance = allowance
-        self.home = home
-        self.slot = slot
-        self.notAfter = notAfter
-        self.isProven = isProven
-        self.network = network
-    }
-}
-
-/// Which service and lane users are marked for.
-package struct Marking: Hashable, Sendable {
-    package var service: ServiceName
-    package var lane: Lane
-
-    package init(service: ServiceName, lane: Lane) {
-        self.service = service
-        self.lane = lane
-    }
-}
-
-/// An event from one shard to another. It takes effect exactly once.
-package enum OutboxEvent: Hashable, Sendable {
-    /// How a lease ended.
-    package enum Ending: UInt8, Hashable, Sendable { case done = 1, released = 2 }
-
-    /// Concerns lists, and goes to the task store.
-    case graph(GraphEvent)
-
-    case revert(RevertEvent)
-    /// A lease passed its deadline; counted dead once.
-    case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
-    /// A live lease ended, so the home shard closes its slot. `users` is the number of users that were granted.
-    case leaseEnded(client: ClientID, slot: SlotID, lease: LeaseID, ending: Ending, users: Int, at: Timestamp)
-    /// Results were accepted: counts by verdict, how many of them were conclusive, and agreement with verdicts made by
-    /// several clients.
-    case resultsAccepted(
-        client: ClientID, counts: [VerdictCount], conclusive: Int, agreeing: Int, judged: Int, at: Timestamp)
-    /// Results of the client were compared with other clients' or with known answers.
-    case compared(client: ClientID, Evidence)
-    /// From the client's home shard to all shards.
-    case trustChanged(client: ClientID, TrustStatus)
-    /// Rows for users that are not in the bucket.
-    case faults(client: ClientID, fault: ClientFault, count: Int, lease: LeaseID, at: Timestamp)
 }

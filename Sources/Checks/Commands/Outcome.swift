@@ -1,7 +1,8 @@
+import Coding
 import HashRing
 
 /// The result of applying a command. The proposing operation receives it. Other replicas compute and discard it.
-package enum Outcome: Hashable, Sendable {
+package enum Outcome: Hashable, Sendable, Numbered {
     /// Done, or a no-op that needs no answer of its own.
     case done
     /// The command did not fit the state. Nothing changed, except possibly a fault counter.
@@ -34,10 +35,67 @@ package enum Outcome: Hashable, Sendable {
     case fenced(granted: LeaseRecord?)
     case reported(ReportReceipt)
     case renewed(deadline: Timestamp)
+
+    private enum Tag: UInt8, CaseTag {
+        case done = 1, refused = 2, digest = 3, jobStep = 4, inbox = 5, registered = 20, reserved = 21, asked = 22
+        case ending = 23, added = 40, marked = 41, rechecked = 42, jobStarted = 43, granted = 44
+        case nothingToGrant = 45, fenced = 46, reported = 47, renewed = 48, nameDeleted = 60, revert = 80
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .done: writer.message(Tag.done)
+        case .refused(let refusal): writer.value(Tag.refused, refusal)
+        case .digest(let digest): writer.value(Tag.digest, digest)
+        case .jobStep(let more): writer.value(Tag.jobStep, more)
+        case .inbox(let source, let through): writer.message(Tag.inbox, source, through)
+        case .registered(let client, let created): writer.message(Tag.registered, client, created)
+        case .revert(let record): writer.value(Tag.revert, record)
+        case .reserved(let answer): writer.value(Tag.reserved, answer)
+        case .asked(let ask): writer.value(Tag.asked, ask)
+        case .ending(let generation, let open): writer.message(Tag.ending, generation, open)
+        case .added(let tally): writer.value(Tag.added, tally)
+        case .marked(let tally): writer.value(Tag.marked, tally)
+        case .rechecked(let tally): writer.value(Tag.rechecked, tally)
+        case .nameDeleted(let state): writer.value(Tag.nameDeleted, state)
+        case .jobStarted(let number): writer.value(Tag.jobStarted, number)
+        case .granted(let lease): writer.value(Tag.granted, lease)
+        case .nothingToGrant: writer.message(Tag.nothingToGrant)
+        case .fenced(let granted): writer.message(Tag.fenced, granted)
+        case .reported(let receipt): writer.value(Tag.reported, receipt)
+        case .renewed(let deadline): writer.value(Tag.renewed, deadline)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let (tag, payload) = try reader.choice(Tag.self)
+        switch tag {
+        case .done: self = .done
+        case .refused: self = try .refused(payload.value())
+        case .digest: self = try .digest(payload.value())
+        case .jobStep: self = try .jobStep(more: payload.value())
+        case .inbox: self = try .inbox(source: payload.field(1), through: payload.field(2))
+        case .registered: self = try .registered(payload.field(1), created: payload.field(2))
+        case .revert: self = try .revert(payload.value())
+        case .reserved: self = try .reserved(payload.value())
+        case .asked: self = try .asked(payload.value())
+        case .ending: self = try .ending(generation: payload.field(1), open: payload.field(2))
+        case .added: self = try .added(payload.value())
+        case .marked: self = try .marked(payload.value())
+        case .rechecked: self = try .rechecked(payload.value())
+        case .nameDeleted: self = try .nameDeleted(payload.value())
+        case .jobStarted: self = try .jobStarted(payload.value())
+        case .granted: self = try .granted(payload.value())
+        case .nothingToGrant: self = .nothingToGrant
+        case .fenced: self = try .fenced(granted: payload.field(1))
+        case .reported: self = try .reported(payload.value())
+        case .renewed: self = try .renewed(deadline: payload.value())
+        }
+    }
 }
 
 /// Why a command or query was refused. Each maps to one problem of the interface.
-package enum CheckRefusal: Error, Hashable, Sendable {
+package enum CheckRefusal: Error, Hashable, Sendable, Coded {
     case unauthenticated
     /// The lease belongs to another client. The caller must be authenticated at its home shard before it is told this.
     case notYours
@@ -70,113 +128,66 @@ package enum CheckRefusal: Error, Hashable, Sendable {
     case notFinished
     /// The client registered again after the unregistration was checked.
     case registeredAgain
-}
 
-/// An *ask*: a slot's current request to one shard for a bucket.
-package struct SlotAsk: Hashable, Sendable {
-    package var slot: SlotID
-    /// The id to grant under. It also names the shard.
-    package var lease: LeaseID
-    package var lane: Lane
-    /// The maximum number of users, as limited by the client's usage window.
-    package var allowance: Int
-
-    package init(slot: SlotID, lease: LeaseID, lane: Lane, allowance: Int) {
-        self.slot = slot
-        self.lease = lease
-        self.lane = lane
-        self.allowance = allowance
+    private enum Tag: UInt8, CaseTag {
+        case unauthenticated = 1, notYours = 2, leaseGone = 3, identityTaken = 4, inviteRequired = 5
+        case quarantined = 6, throttled = 7, serviceNotInCapability = 8, unknownService = 9, revokedService = 10
+        case unknownUser = 11, unknownClient = 12, renewalTooEarly = 13, idempotencyMismatch = 14
+        case confirmSlots = 15, notFinished = 16, registeredAgain = 17, givenBack = 18, possiblyListed = 60
+        case wrongSchema = 61, unknownRevert = 80, notConfigured = 81
     }
-}
 
-/// The result of a reservation.
-package struct ReserveAnswer: Hashable, Sendable {
-    /// min(the service's `maxOutstanding`, the capability's `maxBuckets`).
-    package var cap: Int
-    /// Slots of this service that were open before.
-    package var outstanding: Int
-    /// The new slots; fewer than asked for when clamped.
-    package var slots: [SlotAsk]
-    /// Seconds until the usage window has room. Set only if the window, not the cap, prevented all slots.
-    package var retryAfterSeconds: Int?
-    /// Whether the usage window limited the number of slots, assuming full buckets. Once the real sizes are committed,
-    /// another round may open more.
-    package var more = false
-    /// The client has finished a bucket before.
-    package var isProven = false
-    /// For ``Query/mayLease(_:)``: the maximum number of users that would be reserved; 0 if no slot would be opened.
-    package var users = 0
-    /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
-    package var replay: [ReplayedSlot]?
-
-    package init(
-        cap: Int, outstanding: Int, slots: [SlotAsk], retryAfterSeconds: Int? = nil, replay: [ReplayedSlot]? = nil
-    ) {
-        self.cap = cap
-        self.outstanding = outstanding
-        self.slots = slots
-        self.retryAfterSeconds = retryAfterSeconds
-        self.replay = replay
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .unauthenticated: writer.put(Tag.unauthenticated)
+        case .notYours: writer.put(Tag.notYours)
+        case .leaseGone: writer.put(Tag.leaseGone)
+        case .identityTaken(let field): writer.put(Tag.identityTaken, field)
+        case .inviteRequired: writer.put(Tag.inviteRequired)
+        case .quarantined(let reason): writer.put(Tag.quarantined, reason)
+        case .throttled(let seconds): writer.put(Tag.throttled, seconds)
+        case .serviceNotInCapability: writer.put(Tag.serviceNotInCapability)
+        case .unknownService: writer.put(Tag.unknownService)
+        case .revokedService: writer.put(Tag.revokedService)
+        case .unknownUser: writer.put(Tag.unknownUser)
+        case .unknownClient: writer.put(Tag.unknownClient)
+        case .renewalTooEarly: writer.put(Tag.renewalTooEarly)
+        case .idempotencyMismatch: writer.put(Tag.idempotencyMismatch)
+        case .confirmSlots: writer.put(Tag.confirmSlots)
+        case .notFinished: writer.put(Tag.notFinished)
+        case .registeredAgain: writer.put(Tag.registeredAgain)
+        case .givenBack: writer.put(Tag.givenBack)
+        case .possiblyListed: writer.put(Tag.possiblyListed)
+        case .wrongSchema: writer.put(Tag.wrongSchema)
+        case .unknownRevert: writer.put(Tag.unknownRevert)
+        case .notConfigured: writer.put(Tag.notConfigured)
+        }
     }
-}
 
-/// A slot that an earlier request with the same key opened.
-package struct ReplayedSlot: Hashable, Sendable {
-    /// The slot's last ask.
-    package var ask: SlotAsk
-    /// Whether the home shard has committed the grant. The user shard can then return the lease as it was granted.
-    package var granted: Bool
-    /// Whether the ask has no known outcome. The request then resumes it.
-    package var undecided: Bool
-
-    package init(ask: SlotAsk, granted: Bool, undecided: Bool) {
-        self.ask = ask
-        self.granted = granted
-        self.undecided = undecided
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .unauthenticated: self = .unauthenticated
+        case .notYours: self = .notYours
+        case .leaseGone: self = .leaseGone
+        case .identityTaken: self = try .identityTaken(field: reader.take())
+        case .inviteRequired: self = .inviteRequired
+        case .quarantined: self = try .quarantined(reason: reader.take())
+        case .throttled: self = try .throttled(retryAfterSeconds: reader.take())
+        case .serviceNotInCapability: self = .serviceNotInCapability
+        case .unknownService: self = .unknownService
+        case .revokedService: self = .revokedService
+        case .unknownUser: self = .unknownUser
+        case .unknownClient: self = .unknownClient
+        case .renewalTooEarly: self = .renewalTooEarly
+        case .idempotencyMismatch: self = .idempotencyMismatch
+        case .confirmSlots: self = .confirmSlots
+        case .notFinished: self = .notFinished
+        case .registeredAgain: self = .registeredAgain
+        case .givenBack: self = .givenBack
+        case .possiblyListed: self = .possiblyListed
+        case .wrongSchema: self = .wrongSchema
+        case .unknownRevert: self = .unknownRevert
+        case .notConfigured: self = .notConfigured
+        }
     }
-}
-
-/// The result of adding users.
-package struct UserTally: Hashable, Sendable {
-    /// New users.
-    package var added = 0
-    /// Users that were there before.
-    package var existing = 0
-    /// New tasks.
-    package var marked = 0
-    /// Rows that were stored but not marked, because they are of another platform than the service's.
-    package var unsuitable = 0
-    /// Positions (in the command) of rows whose account id differs from the stored one; nothing of them was taken.
-    package var accountMismatches: [Int] = []
-    /// Positions of rows whose name is blocked.
-    package var blocked: [Int] = []
-    package init() {}
-}
-
-/// The result of marking users.
-package struct MarkTally: Hashable, Sendable {
-    /// New tasks.
-    package var marked = 0
-    /// Users that already had a task, including tasks raised to urgent.
-    package var already = 0
-    /// Names that no user has.
-    package var unknown: [ScreenName] = []
-    /// Users of another platform than the service's.
-    package var unsuitable: [ScreenName] = []
-    /// Nothing yet.
-    package init() {}
-}
-
-/// The result of a recheck.
-package struct RecheckTally: Hashable, Sendable {
-    /// New tasks.
-    package var requeued = 0
-    /// Users whose task still waits or runs.
-    package var running = 0
-    /// Names that no user has.
-    package var unknown: [ScreenName] = []
-    /// Users of another platform than the service's.
-    package var unsuitable: [ScreenName] = []
-    /// Nothing yet.
-    package init() {}
 }

@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// The activity log of clients, for operators. Actions that a client can repeat freely are counted in one entry per
@@ -57,7 +58,7 @@ final class ActivityTable {
         insert.bind(4, kind)
         if let service { insert.bind(5, service.text) } else { insert.bindNull(5) }
         insert.bind(6, lease?.bytes)
-        insert.bind(7, details.isEmpty ? nil : Self.pack(details))
+        insert.bind(7, details.isEmpty ? nil : details.encodedRows())
         try insert.run()
         nextNumber += 1
         guard context.happens(oneIn: Self.entriesBetweenCuts) else { return }
@@ -81,13 +82,13 @@ final class ActivityTable {
         recent.bind(3, kind)
         recent.bind(4, moment.adding(seconds: -3600).milliseconds)
         while try recent.next() {
-            let details = Self.unpack(recent.blob(1))
+            let details = try [EventRecord.Detail](encodedRows: recent.blob(1))
             guard details.count == 2, details[0] == what, case .number(let before) = details[1].value else { continue }
             let number = recent.int(0)
             recent.reset()
             recount.bind(1, Int64(bitPattern: client.rawValue))
             recount.bind(2, number)
-            recount.bind(3, Self.pack([what, .init(name: "count", value: .number(before + times))]))
+            recount.bind(3, [what, .init(name: "count", value: .number(before + times))].encodedRows())
             return try recount.run()
         }
         try add(
@@ -98,11 +99,7 @@ final class ActivityTable {
     func list(
         _ client: ClientID, from: Timestamp?, to: Timestamp?, page: Page
     ) throws -> Listing<EventRecord> {
-        var after: Int64 = 0
-        if let position = page.after {
-            var reader = PackedReader(position)
-            after = Int64(bitPattern: reader.varint())
-        }
+        var after = Int64(bitPattern: page.cursor(UInt64.self) ?? 0)
         select.bind(1, Int64(bitPattern: client.rawValue))
         select.bind(2, after)
         select.bind(3, from?.milliseconds ?? Int64.min)
@@ -116,44 +113,8 @@ final class ActivityTable {
                     at: Timestamp(milliseconds: select.int(1)), kind: select.text(2),
                     service: select.isNull(3) ? nil : ServiceName(stored: select.text(3)), client: client,
                     lease: select.isNull(4) ? nil : LeaseID(bytes: select.blob(4)),
-                    details: select.isNull(5) ? [] : Self.unpack(select.blob(5))))
+                    details: select.isNull(5) ? [] : try [EventRecord.Detail](encodedRows: select.blob(5))))
         }
-        guard items.count == page.limit else { return Listing(items: items, next: nil) }
-        var writer = PackedWriter()
-        writer.varint(UInt64(bitPattern: after))
-        return Listing(items: items, next: writer.bytes)
-    }
-
-    private static func pack(_ details: [EventRecord.Detail]) -> [UInt8] {
-        var writer = PackedWriter()
-        for detail in details {
-            writer.text(detail.name)
-            switch detail.value {
-            case .text(let text):
-                writer.byte(1)
-                writer.text(text)
-            case .number(let number):
-                writer.byte(2)
-                writer.signed(Int64(number))
-            case .flag(let flag):
-                writer.byte(3)
-                writer.flag(flag)
-            }
-        }
-        return writer.bytes
-    }
-
-    private static func unpack(_ bytes: [UInt8]) -> [EventRecord.Detail] {
-        var reader = PackedReader(bytes)
-        var details: [EventRecord.Detail] = []
-        while !reader.atEnd {
-            let name = reader.text()
-            switch reader.byte() {
-            case 1: details.append(.init(name: name, value: .text(reader.text())))
-            case 2: details.append(.init(name: name, value: .number(Int(reader.signed()))))
-            default: details.append(.init(name: name, value: .flag(reader.flag())))
-            }
-        }
-        return details
+        return Listing(items: items, next: items.count == page.limit ? UInt64(bitPattern: after).encoded() : nil)
     }
 }

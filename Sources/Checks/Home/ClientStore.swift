@@ -1,3 +1,4 @@
+import Coding
 import HashRing
 import ShardStore
 
@@ -18,10 +19,16 @@ final class ClientStore {
     private var saved = State()
 
     /// Counters that are stored in the `state` table.
-    private struct State: Hashable {
+    private struct State: Hashable, PackedRecord {
         var lastSlot: UInt64 = 0
         var lastActivity: Int64 = 0
         var laneTurn = 0
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                lastSlot: coder.next(\.lastSlot), lastActivity: Int64(coder.next { Int($0.lastActivity) }),
+                laneTurn: coder.next(\.laneTurn))
+        }
     }
 
     static let tables =
@@ -40,42 +47,10 @@ final class ClientStore {
         reverts = try RevertOrders(context, channels: channels, activity: activity)
         sources = try SourcesTable(context.connection)
         reputations = try Reputations(context, channels: channels, statuses: trust)
-        lanes = LaneTurn()
-        if let bytes = try context.load("home") {
-            var reader = PackedReader(bytes)
-            saved = State(
-                lastSlot: reader.varint(), lastActivity: Int64(bitPattern: reader.varint()), laneTurn: reader.count())
-        }
+        saved = try context.load("home") ?? State()
         slots.start(after: saved.lastSlot)
         activity.start(after: saved.lastActivity)
         lanes = LaneTurn(turn: saved.laneTurn)
-    }
-
-    /// Applies a command; `nil` if it is not for the client store.
-    func apply(_ command: Command) throws -> Outcome? {
-        switch command {
-        case .register(let id, let registration): try register(id, registration)
-        case .reserve(let reservation): try reserve(reservation)
-        case .ask(let slot, let lease, let shard): try ask(slot, after: lease, shard: shard)
-        case .granted(let slot, let lease, let users, _): try granted(slot, lease: lease, users: users)
-        case .exhausted(let slot, let lease): try exhausted(slot, lease: lease)
-        case .fault(let id, let fault, let count, let lease): try countFault(id, fault, count: count, lease: lease)
-        case .touch(let ids): try touch(ids)
-        case .beginUnregister(let id, let cause, let generation):
-            try beginUnregister(id, by: cause, generation: generation)
-        case .slotCancelled(let slot, let lease): try slotCancelled(slot, lease: lease)
-        case .finishUnregister(let id, let generation): try finishUnregister(id, generation: generation)
-        case .revert(let work):
-            try clients.find(work.client).map { try reverts.start(work, of: $0) } ?? .refused(.unknownClient)
-        case .undoRevert(let id): try reverts.undo(id)
-        case .quarantine(let id, let reason): try quarantine(id, reason: reason)
-        case .reinstate(let id): try reinstate(id)
-        case .keepSources(let records): try keep(records)
-        case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .addUsers, .addKnown, .mark,
-            .markUnmarked, .recheck, .recheckOlder, .deleteUser, .graph, .grant, .fence, .cancel, .report, .renew,
-            .giveBack, .lapse, .release:
-            nil
-        }
     }
 
     /// Changes a client that exists; nothing happens for one that never registered.
@@ -91,7 +66,7 @@ final class ClientStore {
         return [oldest?.adding(seconds: Limits.memorySeconds), try sources.nextEnd()].compactMap(\.self).min()
     }
 
-    private func keep(_ records: [SourceRecord]) throws -> Outcome {
+    func keep(_ records: [SourceRecord]) throws -> Outcome {
         for record in records { try sources.save(record) }
         return .done
     }
@@ -110,45 +85,32 @@ final class ClientStore {
         try slots.flush()
         let now = State(lastSlot: slots.lastID, lastActivity: activity.lastNumber, laneTurn: lanes.turn)
         guard now != saved else { return }
-        var writer = PackedWriter()
-        writer.varint(context.faults.contains(.omitLastSlot) ? 0 : now.lastSlot)
-        writer.varint(UInt64(bitPattern: now.lastActivity))
-        writer.count(now.laneTurn)
-        try context.store("home", writer.bytes)
+        var stored = now
+        if context.faults.contains(.omitLastSlot) { stored.lastSlot = 0 }
+        try context.store("home", stored)
         saved = now
     }
-}
 
-extension ClientStore {
-    /// Answers a query; `nil` if it is not for the client store.
-    func query(_ query: Query) throws -> QueryResult? {
-        switch query {
-        case .authenticate(let id, let secret):
-            guard let client = try clients.find(id), client.isRegistered, client.secret.matches(secret) else {
-                return .refused(.unauthenticated)
-            }
-            return .authenticated
-        case .mayLease(let reservation): return try mayLease(reservation)
-        case .mayRegister(let id, let registration):
-            return try objection(to: registration, of: id).map { .refused($0) } ?? .authenticated
-        case .mayUnregister(let id, let cause):
-            if let refusal = try objection(toEnding: id, by: cause) { return .refused(refusal) }
-            return try clients.find(id).map { .registration(generation: $0.generation) } ?? .refused(.unknownClient)
-        case .client(let id):
-            guard let client = try clients.find(id) else { return .refused(.unknownClient) }
-            return .client(try record(of: client))
-        case .clients(let page): return .clients(try list(page))
-        case .activity(let id, let from, let to, let page):
-            guard try clients.find(id) != nil else { return .refused(.unknownClient) }
-            return .activity(try activity.list(id, from: from, to: to, page: page))
-        case .slots(let id): return .slots(slots.open(of: id).map(\.ask))
-        case .openWork, .lease, .mayRenew, .mayReport, .leaseAsGranted, .leases, .users, .user, .events, .counts,
-            .export, .relations, .outbox, .statistics, .digest, .audit:
-            return nil
+    // MARK: Queries
+
+    func authenticate(_ id: ClientID, _ secret: SecretHash) throws -> QueryResult {
+        guard let client = try clients.find(id), client.isRegistered, client.secret.matches(secret) else {
+            return .refused(.unauthenticated)
         }
+        return .authenticated
     }
 
-    private func mayLease(_ reservation: Reservation) throws -> QueryResult {
+    func mayUnregister(_ id: ClientID, by cause: EndingCause) throws -> QueryResult {
+        if let refusal = try objection(toEnding: id, by: cause) { return .refused(refusal) }
+        return try answer(about: id) { .registration(generation: $0.generation) }
+    }
+
+    /// Refuses a query about a client that never registered.
+    func answer(about id: ClientID, _ result: (HomeClient) throws -> QueryResult) throws -> QueryResult {
+        try clients.find(id).map(result) ?? .refused(.unknownClient)
+    }
+
+    func mayLease(_ reservation: Reservation) throws -> QueryResult {
         switch try admission(reservation) {
         case .refused(let refusal): return .refused(refusal)
         case .replay(let answer), .nothing(let answer): return .mayLease(answer)
@@ -165,19 +127,9 @@ extension ClientStore {
         return record
     }
 
-    private func list(_ page: Page) throws -> Listing<ClientRecord> {
-        var after: UInt64?
-        if let position = page.after {
-            var reader = PackedReader(position)
-            after = reader.varint()
-        }
-        let found = try clients.list(after: after, limit: page.limit)
-        guard found.count == page.limit, let last = found.last else {
-            return Listing(items: try found.map(record), next: nil)
-        }
-        var writer = PackedWriter()
-        writer.varint(last.id.rawValue)
-        return Listing(items: try found.map(record), next: writer.bytes)
+    func list(_ page: Page) throws -> Listing<ClientRecord> {
+        let found = try clients.list(after: page.cursor(UInt64.self), limit: page.limit)
+        return Listing(items: try found.map(record), next: found.count == page.limit ? found.last?.id.encoded() : nil)
     }
 
     /// The work that a new leader resumes: undecided slots and unfinished unregistrations.

@@ -32,7 +32,7 @@ final class ClientsTable {
         byID.bind(1, Int64(bitPattern: id.rawValue))
         guard try byID.next() else { return nil }
         defer { byID.reset() }
-        let client = try HomeClient(id: id, status: byID.int(0), packed: byID.blob(1))
+        let client = try HomeClient(id: id, status: byID.int(0), record: byID.blob(1))
         cache[id] = client
         return client
     }
@@ -50,7 +50,7 @@ final class ClientsTable {
     private func write(_ client: HomeClient) throws {
         upsert.bind(1, Int64(bitPattern: client.id.rawValue))
         upsert.bind(2, client.status.rawValue)
-        upsert.bind(3, client.packed())
+        upsert.bind(3, record: client)
         try upsert.run()
     }
 
@@ -62,7 +62,7 @@ final class ClientsTable {
         var clients: [HomeClient] = []
         while try after.next() {
             let id = ClientID(rawValue: UInt64(bitPattern: after.int(0)))
-            clients.append(try cache[id] ?? HomeClient(id: id, status: after.int(1), packed: after.blob(2)))
+            clients.append(try cache[id] ?? HomeClient(id: id, status: after.int(1), record: after.blob(2)))
         }
         return clients
     }

@@ -1,3 +1,5 @@
+import Coding
+
 /// A client's record in its home shard.
 struct HomeClient: Hashable {
     /// The raw values are stored: add cases, never renumber them.
@@ -12,7 +14,7 @@ struct HomeClient: Hashable {
         case reset = 5
     }
 
-    let id: ClientID
+    private(set) var id: ClientID
     var status = Status.active
     var screenName: String
     var secret: SecretHash
@@ -25,7 +27,7 @@ struct HomeClient: Hashable {
     var generation: UInt64 = 1
     /// Whether the current unregistration is a reset.
     var endsInReset = false
-    let firstRegisteredAt: Timestamp
+    private(set) var firstRegisteredAt: Timestamp
     var lastRegisteredAt: Timestamp
     var lastAccessAt: Timestamp
     var counters = Counters()
@@ -33,7 +35,7 @@ struct HomeClient: Hashable {
     var conduct = Conduct()
 
     /// Lifetime counters. The number of held buckets is derived from them (I4).
-    struct Counters: Hashable {
+    struct Counters: Hashable, PackedRecord {
         var assigned = 0
         var done = 0
         var dead = 0
@@ -46,6 +48,16 @@ struct HomeClient: Hashable {
         var faults = [Int](repeating: 0, count: ClientFault.allCases.count)
         var agreeing = 0
         var judged = 0
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            // `conclusive` comes at the end of the client's record.
+            try Self(
+                assigned: coder.next(\.assigned), done: coder.next(\.done), dead: coder.next(\.dead),
+                released: coder.next(\.released),
+                verdicts: coder.next { $0.verdicts.withoutZeros(after: 6) }.padded(to: Verdict.allCases.count),
+                faults: coder.next(\.faults).padded(to: ClientFault.allCases.count), agreeing: coder.next(\.agreeing),
+                judged: coder.next(\.judged))
+        }
     }
 
     /// The input of the malfunction rules. It is cleared when the client is reinstated.
@@ -68,19 +80,6 @@ struct HomeClient: Hashable {
         firstRegisteredAt = now
         lastRegisteredAt = now
         lastAccessAt = now
-    }
-
-    init(
-        id: ClientID, screenName: String, secret: SecretHash, capability: Capability, first: Timestamp, last: Timestamp,
-        access: Timestamp
-    ) {
-        self.id = id
-        self.screenName = screenName
-        self.secret = secret
-        self.capability = capability
-        firstRegisteredAt = first
-        lastRegisteredAt = last
-        lastAccessAt = access
     }
 
     /// Whether the client has finished a bucket and reported a conclusive result. Only a proven client's expired leases
@@ -140,100 +139,42 @@ struct HomeClient: Hashable {
     }
 }
 
-extension HomeClient {
-    /// The record as it is stored. Fields are only ever appended.
-    func packed() -> [UInt8] {
-        var writer = PackedWriter(capacity: 160)
-        writer.text(screenName)
-        writer.raw(secret.bytes)
-        writer.optionalText(reason)
-        writer.optionalTime(throttledUntil)
-        writer.varint(generation)
-        writer.flag(endsInReset)
-        writer.time(firstRegisteredAt)
-        writer.time(lastRegisteredAt)
-        writer.time(lastAccessAt)
-        writer.count(capability.usersPerWindow)
-        writer.count(capability.windowSeconds)
-        writer.count(capability.maxBuckets ?? 0)
-        writer.flag(capability.services != nil)
-        writer.count(capability.services?.count ?? 0)
-        for service in capability.services ?? [] { writer.text(service.text) }
-        for value in [counters.assigned, counters.done, counters.dead, counters.released] { writer.count(value) }
-        for list in [counters.verdicts.withoutZeros(after: 6), counters.faults] {
-            writer.count(list.count)
-            for value in list { writer.count(value) }
-        }
-        writer.count(counters.agreeing)
-        writer.count(counters.judged)
-        writer.count(window.bins.count)
-        for bin in window.bins {
-            writer.time(bin.first)
-            writer.time(bin.last)
-            writer.count(bin.users)
-        }
-        for value in [conduct.ended, conduct.dead, conduct.refused, conduct.strikes] { writer.count(value) }
-        writer.time(conduct.refusedFrom)
-        writer.time(conduct.strikeAt)
-        writer.count(counters.conclusive)
-        return writer.bytes
+extension HomeClient: PackedRecord {
+    /// Decodes a row of the table, where the id and the status have columns of their own.
+    init(id: ClientID, status: Int64, record: [UInt8]) throws(CodingError) {
+        try self.init(encoded: record)
+        self.id = id
+        self.status = try Status(rawValue: status).orMalformed()
     }
 
-    /// Decodes a stored record.
-    ///
-    /// - Throws: ``CommandDecodingError`` if the record is malformed.
-    init(id: ClientID, status: Int64, packed bytes: [UInt8]) throws {
-        var reader = PackedReader(bytes)
-        let screenName = reader.text()
-        let secret = SecretHash(Array(reader.raw(32)))
-        let reason = reader.optionalText()
-        let throttledUntil = reader.optionalTime()
-        let generation = reader.varint()
-        let endsInReset = reader.flag()
-        let (first, last, access) = (reader.time(), reader.time(), reader.time())
-        var capability = Capability(usersPerWindow: reader.count(), windowSeconds: reader.count())
-        let maxBuckets = reader.count()
-        capability.maxBuckets = maxBuckets == 0 ? nil : maxBuckets
-        let hasServices = reader.flag()
-        let services = (0..<min(reader.count(), 1024)).map { _ in ServiceName(stored: reader.text()) }
-        capability.services = hasServices ? services : nil
-        guard let secret, let status = Status(rawValue: status) else {
-            throw CommandDecodingError.malformed("a client's record")
-        }
-        self.init(
-            id: id, screenName: screenName, secret: secret, capability: capability, first: first, last: last,
-            access: access)
-        self.status = status
-        self.reason = reason
-        self.throttledUntil = throttledUntil
-        self.generation = generation
-        self.endsInReset = endsInReset
-        counters.assigned = reader.count()
-        counters.done = reader.count()
-        counters.dead = reader.count()
-        counters.released = reader.count()
-        counters.verdicts = Self.list(&reader, atLeast: Verdict.allCases.count)
-        counters.faults = Self.list(&reader, atLeast: ClientFault.allCases.count)
-        counters.agreeing = reader.count()
-        counters.judged = reader.count()
-        window = UsageWindow(
-            bins: (0..<min(reader.count(), 128)).map { _ in
-                UsageWindow.Bin(first: reader.time(), last: reader.time(), users: reader.count())
-            })
-        conduct.ended = reader.count()
-        conduct.dead = reader.count()
-        conduct.refused = reader.count()
-        conduct.strikes = reader.count()
-        conduct.refusedFrom = reader.time()
-        conduct.strikeAt = reader.time()
-        counters.conclusive = reader.count()
-        if reader.failed { throw CommandDecodingError.malformed("a client's record") }
-    }
-
-    private static func list(_ reader: inout PackedReader, atLeast count: Int) -> [Int] {
-        var list = (0..<min(reader.count(), 256)).map { _ in reader.count() }
-        while list.count < count { list.append(0) }
-        return list
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var client = try Self(
+            id: ClientID(rawValue: 0), screenName: coder.next(\.screenName), secret: coder.next(\.secret),
+            capability: Capability(), at: Timestamp(milliseconds: 0))
+        client.reason = try coder.next(\.reason)
+        client.throttledUntil = try coder.next(\.throttledUntil)
+        client.generation = try coder.next(\.generation)
+        client.endsInReset = try coder.next(\.endsInReset)
+        client.firstRegisteredAt = try coder.next(\.firstRegisteredAt)
+        client.lastRegisteredAt = try coder.next(\.lastRegisteredAt)
+        client.lastAccessAt = try coder.next(\.lastAccessAt)
+        client.capability.usersPerWindow = try coder.next(\.capability.usersPerWindow)
+        client.capability.windowSeconds = try coder.next(\.capability.windowSeconds)
+        let maxBuckets = try coder.next { $0.capability.maxBuckets ?? 0 }
+        client.capability.maxBuckets = maxBuckets == 0 ? nil : maxBuckets
+        let isRestricted = try coder.next { $0.capability.services != nil }
+        let services = try coder.next { $0.capability.services ?? [] }
+        client.capability.services = isRestricted ? services : nil
+        client.counters = try coder.next(\.counters)
+        client.window = try UsageWindow(bins: coder.next(\.window.bins))
+        client.conduct.ended = try coder.next(\.conduct.ended)
+        client.conduct.dead = try coder.next(\.conduct.dead)
+        client.conduct.refused = try coder.next(\.conduct.refused)
+        client.conduct.strikes = try coder.next(\.conduct.strikes)
+        client.conduct.refusedFrom = try coder.next(\.conduct.refusedFrom)
+        client.conduct.strikeAt = try coder.next(\.conduct.strikeAt)
+        client.counters.conclusive = try coder.next(\.counters.conclusive)
+        return client
     }
 }
 
@@ -242,10 +183,14 @@ extension HomeClient {
 /// Each bin covers a sixtieth of the window and counts until its last grant has left the window. So there are at most
 /// 61 bins at any rate of work, and the count is never too low.
 struct UsageWindow: Hashable {
-    struct Bin: Hashable {
+    struct Bin: Hashable, PackedRecord {
         var first: Timestamp
         var last: Timestamp
         var users: Int
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(first: coder.next(\.first), last: coder.next(\.last), users: coder.next(\.users))
+        }
     }
 
     private static let binsPerWindow: Int64 = 60

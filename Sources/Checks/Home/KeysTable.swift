@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// The slots opened under each `Idempotency-Key`. A key is kept for 24 hours, or longer while one of its slots is open.
@@ -43,7 +44,9 @@ final class KeysTable {
         select.bind(2, key)
         guard try select.next() else { return nil }
         defer { select.reset() }
-        return Row(body: select.blob(0), at: Timestamp(milliseconds: select.int(1)), slots: Self.slots(select.blob(2)))
+        return Row(
+            body: select.blob(0), at: Timestamp(milliseconds: select.int(1)),
+            slots: try [SlotID](encodedRows: select.blob(2)))
     }
 
     func save(_ row: Row, _ key: String, of client: ClientID) throws {
@@ -51,9 +54,7 @@ final class KeysTable {
         upsert.bind(2, key)
         upsert.bind(3, row.body)
         upsert.bind(4, row.at.milliseconds)
-        var writer = PackedWriter()
-        for slot in row.slots { writer.varint(slot.rawValue) }
-        upsert.bind(5, writer.bytes)
+        upsert.bind(5, row.slots.encodedRows())
         try upsert.run()
         earliest.note(row.at)
     }
@@ -71,7 +72,7 @@ final class KeysTable {
         old.bind(1, moment.milliseconds)
         old.bind(2, limit)
         var found: [(client: Int64, key: String, slots: [SlotID])] = []
-        while try old.next() { found.append((old.int(0), old.text(1), Self.slots(old.blob(2)))) }
+        while try old.next() { found.append((old.int(0), old.text(1), try [SlotID](encodedRows: old.blob(2)))) }
         for row in found where try !row.slots.contains(where: isOpen) {
             delete.bind(1, row.client)
             delete.bind(2, row.key)
@@ -85,7 +86,7 @@ final class KeysTable {
         surplus.bind(1, Int64(bitPattern: client.rawValue))
         surplus.bind(2, Limits.keysPerClient)
         var found: [(key: String, slots: [SlotID])] = []
-        while try surplus.next() { found.append((surplus.text(0), Self.slots(surplus.blob(1)))) }
+        while try surplus.next() { found.append((surplus.text(0), try [SlotID](encodedRows: surplus.blob(1)))) }
         for row in found {
             delete.bind(1, Int64(bitPattern: client.rawValue))
             delete.bind(2, row.key)
@@ -93,12 +94,5 @@ final class KeysTable {
         }
         if !found.isEmpty { earliest.forget() }
         return found.flatMap { $0.slots }
-    }
-
-    private static func slots(_ bytes: [UInt8]) -> [SlotID] {
-        var reader = PackedReader(bytes)
-        var slots: [SlotID] = []
-        while !reader.atEnd { slots.append(SlotID(rawValue: reader.varint())) }
-        return slots
     }
 }

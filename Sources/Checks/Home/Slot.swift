@@ -1,4 +1,39 @@
+import Coding
 import HashRing
+
+/// Identifies a slot within its home shard. A slot is a client's right to one bucket. It counts against the client's
+/// cap from the time it is reserved.
+package struct SlotID: Hashable, Comparable, Sendable, CodedByProxy {
+    package let rawValue: UInt64
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+    package static func < (lhs: SlotID, rhs: SlotID) -> Bool { lhs.rawValue < rhs.rawValue }
+
+    package var proxy: UInt64 { rawValue }
+    package init?(proxy: UInt64) { self.init(rawValue: proxy) }
+}
+
+/// An *ask*: a slot's current request to one shard for a bucket.
+package struct SlotAsk: Hashable, Sendable, PackedRecord {
+    package var slot: SlotID
+    /// The id to grant under. It also names the shard.
+    package var lease: LeaseID
+    package var lane: Lane
+    /// The maximum number of users, as limited by the client's usage window.
+    package var allowance: Int
+
+    package init(slot: SlotID, lease: LeaseID, lane: Lane, allowance: Int) {
+        self.slot = slot
+        self.lease = lease
+        self.lane = lane
+        self.allowance = allowance
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            slot: coder.next(\.slot), lease: coder.next(\.lease), lane: coder.next(\.lane),
+            allowance: coder.next(\.allowance))
+    }
+}
 
 /// A client's right to one bucket, from the reservation until the lease ends. A slot asks one shard at a time, and only
 /// its latest ask counts.

@@ -1,3 +1,4 @@
+import Coding
 import HashRing
 import ShardStore
 
@@ -165,7 +166,7 @@ final class SlotsTable {
     private static func row(_ row: Statement) throws -> Slot {
         guard let lease = LeaseID(bytes: row.blob(5)), let lane = Lane(rawValue: UInt8(truncatingIfNeeded: row.int(3))),
             let state = Slot.State(rawValue: row.int(4))
-        else { throw CommandDecodingError.malformed("a slot") }
+        else { throw CodingError.malformed("slot") }
         var slot = Slot(
             id: SlotID(rawValue: UInt64(bitPattern: row.int(0))),
             client: ClientID(rawValue: UInt64(bitPattern: row.int(1))),

@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// The usage of each network, as last written by the shard's leader. The next leader continues from it.
@@ -33,11 +34,9 @@ final class SourcesTable {
             try delete.run()
             return earliest.forget()
         }
-        var writer = PackedWriter()
-        record.use.pack(into: &writer)
         upsert.bind(1, Int64(bitPattern: record.source.rawValue))
         upsert.bind(2, record.use.end.milliseconds)
-        upsert.bind(3, writer.bytes)
+        upsert.bind(3, record: record.use)
         try upsert.run()
         earliest.note(record.use.end)
     }
@@ -45,9 +44,8 @@ final class SourcesTable {
     func records() throws -> [SourceRecord] {
         var records: [SourceRecord] = []
         while try all.next() {
-            var reader = PackedReader(all.blob(1))
             let source = Source(rawValue: UInt64(bitPattern: all.int(0)))
-            records.append(SourceRecord(source: source, use: try SourceUse(from: &reader)))
+            records.append(SourceRecord(source: source, use: try SourceUse(encoded: all.blob(1))))
         }
         return records
     }

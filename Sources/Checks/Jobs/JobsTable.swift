@@ -1,57 +1,43 @@
+import Coding
 import ShardStore
 
 /// A long-running job, stored as a row with a cursor. Each step is one log entry, so any leader can continue it.
-struct Job: Equatable {
+struct Job: Equatable, PackedRecord {
     /// The action applied to every user.
-    enum Work: Equatable {
+    enum Work: Equatable, Coded {
         case markUnmarked
         case recheck(olderThan: Timestamp)
+
+        private enum Tag: UInt8, CaseTag { case markUnmarked = 1, recheck = 2 }
+
+        func write(to writer: inout ByteWriter) {
+            switch self {
+            case .markUnmarked: writer.put(Tag.markUnmarked)
+            case .recheck(let moment): writer.put(Tag.recheck, moment)
+            }
+        }
+
+        init(from reader: inout ByteReader) throws(CodingError) {
+            switch try reader.take(Tag.self) {
+            case .markUnmarked: self = .markUnmarked
+            case .recheck: self = try .recheck(olderThan: reader.take())
+            }
+        }
     }
 
-    var number: Int64
+    var number: Int64 = 0
     var work: Work
     var marking: Marking
     /// The highest uid when the job started.
     var lastUID: Int64
     /// The last uid that was processed.
-    var cursor: Int64
+    var cursor: Int64 = 0
 
-    func packed() -> [UInt8] {
-        var writer = PackedWriter()
-        switch work {
-        case .markUnmarked: writer.byte(1)
-        case .recheck(let moment):
-            writer.byte(2)
-            writer.time(moment)
-        }
-        writer.text(marking.service.text)
-        writer.byte(marking.lane.rawValue)
-        writer.signed(lastUID)
-        return writer.bytes
-    }
-
-    init(number: Int64, work: Work, marking: Marking, lastUID: Int64) {
-        self.number = number
-        self.work = work
-        self.marking = marking
-        self.lastUID = lastUID
-        cursor = 0
-    }
-
-    init?(number: Int64, packed bytes: [UInt8], cursor: Int64) {
-        var reader = PackedReader(bytes)
-        switch reader.byte() {
-        case 1: work = .markUnmarked
-        case 2: work = .recheck(olderThan: reader.time())
-        default: return nil
-        }
-        let service = ServiceName(stored: reader.text())
-        guard let lane = Lane(rawValue: reader.byte()) else { return nil }
-        marking = Marking(service: service, lane: lane)
-        lastUID = reader.signed()
-        self.number = number
-        self.cursor = cursor
-        if reader.failed { return nil }
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            work: coder.next(\.work),
+            marking: Marking(service: coder.next(\.marking.service), lane: coder.next(\.marking.lane)),
+            lastUID: coder.next(\.lastUID))
     }
 }
 
@@ -76,7 +62,7 @@ final class JobsTable {
     func add(_ work: Job.Work, _ marking: Marking, lastUID: Int64) throws -> Job {
         let job = Job(number: nextNumber, work: work, marking: marking, lastUID: lastUID)
         insert.bind(1, job.number)
-        insert.bind(2, job.packed())
+        insert.bind(2, record: job)
         try insert.run()
         count += 1
         nextNumber += 1
@@ -86,7 +72,9 @@ final class JobsTable {
     func oldest() throws -> Job? {
         guard count > 0, try select.next() else { return nil }
         defer { select.reset() }
-        return Job(number: select.int(0), packed: select.blob(1), cursor: select.int(2))
+        var job = try Job(encoded: select.blob(1))
+        (job.number, job.cursor) = (select.int(0), select.int(2))
+        return job
     }
 
     func move(_ job: Job) throws {

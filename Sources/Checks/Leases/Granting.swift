@@ -1,4 +1,54 @@
+import Coding
+import HashRing
 import ShardStore
+
+/// A request to a user shard to grant a bucket.
+package struct GrantOrder: Hashable, Sendable, NumberedRecord {
+    /// The id of the new lease. It makes the order idempotent.
+    package var lease: LeaseID
+    package var client: ClientID
+    /// The hash that later calls on the lease are checked against.
+    package var secret: SecretHash
+    package var service: ServiceName
+    package var lane: Lane
+    /// Users that the client's window still allows, at least 1.
+    package var allowance: Int
+    /// The shard that receives the lease's events.
+    package var home: ShardID
+    /// The slot that asked.
+    package var slot: SlotID
+    /// The order is void once the shard's time has passed this.
+    package var notAfter: Timestamp
+    /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
+    package var isProven: Bool
+    /// The ``Source/network`` that the client asks from.
+    package var network: Source
+
+    package init(
+        lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
+        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool, network: Source = .local
+    ) {
+        self.lease = lease
+        self.client = client
+        self.secret = secret
+        self.service = service
+        self.lane = lane
+        self.allowance = allowance
+        self.home = home
+        self.slot = slot
+        self.notAfter = notAfter
+        self.isProven = isProven
+        self.network = network
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            lease: coder.field(1, \.lease), client: coder.field(2, \.client), secret: coder.field(3, \.secret),
+            service: coder.field(4, \.service), lane: coder.field(5, \.lane), allowance: coder.field(6, \.allowance),
+            home: coder.field(7, \.home), slot: coder.field(8, \.slot), notAfter: coder.field(9, \.notAfter),
+            isProven: coder.field(10, \.isProven), network: coder.field(70, \.network))
+    }
+}
 
 extension TaskStore {
     /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.

@@ -1,3 +1,21 @@
+import Coding
+
+/// A lease and the deadline that the leader saw: a renewal in between makes the command a no-op for it.
+package struct LeaseDeadline: Hashable, Sendable, NumberedRecord {
+    package var lease: LeaseID
+    /// The deadline that the leader saw.
+    package var deadline: Timestamp
+
+    package init(lease: LeaseID, deadline: Timestamp) {
+        self.lease = lease
+        self.deadline = deadline
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(lease: coder.field(1, \.lease), deadline: coder.field(2, \.deadline))
+    }
+}
+
 extension TaskStore {
     /// Ends a live lease. Its bucket is closed, or becomes ready again in its old epoch if tasks remain.
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {

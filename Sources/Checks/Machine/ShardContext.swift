@@ -1,3 +1,4 @@
+import Coding
 import HashRing
 import ShardStore
 
@@ -24,14 +25,14 @@ final class ShardContext {
     /// Empty except in tests.
     let faults: PlantedFaults
     /// The shard's time: the maximum of all stamps. It advances only with new entries.
-    private var time: Timestamp
+    private var time = Timestamp(milliseconds: 0)
     /// The wall time of the current query.
     var asked: Timestamp?
     /// The shard's time, or the time of the current query if that is later.
     var now: Timestamp { asked.map { max($0, time) } ?? time }
     /// The random seed of the current entry.
     private(set) var seed = RandomSeed(rawValue: 0)
-    private(set) var configuration: DomainConfiguration
+    private(set) var configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
     private var services: [ServiceName: Service] = [:]
     private var timeChanged = false
     private var credentialChanges: [CredentialChange] = []
@@ -45,20 +46,8 @@ final class ShardContext {
         self.faults = faults
         save = try connection.prepare(
             "INSERT INTO state(key, value) VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2")
-        let load = try connection.prepare("SELECT value FROM state WHERE key = ?1")
-        load.bind(1, "time")
-        time = Timestamp(milliseconds: 0)
-        if try load.next() {
-            var reader = PackedReader(load.blob(0))
-            time = reader.time()
-            load.reset()
-        }
-        load.bind(1, "configuration")
-        configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
-        if try load.next() {
-            configuration = try DomainConfiguration(packed: load.blob(0))
-            load.reset()
-        }
+        time = try load("time") ?? time
+        configuration = try load("configuration") ?? configuration
         index()
     }
 
@@ -102,7 +91,7 @@ final class ShardContext {
         configuration = newer
         index()
         if hasVersion3 { try ShardSchema.migrations.runDeferredStep(on: connection) }
-        try store("configuration", newer.packed())
+        try store("configuration", newer)
     }
 
     /// The service of that name, whatever its state.
@@ -124,25 +113,23 @@ final class ShardContext {
     }
 
     /// Writes one named row of the shard's small state.
-    func store(_ key: String, _ value: [UInt8]) throws {
+    func store(_ key: String, _ value: some Coded) throws {
         save.bind(1, key)
-        save.bind(2, value)
+        save.bind(2, record: value)
         try save.run()
     }
 
     /// Reads a row of the `state` table.
-    func load(_ key: String) throws -> [UInt8]? {
+    func load<Value: Coded>(_ key: String) throws -> Value? {
         let load = try connection.prepare("SELECT value FROM state WHERE key = ?1")
         load.bind(1, key)
-        return try load.next() ? load.blob(0) : nil
+        return try load.records(of: Value.self).first
     }
 
     /// Writes pending in-memory changes to the tables.
     func flush() throws {
         guard timeChanged else { return }
-        var writer = PackedWriter()
-        writer.time(time)
-        try store("time", writer.bytes)
+        try store("time", time)
         timeChanged = false
     }
 }

@@ -1,3 +1,4 @@
+import Coding
 import HashRing
 import ShardStore
 
@@ -25,7 +26,7 @@ package final class ShardMachine {
     /// - Parameters:
     ///   - cluster: the cluster's id. A file of another cluster is refused. A file without a cluster is adopted.
     ///   - creating: `false` if the file must already exist with contents, as a received snapshot does.
-    /// - Throws: ``StoreError`` for the file, ``CommandDecodingError`` for a state of a later version.
+    /// - Throws: ``StoreError`` for the file, ``CodingError`` for a state of a later version.
     package convenience init(
         path: String?, shard: ShardID, keys: ShardKeys, cluster: String? = nil, creating: Bool = true
     ) throws {
@@ -69,7 +70,7 @@ package final class ShardMachine {
     /// Applies entries in order and skips those up to ``appliedIndex``. `command` is `nil` for Raft's empty and
     /// configuration entries, which only advance ``appliedIndex``. Nothing is durable before ``checkpoint()``.
     ///
-    /// - Throws: ``StoreError`` or ``CommandDecodingError``. The machine then accepts no more entries. A new machine on
+    /// - Throws: ``StoreError`` or ``UnreadableEntry``. The machine then accepts no more entries. A new machine on
     ///   the same file starts from the last ``commit()``.
     package func apply(_ entries: [(index: UInt64, term: UInt64, command: [UInt8]?)]) throws -> AppliedBatch {
         if let failure { throw failure }
@@ -93,6 +94,7 @@ package final class ShardMachine {
                 outcomes: outcomes, emitted: channels.takeEmitted(), credentials: context.takeCredentialChanges(),
                 leases: leases, summary: try summary())
         } catch {
+            let error: any Error = (error as? CodingError).map(UnreadableEntry.init) ?? error
             failure = error
             throw error
         }
@@ -127,83 +129,6 @@ package final class ShardMachine {
         try users.flush()
         try home.flush()
     }
-}
-
-extension ShardMachine {
-    /// Dispatches a command to the store that handles it.
-    func apply(_ command: Command) throws -> Outcome {
-        switch command {
-        case .configure(let configuration):
-            try context.configure(configuration)
-            users.leases.noteAllLive()
-            return .done
-        case .digest: return .digest(try digest())
-        case .jobStep:
-            // A step of each kind, so that a long revert does not hold up the other jobs.
-            try users.jobStep()
-            try users.graph.step(in: users)
-            try revertJobs.step()
-            return .jobStep(more: hasJobs)
-        case .purge:
-            try users.purge()
-            try home.purge()
-            return .done
-        case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
-        case .outboxDelivered(let target, let through):
-            try channels.delivered(target, through: through)
-            return .done
-        case .addUsers(let references, let marking, let replacingAccounts):
-            return try users.add(references, mark: marking, replacingAccounts: replacingAccounts)
-        case .addKnown(let answers, let service): return try users.addKnown(answers, to: service)
-        case .mark(let names, let marking): return try users.mark(names, marking)
-        case .markUnmarked(let marking): return try users.start(.markUnmarked, marking)
-        case .recheck(let names, let marking): return try users.recheck(names, marking)
-        case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
-        case .deleteUser(let name): return try users.delete(name)
-        case .graph(let command): return try users.graph.apply(command, in: users)
-        case .grant(let order): return try users.grant(order)
-        case .fence(let lease, let client): return try users.fence(lease, client: client)
-        case .cancel(let lease, let client): return try users.cancel(lease, client: client)
-        case .report(let lease, let client, let secret, let rows, let release):
-            return try users.report(lease, client, secret, rows: rows, release: release)
-        case .renew(let lease, let client, let secret): return try users.renew(lease, client, secret)
-        case .giveBack(let lease, let client, let secret): return try users.giveBack(lease, client, secret)
-        case .lapse(let leases): return try users.lapse(leases)
-        case .release(let leases): return try users.release(leases)
-        case .register, .reserve, .ask, .granted, .exhausted, .fault, .touch, .beginUnregister, .slotCancelled,
-            .finishUnregister, .quarantine, .reinstate, .keepSources, .revert, .undoRevert:
-            guard let outcome = try home.apply(command) else {
-                preconditionFailure("every command of the client store has an outcome")
-            }
-            return outcome
-        }
-    }
-
-    /// Applies incoming events once each. Events up to the watermark are skipped. Events after a gap are ignored, and
-    /// the source sends them again. So are events that need a state version which has not reached this shard yet.
-    private func take(_ events: [OutboxEvent], from source: ShardID, first: UInt64) throws -> Outcome {
-        if context.hasVersion3 || !events.contains(where: \.needsVersion3),
-            let covered = channels.covered(source, first: first, count: events.count)
-        {
-            for event in events.dropFirst(covered) { try take(event, from: source) }
-            if !events.isEmpty { channels.take(source, through: first + UInt64(events.count) - 1) }
-        }
-        return .inbox(source: source, through: channels.taken(source))
-    }
-
-    func take(_ event: OutboxEvent, from source: ShardID) throws {
-        switch event {
-        case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
-        case .trustChanged(let client, let status):
-            try users.trust.set(status, of: client)
-            try home.take(event)
-        case .graph(let event): try users.graph.take(event, from: source, in: users)
-        case .revert(.order(let order)): try revertJobs.start(order)
-        case .revert(.distrust(let work)): try revertJobs.distrust(work)
-        case .revert(.progress(let order, let counts, let isDone)):
-            try home.reverts.noteProgress(order, counts, isDone: isDone, of: source)
-        }
-    }
 
     /// The shard's summary. Called after each batch and after opening.
     package func summary() throws -> ShardSummary {
@@ -212,18 +137,7 @@ extension ShardMachine {
             jobs: hasJobs,
             nextPurge: [try users.nextPurge(), try home.nextPurge()].compactMap { $0 }.min())
     }
-}
 
-extension OutboxEvent {
-    fileprivate var needsVersion3: Bool {
-        switch self {
-        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: false
-        case .graph, .compared, .trustChanged, .revert: true
-        }
-    }
-}
-
-extension ShardMachine {
     /// Answers from the applied state, including changes not yet committed to the file. Changes nothing.
     ///
     /// `moment` is the caller's wall time. The shard's own time is that of its last entry, so without `moment` a
@@ -234,41 +148,21 @@ extension ShardMachine {
         return try saboteur?.answer(query) ?? answer(query)
     }
 
-    func answer(_ query: Query) throws -> QueryResult {
-        if let answer = try home.query(query) { return answer }
-        switch query {
-        case .openWork:
-            let work = try home.openWork()
-            return .openWork(
-                OpenWork(
-                    undecided: work.undecided, ending: work.ending, outbox: channels.heads, jobs: hasJobs,
-                    sources: try home.sources.records()))
-        case .lease(let lease, let client, let secret): return try users.lease(lease, client, secret)
-        case .mayRenew(let lease, let client, let secret): return try users.mayRenew(lease, client, secret)
-        case .mayReport(let lease, let client, let secret, let rows, let release):
-            return try users.mayReport(lease, client, secret, rows: rows, release: release)
-        case .leaseAsGranted(let lease, let client): return try users.leaseAsGranted(lease, client)
-        case .leases(let leases, let client): return try users.leases(leases, client)
-        case .users(let filter, let page): return try users.list(filter, page)
-        case .user(let name, let asOf): return try users.show(name, asOf: asOf)
-        case .events(let name, let page): return try users.trace(name, page)
-        case .relations(let query) where query.wantsNewest:
-            return .relations(try NewestRelations(query, in: users).page())
-        case .relations(let query): return .relations(try RelationReader(query, in: users).page())
-        case .counts(let service): return .counts(try users.counts(service))
-        case .export(let service, let page): return try users.export(service, page)
-        case .outbox(let target, let after, let limit):
-            let found = try channels.events(target, after: after, limit: limit)
-            return .outbox(first: found.first, events: found.events.fittingOneEntry)
-        case .audit(let query): return try answer(query)
-        case .statistics:
-            var statistics = try users.statistics()
-            statistics.clients = try home.clientCounts()
-            statistics.trust.add(try home.reputations.totals())
-            return .statistics(statistics)
-        case .digest: return .digest(try digest())
-        case .authenticate, .mayLease, .mayRegister, .mayUnregister, .client, .clients, .activity, .slots:
-            preconditionFailure("every query of the client store has an answer")
+}
+
+/// A log entry that cannot be decoded. The replica halts, because skipping the entry would make replicas diverge.
+package struct UnreadableEntry: Error, CustomStringConvertible {
+    let cause: CodingError
+
+    /// What is wrong, and what to do.
+    package var description: String {
+        switch cause {
+        case .unknownVersion(let version):
+            "the log holds a command of version \(version): start the version of the program that wrote it, or a later one"
+        case .unknownCase:
+            "the log holds a command that this program does not know: start the version that wrote it, or a later one"
+        case .malformed, .cutShort, .leftOver:
+            "the log holds an entry that cannot be read (\(cause)): let this node join again under a new name"
         }
     }
 }

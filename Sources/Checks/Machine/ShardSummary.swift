@@ -1,3 +1,4 @@
+import Coding
 import HashRing
 
 /// The part of a shard's state that the coordinator needs, reported after each batch and after opening.
@@ -18,7 +19,7 @@ package struct ShardSummary: Hashable, Sendable {
     package var nextPurge: Timestamp?
 
     /// The grantable work of one service and lane.
-    package struct Readiness: Hashable, Sendable {
+    package struct Readiness: Hashable, Sendable, PackedRecord {
         package var service: ServiceName
         package var lane: Lane
         /// Ready buckets, and one for pending tasks that could be formed on demand.
@@ -27,6 +28,10 @@ package struct ShardSummary: Hashable, Sendable {
             self.service = service
             self.lane = lane
             self.buckets = buckets
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(service: coder.next(\.service), lane: coder.next(\.lane), buckets: coder.next(\.buckets))
         }
     }
 
@@ -205,5 +210,16 @@ struct Earliest {
             isKnown = true
         }
         return moment
+    }
+}
+
+/// Tells other nodes what a shard can grant.
+package struct ReadinessMessage: Hashable, Sendable, NumberedRecord {
+    package var ready: [ShardSummary.Readiness]
+
+    package init(ready: [ShardSummary.Readiness]) { self.ready = ready }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(ready: coder.field(1, \.ready))
     }
 }

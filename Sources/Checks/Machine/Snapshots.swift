@@ -1,3 +1,4 @@
+import Coding
 import Cryptography
 import HashRing
 import ShardStore
@@ -74,16 +75,16 @@ extension ShardMachine {
             while try keys.next() { order.append("\"\(keys.text(0))\"") }
             let rows = try file.connection.prepare("SELECT * FROM \(table) ORDER BY \(order.joined(separator: ", "))")
             while try rows.next() {
-                var row = PackedWriter(capacity: 256)
+                var row = ByteWriter(capacity: 256)
                 for column in 0..<rows.columns {
                     switch rows.storageClass(column) {
                     case 1:
                         row.byte(1)
-                        row.signed(rows.int(column))
+                        row.put(rows.int(column))
                     case 5: row.byte(5)
                     default:
                         row.byte(4)
-                        row.blob(rows.blob(column))
+                        row.put(rows.blob(column))
                     }
                 }
                 hash.update(row.bytes)

@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// A value that can be a parameter of a statement.
@@ -70,5 +71,16 @@ final class StatementCache {
             value.bind(to: statement, at: position)
         }
         return statement
+    }
+}
+
+extension Statement {
+    func bind(_ position: Int32, record: some Coded) { bind(position, record.encoded()) }
+
+    /// Runs a query whose first column holds an encoded record.
+    func records<Record: Coded>(of type: Record.Type) throws -> [Record] {
+        var rows: [[UInt8]] = []
+        while try next() { rows.append(blob(0)) }
+        return try rows.map { try Record(encoded: $0) }
     }
 }

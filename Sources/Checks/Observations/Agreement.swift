@@ -6,7 +6,7 @@ struct Observation {
     var lease: LeaseID
     var home: ShardID
     var at: Timestamp
-    var row: ObservationRows.Row
+    var row: ObservationRow
     /// Orders the leases of a shard. Not set before the observation is stored.
     var leaseNumber: Int64 = 0
     var reverts: [RevertPeriod] = []
@@ -28,8 +28,8 @@ struct ObservationCache {
 
 extension TaskStore {
     /// The rows reported under a lease, by position. Works even if its bucket was split since.
-    func rows(of lease: Lease) throws -> [Int: ObservationRows.Row] {
-        var rows: [Int: ObservationRows.Row] = [:]
+    func rows(of lease: Lease) throws -> [Int: ObservationRow] {
+        var rows: [Int: ObservationRow] = [:]
         for record in try observations.records(of: lease.first, count: lease.count) where record.lease == lease.number {
             let start = Int(record.bucket.rawValue - lease.first.rawValue)
             for row in record.rows { rows[start + row.position] = row }
@@ -68,8 +68,7 @@ extension TaskStore {
     }
 
     /// Whether `row` completes a verdict: enough distinct clients agree. Sets the terms for that in the row.
-    func decides(_ row: inout ObservationRows.Row, after votes: [Observation], _ report: inout ReportInProgress) -> Bool
-    {
+    func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress) -> Bool {
         let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
         let others = votes.filter { $0.client != client }
         report.comparison?.setTerms(of: &row, after: others)

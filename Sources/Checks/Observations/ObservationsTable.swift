@@ -7,7 +7,7 @@ struct ObservationRecord {
     /// The lease's number.
     var lease: Int64
     var at: Timestamp
-    var rows: [ObservationRows.Row]
+    var rows: [ObservationRow]
 }
 
 /// All reports, by bucket and in order. Append-only, except that a deleted user's rows are erased.
@@ -30,7 +30,7 @@ final class ObservationsTable {
         rewrite = try connection.prepare("UPDATE observations SET rows = ?3 WHERE bucket = ?1 AND ordinal = ?2")
     }
 
-    func add(bucket: TaskKey, lease: Int64, at: Timestamp, rows: [ObservationRows.Row]) throws {
+    func add(bucket: TaskKey, lease: Int64, at: Timestamp, rows: [ObservationRow]) throws {
         next.bind(1, bucket.rawValue)
         guard try next.next() else { return }
         let ordinal = next.int(0)
@@ -39,7 +39,7 @@ final class ObservationsTable {
         insert.bind(2, ordinal)
         insert.bind(3, lease)
         insert.bind(4, at.milliseconds)
-        insert.bind(5, ObservationRows.pack(rows, at: at))
+        insert.bind(5, ObservationRow.pack(rows, at: at))
         version += 1
         try insert.run()
     }
@@ -50,6 +50,7 @@ final class ObservationsTable {
     {
         ofBucket.bind(1, bucket.rawValue)
         ofBucket.bind(2, bucket.rawValue + Int64(max(1, count)) - 1)
+        defer { ofBucket.reset() }
         var records: [ObservationRecord] = []
         while try ofBucket.next() {
             let at = Timestamp(milliseconds: ofBucket.int(2))
@@ -57,7 +58,7 @@ final class ObservationsTable {
                 ObservationRecord(
                     bucket: TaskKey(rawValue: ofBucket.int(4)), ordinal: Int(ofBucket.int(0)), lease: ofBucket.int(1),
                     at: at,
-                    rows: ObservationRows.unpack(ofBucket.blob(3), at: at, where: isWanted)))
+                    rows: try ObservationRow.unpack(ofBucket.blob(3), at: at, where: isWanted)))
         }
         return records
     }
@@ -69,7 +70,7 @@ final class ObservationsTable {
             guard !moved.isEmpty else { continue }
             rewrite.bind(1, bucket.rawValue)
             rewrite.bind(2, record.ordinal)
-            rewrite.bind(3, ObservationRows.pack(record.rows.filter { $0.position < cut }, at: record.at))
+            rewrite.bind(3, ObservationRow.pack(record.rows.filter { $0.position < cut }, at: record.at))
             try rewrite.run()
             for row in moved.indices { moved[row].position -= cut }
             try add(bucket: bucket.advanced(by: cut), lease: record.lease, at: record.at, rows: moved)
@@ -82,7 +83,7 @@ final class ObservationsTable {
         for record in try records(of: bucket) where record.rows.contains(where: { $0.position == position }) {
             rewrite.bind(1, bucket.rawValue)
             rewrite.bind(2, record.ordinal)
-            rewrite.bind(3, ObservationRows.pack(record.rows.filter { $0.position != position }, at: record.at))
+            rewrite.bind(3, ObservationRow.pack(record.rows.filter { $0.position != position }, at: record.at))
             try rewrite.run()
         }
     }

@@ -5,10 +5,10 @@ import HashRing
 /// Everything else is shared: the fence, account ids, the quorum, the counters and the history.
 protocol ResultIntake {
     /// Takes a row for a user that the lease has not reported yet. It may complete or change `observation`.
-    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRows.Row) throws -> IntakeResult
+    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> IntakeResult
 
     /// Whether the row repeats what the lease has reported. `taken` is the lease's observation of the user, if any.
-    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRows.Row?) throws -> Bool
+    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRow?) throws -> Bool
 }
 
 enum IntakeResult {
@@ -22,9 +22,9 @@ enum IntakeResult {
 
 /// The schema `verdict`: each row is a whole result.
 struct VerdictIntake: ResultIntake {
-    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRows.Row) -> IntakeResult { .whole }
+    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) -> IntakeResult { .whole }
 
-    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRows.Row?) -> Bool {
+    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRow?) -> Bool {
         taken?.agrees(with: result) == true
     }
 }
@@ -61,10 +61,10 @@ struct ReportInProgress {
     let service: ServiceName
     let intake: any ResultIntake
     /// The accepted rows, in report order.
-    var rows: [ObservationRows.Row] = []
+    var rows: [ObservationRow] = []
     var receipt = ReportReceipt()
     /// By position, the last row of the report that changes anything.
-    var changes: [Int: Int] = [:]
+    var changes: [Int?]
     /// The rows that were stored without completing a result.
     var partialRows: [Int] = []
     var accounts: [FoundAccount] = []
@@ -77,7 +77,7 @@ struct ReportInProgress {
     var judged: [ClientID: Judged] = [:]
     /// The home shards of the other clients in `judged`.
     var homes: [ClientID: ShardID] = [:]
-    private var earlierRows: [Int: ObservationRows.Row]?
+    private var earlierRows: [Int: ObservationRow]?
     /// Reads the earlier observations. `nil` if there can be none.
     var reader: VoteReader?
     var comparison: Comparison?
@@ -90,13 +90,14 @@ struct ReportInProgress {
         self.bucket = bucket
         self.users = users
         self.service = service
+        changes = Array(repeating: nil, count: bucket.count)
     }
 
     /// The accepted rows in the bucket's order. O(positions), also for a shuffled lease.
-    var rowsByPosition: [ObservationRows.Row] {
+    var rowsByPosition: [ObservationRow] {
         var indices = [Int?](repeating: nil, count: bucket.count)
         for index in rows.indices { indices[rows[index].position] = index }
-        var ordered: [ObservationRows.Row] = []
+        var ordered: [ObservationRow] = []
         ordered.reserveCapacity(rows.count)
         for case let index? in indices { ordered.append(rows[index]) }
         return ordered
@@ -115,7 +116,7 @@ struct ReportInProgress {
     }
 
     /// The row that this lease reported for a position, in this report or an earlier one.
-    mutating func taken(_ position: Int, by store: TaskStore) throws -> ObservationRows.Row? {
+    mutating func taken(_ position: Int, by store: TaskStore) throws -> ObservationRow? {
         if let row = rows.last(where: { $0.position == position }) { return row }
         let earlier = try earlierRows ?? store.rows(of: lease)
         earlierRows = earlier

@@ -19,7 +19,7 @@ extension TaskStore {
             switch receipt.state {
             case .done: try end(&lease, &bucket, .done)
             case .released: try end(&lease, &bucket, .releasedByReport)
-            case .open where !report.changes.isEmpty || !report.partialRows.isEmpty:
+            case .open where report.changes.contains(where: { $0 != nil }) || !report.partialRows.isEmpty:
                 try buckets.save(bucket)
                 try leases.save(lease)
             case .open: break
@@ -45,7 +45,7 @@ extension TaskStore {
             return .mayReport(
                 ReportPreview(
                     receipt: report.answer(release: release),
-                    rows: (report.partialRows + report.changes.values).sorted(), isOver: false))
+                    rows: (report.partialRows + report.changes.compactMap(\.self)).sorted(), isOver: false))
         }
     }
 
@@ -101,6 +101,7 @@ extension TaskStore {
         var report = ReportInProgress(
             lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service,
             intake: schema.intake(for: lease, in: self, isPreview: isPreview))
+        report.rows.reserveCapacity(min(rows.count, bucket.count))
         report.order = shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, in: self)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
@@ -141,7 +142,7 @@ extension TaskStore {
             }
             return
         }
-        if let note = result.note, note.utf8.count > Limits.noteLength {
+        if result.details.size > Limits.noteLength {
             report.reject(row, .malformedRow)
             return
         }
@@ -158,9 +159,7 @@ extension TaskStore {
             }
             report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
         }
-        var observation = ObservationRows.Row(
-            position: position, verdict: result.verdict, followsChecker: result.followsChecker,
-            checkedAt: result.checkedAt, note: result.note)
+        var observation = ObservationRow(result, at: position)
         switch try report.intake.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row
@@ -176,7 +175,7 @@ extension TaskStore {
     }
 
     /// Accepts one row. It completes a verdict, or the position waits for another client.
-    private func take(_ row: ObservationRows.Row, _ report: inout ReportInProgress) throws {
+    private func take(_ row: ObservationRow, _ report: inout ReportInProgress) throws {
         let position = row.position
         var row = row
         defer { report.rows.append(row) }

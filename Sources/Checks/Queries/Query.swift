@@ -1,7 +1,10 @@
+import Coding
 import HashRing
 
 /// A read-only request to one shard, answered from its applied state.
-package enum Query: Hashable, Sendable {
+///
+/// To add a query, add its case. The compiler then asks for each of its other parts, and all are in this file.
+package enum Query: Hashable, Sendable, Numbered {
     // Client store
     /// Whether the secret is that of a client that is registered here (and not unregistering).
     case authenticate(ClientID, SecretHash)
@@ -43,48 +46,96 @@ package enum Query: Hashable, Sendable {
     case outbox(target: ShardID, after: UInt64, limit: Int)
     case statistics
     case digest
-}
 
-/// A request for one page of a listing. Cursors are opaque outside this module.
-package struct Page: Hashable, Sendable {
-    /// The `next` cursor of the previous page; `nil` for the first page.
-    package var after: [UInt8]?
-    /// The maximum number of items.
-    package var limit: Int
-
-    package init(after: [UInt8]? = nil, limit: Int) {
-        self.after = after
-        self.limit = limit
+    private enum Tag: UInt8, CaseTag {
+        case authenticate = 1, mayLease = 2, client = 3, clients = 4, activity = 5, slots = 6, openWork = 7
+        case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
+        case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
+        case statistics = 41, digest = 42, relations = 60, audit = 80
     }
-}
 
-/// Which users to list; `nil` means any.
-package struct UserFilter: Hashable, Sendable {
-    /// The service whose tasks are shown.
-    package var service: ServiceName
-    /// Only those in this state.
-    package var state: TaskState?
-    /// Only those whose task is in this lane.
-    package var lane: Lane?
-    /// A name prefix in lower case.
-    package var prefix: String?
-    /// Only users with an account mismatch.
-    package var possiblyRenamed: Bool
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .authenticate(let client, let secret): writer.message(Tag.authenticate, client, secret)
+        case .mayLease(let reservation): writer.value(Tag.mayLease, reservation)
+        case .mayRegister(let client, let registration):
+            writer.message(Tag.mayRegister) {
+                $0.field(1, client)
+                $0.put(registration)
+            }
+        case .mayUnregister(let client, let cause):
+            writer.message(Tag.mayUnregister) {
+                $0.field(1, client)
+                $0.put(cause)
+            }
+        case .client(let client): writer.value(Tag.client, client)
+        case .clients(let page): writer.value(Tag.clients, page)
+        case .activity(let client, let from, let to, let page): writer.message(Tag.activity, client, from, to, page)
+        case .slots(let client): writer.value(Tag.slots, client)
+        case .openWork: writer.message(Tag.openWork)
+        case .lease(let lease, let client, let secret): writer.message(Tag.lease, lease, client, secret)
+        case .mayRenew(let lease, let client, let secret): writer.message(Tag.mayRenew, lease, client, secret)
+        case .mayReport(let lease, let client, let secret, let rows, let release):
+            writer.message(Tag.mayReport, lease, client, secret, rows.encodedRows(), release)
+        case .leaseAsGranted(let lease, let client): writer.message(Tag.leaseAsGranted, lease, client)
+        case .leases(let leases, let client):
+            writer.message(Tag.leases) {
+                $0.repeated(1, leases)
+                $0.field(2, client)
+            }
+        case .users(let filter, let page):
+            writer.message(Tag.users) {
+                $0.put(filter)
+                $0.field(5, page)
+            }
+        case .user(let name, let asOf): writer.message(Tag.user, name, asOf)
+        case .events(let name, let page): writer.message(Tag.events, name, page)
+        case .relations(let query): writer.value(Tag.relations, query)
+        case .counts(let service): writer.value(Tag.counts, service)
+        case .export(let service, let page): writer.message(Tag.export, service, page)
+        case .audit(let query): writer.value(Tag.audit, query)
+        case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
+        case .statistics: writer.message(Tag.statistics)
+        case .digest: writer.message(Tag.digest)
+        }
+    }
 
-    package init(
-        service: ServiceName, state: TaskState? = nil, lane: Lane? = nil, prefix: String? = nil,
-        possiblyRenamed: Bool = false
-    ) {
-        self.possiblyRenamed = possiblyRenamed
-        self.service = service
-        self.state = state
-        self.lane = lane
-        self.prefix = prefix
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let (tag, payload) = try reader.choice(Tag.self)
+        switch tag {
+        case .authenticate: self = try .authenticate(payload.field(1), payload.field(2))
+        case .mayLease: self = try .mayLease(payload.value())
+        case .mayRegister: self = try .mayRegister(payload.field(1), payload.value())
+        case .mayUnregister: self = try .mayUnregister(payload.field(1), by: payload.value())
+        case .client: self = try .client(payload.value())
+        case .clients: self = try .clients(payload.value())
+        case .activity:
+            self = try .activity(payload.field(1), from: payload.field(2), to: payload.field(3), payload.field(4))
+        case .slots: self = try .slots(payload.value())
+        case .openWork: self = .openWork
+        case .lease: self = try .lease(payload.field(1), payload.field(2), payload.field(3))
+        case .mayRenew: self = try .mayRenew(payload.field(1), payload.field(2), payload.field(3))
+        case .mayReport:
+            self = try .mayReport(
+                payload.field(1), payload.field(2), payload.field(3), rows: payload.rows(4), release: payload.field(5))
+        case .leaseAsGranted: self = try .leaseAsGranted(payload.field(1), payload.field(2))
+        case .leases: self = try .leases(payload.repeated(1), payload.field(2))
+        case .users: self = try .users(payload.value(), payload.field(5))
+        case .user: self = try .user(payload.field(1), asOf: payload.field(2))
+        case .events: self = try .events(payload.field(1), payload.field(2))
+        case .relations: self = try .relations(payload.value())
+        case .counts: self = try .counts(payload.value())
+        case .export: self = try .export(payload.field(1), payload.field(2))
+        case .audit: self = try .audit(payload.value())
+        case .outbox: self = try .outbox(target: payload.field(1), after: payload.field(2), limit: payload.field(3))
+        case .statistics: self = .statistics
+        case .digest: self = .digest
+        }
     }
 }
 
 /// The result of a query.
-package enum QueryResult: Hashable, Sendable {
+package enum QueryResult: Hashable, Sendable, Numbered {
     case refused(CheckRefusal)
     /// The caller is authenticated and the action is allowed.
     case authenticated
@@ -110,81 +161,119 @@ package enum QueryResult: Hashable, Sendable {
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
     case digest([UInt8])
-}
 
-/// One page of a listing. `next` is `nil` on the last page. Other pages may also be short, or even empty.
-package struct Listing<Item: Hashable & Sendable>: Hashable, Sendable {
-    /// The items, in order.
-    package var items: [Item]
-    /// The cursor of the next page.
-    package var next: [UInt8]?
-
-    package init(items: [Item], next: [UInt8]?) {
-        self.items = items
-        self.next = next
+    private enum Tag: UInt8, CaseTag {
+        case refused = 1, authenticated = 2, mayLease = 3, client = 4, clients = 5, activity = 6, slots = 7
+        case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
+        case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
+        case audit = 80
     }
-}
 
-/// The unfinished work that a new leader resumes.
-package struct OpenWork: Hashable, Sendable {
-    /// A slot whose last ask has no committed outcome: to be fenced at its shard, then settled.
-    package var undecided: [ClientSlot]
-    /// Clients in the state *ending*, with the generation and the slots still open.
-    package var ending: [Ending]
-    /// Outbox heads by target.
-    package var outbox: [OutboxHead]
-    /// Whether a durable job waits.
-    package var jobs: Bool
-    /// The stored usage of the networks that belong to this shard.
-    package var sources: [SourceRecord]
-
-    /// A slot with its client.
-    package struct ClientSlot: Hashable, Sendable {
-        package var client: ClientID
-        /// The ask that has no committed outcome.
-        package var ask: SlotAsk
-        package init(client: ClientID, ask: SlotAsk) {
-            self.client = client
-            self.ask = ask
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .refused(let refusal): writer.value(Tag.refused, refusal)
+        case .authenticated: writer.message(Tag.authenticated)
+        case .mayLease(let answer): writer.value(Tag.mayLease, answer)
+        case .registration(let generation): writer.value(Tag.registration, generation)
+        case .client(let client): writer.value(Tag.client, client)
+        case .clients(let listing): writer.value(Tag.clients, listing)
+        case .activity(let listing): writer.value(Tag.activity, listing)
+        case .slots(let slots): writer.value(Tag.slots, slots)
+        case .openWork(let work): writer.value(Tag.openWork, work)
+        case .lease(let lease): writer.value(Tag.lease, lease)
+        case .leases(let leases): writer.value(Tag.leases, leases)
+        case .mayReport(let preview): writer.value(Tag.mayReport, preview)
+        case .users(let listing): writer.value(Tag.users, listing)
+        case .user(let user): writer.value(Tag.user, user)
+        case .relations(let page): writer.value(Tag.relations, page)
+        case .events(let listing): writer.value(Tag.events, listing)
+        case .counts(let counts): writer.value(Tag.counts, counts)
+        case .export(let listing): writer.value(Tag.export, listing)
+        case .audit(let result): writer.value(Tag.audit, result)
+        case .outbox(let first, let events):
+            writer.message(Tag.outbox) {
+                $0.field(1, first)
+                $0.repeated(2, events)
+            }
+        case .statistics(let statistics): writer.value(Tag.statistics, statistics)
+        case .digest(let digest): writer.value(Tag.digest, digest)
         }
     }
 
-    /// A client that is being unregistered.
-    package struct Ending: Hashable, Sendable {
-        package var client: ClientID
-        /// The registration that is being ended.
-        package var generation: UInt64
-        /// Slots still to be cancelled.
-        package var open: [SlotAsk]
-        package init(client: ClientID, generation: UInt64, open: [SlotAsk]) {
-            self.client = client
-            self.generation = generation
-            self.open = open
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let (tag, payload) = try reader.choice(Tag.self)
+        switch tag {
+        case .refused: self = try .refused(payload.value())
+        case .authenticated: self = .authenticated
+        case .mayLease: self = try .mayLease(payload.value())
+        case .registration: self = try .registration(generation: payload.value())
+        case .client: self = try .client(payload.value())
+        case .clients: self = try .clients(payload.value())
+        case .activity: self = try .activity(payload.value())
+        case .slots: self = try .slots(payload.value())
+        case .openWork: self = try .openWork(payload.value())
+        case .lease: self = try .lease(payload.value())
+        case .leases: self = try .leases(payload.value())
+        case .mayReport: self = try .mayReport(payload.value())
+        case .users: self = try .users(payload.value())
+        case .user: self = try .user(payload.value())
+        case .relations: self = try .relations(payload.value())
+        case .events: self = try .events(payload.value())
+        case .counts: self = try .counts(payload.value())
+        case .export: self = try .export(payload.value())
+        case .audit: self = try .audit(payload.value())
+        case .outbox: self = try .outbox(first: payload.field(1), events: payload.repeated(2))
+        case .statistics: self = try .statistics(payload.value())
+        case .digest: self = try .digest(payload.value())
         }
-    }
-
-    package init(
-        undecided: [ClientSlot], ending: [Ending], outbox: [OutboxHead], jobs: Bool, sources: [SourceRecord] = []
-    ) {
-        self.sources = sources
-        self.undecided = undecided
-        self.ending = ending
-        self.outbox = outbox
-        self.jobs = jobs
     }
 }
 
-/// The undelivered events of an outbox toward one target: numbers `first` to `last`, without gaps.
-package struct OutboxHead: Hashable, Sendable {
-    package var target: ShardID
-    /// The first unacknowledged event.
-    package var first: UInt64
-    /// The last emitted event.
-    package var last: UInt64
-
-    package init(target: ShardID, first: UInt64, last: UInt64) {
-        self.target = target
-        self.first = first
-        self.last = last
+extension ShardMachine {
+    func answer(_ query: Query) throws -> QueryResult {
+        switch query {
+        case .authenticate(let id, let secret): return try home.authenticate(id, secret)
+        case .mayLease(let reservation): return try home.mayLease(reservation)
+        case .mayRegister(let id, let registration):
+            return try home.objection(to: registration, of: id).map { .refused($0) } ?? .authenticated
+        case .mayUnregister(let id, let cause): return try home.mayUnregister(id, by: cause)
+        case .client(let id): return try home.answer(about: id) { .client(try home.record(of: $0)) }
+        case .clients(let page): return .clients(try home.list(page))
+        case .activity(let id, let from, let to, let page):
+            return try home.answer(about: id) { _ in
+                .activity(try home.activity.list(id, from: from, to: to, page: page))
+            }
+        case .slots(let id): return .slots(home.slots.open(of: id).map(\.ask))
+        case .openWork:
+            let work = try home.openWork()
+            return .openWork(
+                OpenWork(
+                    undecided: work.undecided, ending: work.ending, outbox: channels.heads, jobs: hasJobs,
+                    sources: try home.sources.records()))
+        case .lease(let lease, let client, let secret): return try users.lease(lease, client, secret)
+        case .mayRenew(let lease, let client, let secret): return try users.mayRenew(lease, client, secret)
+        case .mayReport(let lease, let client, let secret, let rows, let release):
+            return try users.mayReport(lease, client, secret, rows: rows, release: release)
+        case .leaseAsGranted(let lease, let client): return try users.leaseAsGranted(lease, client)
+        case .leases(let leases, let client): return try users.leases(leases, client)
+        case .users(let filter, let page): return try users.list(filter, page)
+        case .user(let name, let asOf): return try users.show(name, asOf: asOf)
+        case .events(let name, let page): return try users.trace(name, page)
+        case .relations(let query) where query.wantsNewest:
+            return .relations(try NewestRelations(query, in: users).page())
+        case .relations(let query): return .relations(try RelationReader(query, in: users).page())
+        case .counts(let service): return .counts(try users.counts(service))
+        case .export(let service, let page): return try users.export(service, page)
+        case .outbox(let target, let after, let limit):
+            let found = try channels.events(target, after: after, limit: limit)
+            return .outbox(first: found.first, events: found.events.fittingOneEntry)
+        case .audit(let query): return try answer(query)
+        case .statistics:
+            var statistics = try users.statistics()
+            statistics.clients = try home.clientCounts()
+            statistics.trust.add(try home.reputations.totals())
+            return .statistics(statistics)
+        case .digest: return .digest(try digest())
+        }
     }
 }

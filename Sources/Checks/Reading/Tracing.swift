@@ -29,7 +29,7 @@ extension TaskStore {
         }
         let ordered = events.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }
             .map(\.element)
-        return .events(try Listing(all: ordered, page))
+        return .events(Listing(all: ordered, page))
     }
 
     private func trace(
@@ -52,7 +52,7 @@ extension TaskStore {
             for observation in said {
                 var details: [EventRecord.Detail] = [.init(name: "verdict", value: .text(observation.row.verdict.name))]
                 if observation.row.followsChecker { details.append(.init(name: "followsChecker", value: .flag(true))) }
-                if let note = observation.row.note { details.append(.init(name: "note", value: .text(note))) }
+                details += observation.row.details.traced
                 events.append(event("reported", observation.at, details))
                 for period in observation.reverts {
                     let revert = [EventRecord.Detail(name: "revert", value: .text(period.revert.description))]
@@ -95,20 +95,5 @@ extension TaskStore {
                     ]))
         }
         return events
-    }
-}
-
-extension Listing {
-    /// One page of an in-memory list. The cursor is an index.
-    init(all: [Item], _ page: Page) throws {
-        var start = 0
-        if let cursor = page.after {
-            var reader = PackedReader(cursor)
-            start = min(reader.count(), all.count)
-        }
-        let end = min(all.count, start + max(1, page.limit))
-        var writer = PackedWriter()
-        writer.count(end)
-        self.init(items: Array(all[start..<end]), next: end < all.count ? writer.bytes : nil)
     }
 }

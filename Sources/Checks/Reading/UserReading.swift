@@ -1,3 +1,5 @@
+import Coding
+
 extension TaskStore {
     /// A user with its tasks and verdicts; with `asOf`, the verdicts that were valid then.
     func show(_ name: ScreenName, asOf: Timestamp?) throws -> QueryResult {
@@ -90,11 +92,7 @@ extension TaskStore {
             let after = page.after.map { String(decoding: $0, as: UTF8.self) } ?? ""
             rows = try users.users(prefix: prefix, after: after, limit: limit)
         } else {
-            var after: Int64 = 0
-            if let cursor = page.after {
-                var reader = PackedReader(cursor)
-                after = reader.signed()
-            }
+            let after = page.cursor(Int64.self) ?? 0
             rows = after < users.nextUID - 1 ? try users.users(max(0, after) + 1...users.nextUID - 1, limit: limit) : []
         }
         guard rows.count == limit, let last = rows.last else { return (rows, nil) }
@@ -103,9 +101,7 @@ extension TaskStore {
 
     private func cursor(behind user: UserRow, prefix: String?) -> [UInt8] {
         if prefix != nil, let name = user.name { return Array(name.folded.utf8) }
-        var writer = PackedWriter()
-        writer.signed(user.uid)
-        return writer.bytes
+        return user.uid.encoded()
     }
 
     /// One service's tasks by state, users by verdict, and oldest waiting time.

@@ -1,14 +1,19 @@
+import Coding
 import HashRing
 import ShardStore
 
 /// The stored state of discovery: what is under way, the budgets, and what was left out.
 final class DiscoveryLedger {
     /// Controls when this shard sends names to others.
-    struct Flow: Equatable {
+    struct Flow: Equatable, PackedRecord {
         /// Names that were sent and are not settled.
         var inFlight = 0
         /// When the waiting lists are followed.
         var due: Timestamp?
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(inFlight: coder.next(\.inFlight), due: coder.next(\.due))
+        }
     }
 
     /// A user that would be added or marked, and waits for the budget.
@@ -50,17 +55,12 @@ final class DiscoveryLedger {
     init(_ context: ShardContext, _ sql: StatementCache) throws {
         self.context = context
         self.sql = sql
-        guard let bytes = try context.load("discovery") else { return }
-        var reader = PackedReader(bytes)
-        flow = Flow(inFlight: reader.count(), due: reader.optionalTime())
+        flow = try context.load("discovery") ?? Flow()
     }
 
     func flush() throws {
         guard isFlowChanged else { return }
-        var writer = PackedWriter()
-        writer.count(flow.inFlight)
-        writer.optionalTime(flow.due)
-        try context.store("discovery", writer.bytes)
+        try context.store("discovery", flow)
         isFlowChanged = false
     }
 
@@ -78,12 +78,10 @@ final class DiscoveryLedger {
     /// Adds a candidate under ``nextCandidateID()``. If the user waits already, only its depth may fall, and the result
     /// is `false`.
     func addCandidate(_ user: UserReference, of finding: GraphEvent.Finding, from source: ShardID) throws -> Bool {
-        var origin = PackedWriter(capacity: 8)
-        finding.origin.pack(into: &origin)
         let (name, service) = (user.screenName.folded, finding.service.text)
         let added = try sql.run(
             "INSERT OR IGNORE INTO discovery_candidates VALUES(NULL, ?, ?, ?, ?, ?, ?)", name, service,
-            user.accountID?.text ?? "", finding.depth, source.index, origin.bytes)
+            user.accountID?.text ?? "", finding.depth, source.index, finding.origin.encoded())
         guard added == 0 else { return true }
         try sql.run(
             "UPDATE discovery_candidates SET depth = min(depth, ?) WHERE name = ? AND service = ?", finding.depth, name,
@@ -97,11 +95,10 @@ final class DiscoveryLedger {
             "SELECT * FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ? ORDER BY id", first, end,
             service
         ) { row in
-            var origin = PackedReader(row.blob(6))
-            return Candidate(
+            Candidate(
                 user: ScreenName(row.text(1)).map { UserReference(screenName: $0, accountID: AccountID(row.text(3))) },
                 depth: Int(row.int(4)), source: ShardID(index: Int(row.int(5))),
-                origin: try GraphEvent.Origin(from: &origin))
+                origin: try GraphEvent.Origin(encoded: row.blob(6)))
         }
         try sql.run("DELETE FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ?", first, end, service)
         return candidates

@@ -34,7 +34,7 @@ final class Graph {
         jobs = try GraphJobs(sql)
         deleted = try DeletedNames(sql)
         ledger = try DiscoveryLedger(context, sql)
-        isInUse = try context.load("lists") != nil
+        isInUse = try context.load("lists") ?? false
     }
 
     func key(_ name: ScreenName) -> NameKey { tombstones.shortHash(Array(name.folded.utf8)) }
@@ -66,7 +66,7 @@ final class Graph {
     private func beginUse() throws {
         guard !isInUse else { return }
         isInUse = true
-        try context.store("lists", [1])
+        try context.store("lists", true)
         if !tombstones.isEmpty { try jobs.save(GraphJob(kind: .findReturnedUsers)) }
     }
 

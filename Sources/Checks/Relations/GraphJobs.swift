@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// Work on lists that can be too long for one log entry.
@@ -84,7 +85,7 @@ final class GraphJobs {
     }
 
     private static func kind(_ row: Statement) throws -> GraphJob.Kind {
-        guard let kind = GraphJob.Kind(rawValue: Int(row.int(0))) else { throw CommandDecodingError.malformed("job") }
+        guard let kind = GraphJob.Kind(rawValue: Int(row.int(0))) else { throw CodingError.malformed("job") }
         return kind
     }
 }

@@ -1,5 +1,7 @@
+import Coding
+
 /// An operator's changes to lists. All but the last are steps of deleting a name.
-package enum GraphCommand: Hashable, Sendable {
+package enum GraphCommand: Hashable, Sendable, Coded {
     /// Sets whether imports refuse the name. For the name's shard.
     case block(ScreenName, Bool)
     /// Deletes a name that need not be a user. For the name's shard.
@@ -8,10 +10,30 @@ package enum GraphCommand: Hashable, Sendable {
     case adopt(NameState)
     /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped. For every shard.
     case discover(ServiceName)
+
+    private enum Tag: UInt8, CaseTag { case block = 1, remove = 2, adopt = 3, discover = 4 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .block(let name, let isBlocked): writer.put(Tag.block, name, isBlocked)
+        case .remove(let name): writer.put(Tag.remove, name)
+        case .adopt(let state): writer.put(Tag.adopt, state)
+        case .discover(let service): writer.put(Tag.discover, service)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .block: self = try .block(reader.take(), reader.take())
+        case .remove: self = try .remove(reader.take())
+        case .adopt: self = try .adopt(reader.take())
+        case .discover: self = try .discover(reader.take())
+        }
+    }
 }
 
 /// Whether a name is deleted. The name's shard decides it, and every shard keeps a copy.
-package struct NameState: Hashable, Sendable {
+package struct NameState: Hashable, Sendable, PackedRecord {
     var key: NameKey
     /// Counts the changes, so that a late copy does not replace a newer one.
     var version: Int
@@ -22,10 +44,14 @@ package struct NameState: Hashable, Sendable {
         self.version = version
         self.isDeleted = isDeleted
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(key: coder.next(\.key), version: coder.next(\.version), isDeleted: coder.next(\.isDeleted))
+    }
 }
 
 /// What shards tell each other about lists.
-package enum GraphEvent: Hashable, Sendable {
+package enum GraphEvent: Hashable, Sendable, Coded {
     /// A service of schema `users` has tasks, so any shard may have lists from now on.
     case listsInUse
     case names([NameState])
@@ -37,33 +63,51 @@ package enum GraphEvent: Hashable, Sendable {
     case budgetAsked(BudgetClaim)
     case budgetGranted(BudgetClaim, allowed: Int)
 
-    package struct Finding: Hashable, Sendable {
+    package struct Finding: Hashable, Sendable, PackedRecord {
         var origin: Origin
         var service: ServiceName
         /// The depth of the users.
         var depth: Int
         var users: [UserReference]
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                origin: coder.next(\.origin), service: coder.next(\.service), depth: coder.next(\.depth),
+                users: coder.next(\.users))
+        }
     }
 
     /// The list in which users were found.
-    struct Origin: Hashable, Sendable {
+    struct Origin: Hashable, Sendable, PackedRecord {
         var list: ListID
         /// The list was followed before, so its marked and deleted names are already counted.
         var isRepeated: Bool
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(list: coder.next(\.list), isRepeated: coder.next(\.isRepeated))
+        }
     }
 
-    package struct Settlement: Hashable, Sendable {
+    package struct Settlement: Hashable, Sendable, PackedRecord {
         var origin: Origin
         /// `nil`: the users were discovered.
         var stop: DiscoveryStop?
         var count: Int
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(origin: coder.next(\.origin), stop: coder.next(\.stop), count: coder.next(\.count))
+        }
     }
 
     /// Consecutive candidates of one shard.
-    package struct BudgetClaim: Hashable, Sendable {
+    package struct BudgetClaim: Hashable, Sendable, PackedRecord {
         var service: ServiceName
         var first: Int
         var count: Int
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(service: coder.next(\.service), first: coder.next(\.first), count: coder.next(\.count))
+        }
     }
 
     /// The approximate number of rows that the event touches.
@@ -74,6 +118,32 @@ package enum GraphEvent: Hashable, Sendable {
         case .found(let findings): findings.reduce(0) { $0 + $1.users.count }
         case .settled(let settlements): settlements.count
         case .budgetGranted(let claim, _): claim.count
+        }
+    }
+
+    private enum Tag: UInt8, CaseTag {
+        case listsInUse = 1, names = 2, found = 3, settled = 4, budgetAsked = 5, budgetGranted = 6
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .listsInUse: writer.put(Tag.listsInUse)
+        case .names(let states): writer.put(Tag.names, states)
+        case .found(let findings): writer.put(Tag.found, findings)
+        case .settled(let settlements): writer.put(Tag.settled, settlements)
+        case .budgetAsked(let claim): writer.put(Tag.budgetAsked, claim)
+        case .budgetGranted(let claim, let allowed): writer.put(Tag.budgetGranted, claim, allowed)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .listsInUse: self = .listsInUse
+        case .names: self = try .names(reader.take())
+        case .found: self = try .found(reader.take())
+        case .settled: self = try .settled(reader.take())
+        case .budgetAsked: self = try .budgetAsked(reader.take())
+        case .budgetGranted: self = try .budgetGranted(reader.take(), allowed: reader.take())
         }
     }
 }
@@ -89,140 +159,5 @@ extension Sequence<OutboxEvent> {
             events.append(event)
         }
         return events
-    }
-}
-
-// MARK: Layouts: a byte for the case, then the fields in order
-
-extension GraphCommand: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        switch self {
-        case .block(let name, let isBlocked):
-            writer.byte(1)
-            name.pack(into: &writer)
-            writer.flag(isBlocked)
-        case .remove(let name):
-            writer.byte(2)
-            name.pack(into: &writer)
-        case .adopt(let state):
-            writer.byte(3)
-            state.pack(into: &writer)
-        case .discover(let service):
-            writer.byte(4)
-            service.pack(into: &writer)
-        }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        switch reader.byte() {
-        case 1: self = .block(try reader.screenName(), reader.flag())
-        case 2: self = .remove(try reader.screenName())
-        case 3: self = .adopt(try NameState(from: &reader))
-        case 4: self = .discover(try reader.service())
-        case let code: throw .malformed("graph command \(code)")
-        }
-    }
-}
-
-extension NameState: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.signed(key)
-        writer.count(version)
-        writer.flag(isDeleted)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(key: reader.signed(), version: try reader.tally(), isDeleted: reader.flag())
-    }
-}
-
-extension GraphEvent: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        switch self {
-        case .listsInUse: writer.byte(1)
-        case .names(let states):
-            writer.byte(2)
-            states.pack(into: &writer)
-        case .found(let findings):
-            writer.byte(3)
-            findings.pack(into: &writer)
-        case .settled(let settlements):
-            writer.byte(4)
-            settlements.pack(into: &writer)
-        case .budgetAsked(let claim):
-            writer.byte(5)
-            claim.pack(into: &writer)
-        case .budgetGranted(let claim, let allowed):
-            writer.byte(6)
-            claim.pack(into: &writer)
-            writer.count(allowed)
-        }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        switch reader.byte() {
-        case 1: self = .listsInUse
-        case 2: self = .names(try [NameState](from: &reader))
-        case 3: self = .found(try [Finding](from: &reader))
-        case 4: self = .settled(try [Settlement](from: &reader))
-        case 5: self = .budgetAsked(try BudgetClaim(from: &reader))
-        case 6: self = .budgetGranted(try BudgetClaim(from: &reader), allowed: try reader.tally())
-        case let code: throw .malformed("graph event \(code)")
-        }
-    }
-}
-
-extension GraphEvent.Origin: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.signed(list.owner.rawValue)
-        writer.count(list.number)
-        writer.flag(isRepeated)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        list = ListID(owner: OwnerID(rawValue: reader.signed()), number: try reader.tally())
-        isRepeated = reader.flag()
-    }
-}
-
-extension GraphEvent.Finding: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        origin.pack(into: &writer)
-        service.pack(into: &writer)
-        writer.count(depth)
-        users.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            origin: try GraphEvent.Origin(from: &reader), service: try reader.service(), depth: try reader.tally(),
-            users: try [UserReference](from: &reader))
-    }
-}
-
-extension GraphEvent.Settlement: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        origin.pack(into: &writer)
-        writer.flag(stop != nil)
-        if let stop { writer.byte(stop.code) }
-        writer.count(count)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        origin = try GraphEvent.Origin(from: &reader)
-        if reader.flag() { stop = try reader.code() as DiscoveryStop }
-        count = try reader.tally()
-    }
-}
-
-extension GraphEvent.BudgetClaim: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        service.pack(into: &writer)
-        writer.count(first)
-        writer.count(count)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(service: try reader.service(), first: try reader.tally(), count: try reader.tally())
     }
 }

@@ -1,5 +1,7 @@
+import Coding
+
 /// What an observation keeps of its list. The quorum needs nothing else to compare two lists.
-struct ListSummary: Equatable {
+struct ListSummary: Hashable, PackedRecord {
     var number: Int
     /// The owner's earlier lists that are nearly the same as this one.
     var similar: ListSet
@@ -7,15 +9,10 @@ struct ListSummary: Equatable {
     func agrees(with other: ListSummary) -> Bool {
         number == other.number || similar.contains(other.number) || other.similar.contains(number)
     }
-}
 
-extension ListSummary: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.count(number)
-        writer.blob(similar.bytes)
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(number: coder.next(\.number), similar: ListSet(bytes: coder.next(\.similar.bytes)))
     }
-
-    init(from reader: inout PackedReader) { self.init(number: reader.count(), similar: ListSet(bytes: reader.blob())) }
 }
 
 /// The schema `users`: stores the parts of lists as they arrive. The last part makes the observation.
@@ -41,7 +38,7 @@ final class ListIntake: ResultIntake {
         settings = store.settings(service)
     }
 
-    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRows.Row) throws -> IntakeResult {
+    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> IntakeResult {
         // Any other outcome is a whole result. Parts that came before it are dropped when the lease ends.
         guard result.verdict == .listed, let part = result.list else { return .whole }
         let id = graph.ownerID(uid, service)
@@ -64,7 +61,7 @@ final class ListIntake: ResultIntake {
         return list.state == .open ? .partial : .whole
     }
 
-    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRows.Row?) throws -> Bool {
+    func isRepeated(_ result: ReportedResult, uid: Int64, taken: ObservationRow?) throws -> Bool {
         guard result.verdict == .listed, let part = result.list else { return taken?.verdict == result.verdict }
         guard let list = try list(of: uid) else { return false }
         guard part.number < list.parts.count else { return list.isTooLong && taken?.verdict == .skipped }
@@ -85,9 +82,7 @@ final class ListIntake: ResultIntake {
 
     /// Keyed, because the checksum of a short part could identify a name that is deleted later.
     private func checksum(of part: ListPart) -> Int {
-        var writer = PackedWriter(capacity: 10)
-        writer.varint(part.checksum)
-        return Int(store.tombstones.shortHash(writer.bytes) & 0xFFF_FFFF)
+        Int(store.tombstones.shortHash(part.checksum.encoded()) & 0xFFF_FFFF)
     }
 
     /// Counts the part if it is the next one. Otherwise returns why it is not taken.

@@ -1,14 +1,16 @@
+import Coding
+
 /// The list in a row of schema `users`: the whole list, or one of its numbered parts.
 ///
 /// A client chooses the size of its parts. The node cuts a long part into *pieces* that fit one log entry each.
-package struct ListPart: Hashable, Sendable {
+package struct ListPart: Hashable, Sendable, PackedRecord {
     package private(set) var related: [UserReference]
     /// Counts from 0.
     package let number: Int
     /// Whether this part completes the list.
     package let isLast: Bool
     /// Identifies the names of the whole part, in any order.
-    let checksum: UInt64
+    private(set) var checksum: UInt64
     private(set) var piece = 0
     private(set) var isLastPiece = true
 
@@ -38,31 +40,19 @@ package struct ListPart: Hashable, Sendable {
             return cut
         }
     }
-}
 
-/// Layout: number, `isLast`, checksum, piece, `isLastPiece`, users.
-extension ListPart: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.count(number)
-        writer.flag(isLast)
-        writer.varint(checksum)
-        writer.count(piece)
-        writer.flag(isLastPiece)
-        related.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        number = try reader.tally()
-        isLast = reader.flag()
-        checksum = reader.varint()
-        piece = try reader.tally()
-        isLastPiece = reader.flag()
-        related = try [UserReference](from: &reader)
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var part = try Self(number: coder.next(\.number), isLast: coder.next(\.isLast))
+        part.checksum = try coder.next(\.checksum)
+        part.piece = try coder.next(\.piece)
+        part.isLastPiece = try coder.next(\.isLastPiece)
+        part.related = try coder.next(\.related)
+        return part
     }
 }
 
 /// What the holder of a lease of schema `users` needs to know.
-package struct ListTerms: Hashable, Sendable {
+package struct ListTerms: Hashable, Sendable, PackedRecord {
     /// A longer list ends as `skipped`.
     package var maxConnections: Int
     /// For each user of the lease, the number of the part that is expected next.
@@ -72,16 +62,9 @@ package struct ListTerms: Hashable, Sendable {
         self.maxConnections = maxConnections
         self.nextParts = nextParts
     }
-}
 
-extension ListTerms: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.count(maxConnections)
-        nextParts.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(maxConnections: try reader.tally(), nextParts: try [Int](from: &reader))
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(maxConnections: coder.next(\.maxConnections), nextParts: coder.next(\.nextParts))
     }
 }
 
@@ -184,7 +167,7 @@ extension ReportedResult {
         func size(_ name: ScreenName, _ account: AccountID?) -> Int {
             5 + name.folded.utf8.count + (account?.text.utf8.count ?? 0)
         }
-        let own = 40 + size(screenName, accountID) + (note?.utf8.count ?? 0)
+        let own = 40 + size(screenName, accountID) + details.size
         return (list?.related ?? []).reduce(own) { $0 + size($1.screenName, $1.accountID) }
     }
 }

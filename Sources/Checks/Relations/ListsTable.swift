@@ -1,9 +1,10 @@
+import Coding
 import ShardStore
 
 /// A user together with one service: the *owner* of that service's lists of the user.
 ///
 /// A shard numbers its services in the order of their first tasks. There are at most 100, so 7 bits do.
-struct OwnerID: Hashable, Comparable, Sendable, StatementParameter {
+struct OwnerID: Hashable, Comparable, Sendable, StatementParameter, CodedByProxy {
     let rawValue: Int64
 
     init(rawValue: Int64) { self.rawValue = rawValue }
@@ -19,6 +20,9 @@ struct OwnerID: Hashable, Comparable, Sendable, StatementParameter {
 
     static func < (lhs: OwnerID, rhs: OwnerID) -> Bool { lhs.rawValue < rhs.rawValue }
     func bind(to statement: Statement, at position: Int32) { statement.bind(position, rawValue) }
+
+    var proxy: Int64 { rawValue }
+    init?(proxy: Int64) { self.init(rawValue: proxy) }
 }
 
 struct ListOwner {
@@ -31,14 +35,18 @@ struct ListOwner {
     var chunks = 0
 }
 
-struct ListID: Hashable, Sendable {
+struct ListID: Hashable, Sendable, PackedRecord {
     var owner: OwnerID
     /// Counts the owner's lists from 1.
     var number: Int
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(owner: coder.next(\.owner), number: coder.next(\.number))
+    }
 }
 
 /// What one lease has reported as the list of one user. The names are in ``RelationsTable``.
-struct StoredList {
+struct StoredList: PackedRecord {
     /// The raw values are stored: never renumber them.
     enum State: Int {
         case open = 0, complete = 1, dropped = 2
@@ -46,9 +54,9 @@ struct StoredList {
         case followed = 3
     }
 
-    let id: ListID
+    var id: ListID
     /// The lease's number.
-    let lease: Int64
+    var lease: Int64
     var state = State.open
     /// Distinct names.
     var size = 0
@@ -66,6 +74,19 @@ struct StoredList {
     var received = 0
     /// While it is open: the names in common with each of the lists before it, nearest first.
     var overlaps: [Int] = []
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        // The other fields have columns of their own.
+        var list = Self(id: ListID(owner: OwnerID(rawValue: 0), number: 0), lease: 0)
+        list.firstChunk = try coder.next(\.firstChunk)
+        list.hasAccounts = try coder.next(\.hasAccounts)
+        list.isTooLong = try coder.next(\.isTooLong)
+        list.parts = try coder.next(\.parts)
+        list.pieces = try coder.next(\.pieces)
+        list.received = try coder.next(\.received)
+        list.overlaps = try coder.next(\.overlaps)
+        return list
+    }
 }
 
 /// The owners and their lists.
@@ -127,17 +148,9 @@ struct ListsTable {
     }
 
     func save(_ list: StoredList) throws {
-        var progress = PackedWriter(capacity: 16)
-        progress.count(list.firstChunk)
-        progress.flag(list.hasAccounts)
-        progress.flag(list.isTooLong)
-        list.parts.pack(into: &progress)
-        list.pieces.pack(into: &progress)
-        progress.count(list.received)
-        list.overlaps.pack(into: &progress)
         try sql.run(
             "REPLACE INTO lists VALUES(?, ?, ?, ?, ?, ?)", list.id.owner, list.id.number, list.lease,
-            list.state.rawValue, list.size, progress.bytes)
+            list.state.rawValue, list.size, list.encoded())
     }
 
     /// Takes a deleted name out of the sizes, so that these lists can still agree with later ones.
@@ -155,12 +168,11 @@ struct ListsTable {
     }
 
     private static func list(_ row: Statement) throws -> StoredList {
-        var progress = PackedReader(row.blob(5))
-        return StoredList(
-            id: ListID(owner: OwnerID(rawValue: row.int(0)), number: Int(row.int(1))), lease: row.int(2),
-            state: StoredList.State(rawValue: Int(row.int(3))) ?? .dropped, size: Int(row.int(4)),
-            firstChunk: progress.count(), hasAccounts: progress.flag(), isTooLong: progress.flag(),
-            parts: try [Int](from: &progress), pieces: try [Int](from: &progress), received: progress.count(),
-            overlaps: try [Int](from: &progress))
+        var list = try StoredList(encoded: row.blob(5))
+        list.id = ListID(owner: OwnerID(rawValue: row.int(0)), number: Int(row.int(1)))
+        list.lease = row.int(2)
+        list.state = StoredList.State(rawValue: Int(row.int(3))) ?? .dropped
+        list.size = Int(row.int(4))
+        return list
     }
 }

@@ -1,13 +1,24 @@
+import Coding
+
 /// Searches a bounded stretch of a user's relations for the newest ones. The caller merges the stretches.
 ///
 /// No index orders relations by time, and an old name can open a new relation. So the search goes on to the end, but
 /// backward: the names and owners that were added last are the most likely ones.
 struct NewestRelations {
+    /// The highest owner, and its highest chunk, that are still to be searched.
+    private struct Cursor: PackedRecord {
+        var owner = OwnerID(rawValue: .max)
+        var chunk = Int.max
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(owner: coder.next(\.owner), chunk: Int(coder.next { Int64($0.chunk) }))
+        }
+    }
+
     private let store: TaskStore
     private let graph: Graph
     private let query: RelationQuery
-    /// The highest owner, and its highest chunk, that are still to be searched.
-    private var cursor = (owner: OwnerID(rawValue: .max), chunk: Int.max)
+    private var cursor: Cursor
     /// Newest first.
     private var found: [Relation] = []
     private var rowsRead = 0
@@ -16,9 +27,7 @@ struct NewestRelations {
         self.store = store
         self.query = query
         graph = store.graph
-        guard let bytes = query.page.after else { return }
-        var reader = PackedReader(bytes)
-        cursor = (OwnerID(rawValue: reader.signed()), Int(reader.signed()))
+        cursor = query.page.cursor(Cursor.self) ?? Cursor()
     }
 
     consuming func page() throws -> RelationPage {
@@ -27,10 +36,8 @@ struct NewestRelations {
         case .from(let name): try searchLists(of: name)
         case .to(let name): try searchLists(naming: name)
         }
-        var next = PackedWriter()
-        next.signed(cursor.owner.rawValue)
-        next.signed(Int64(cursor.chunk))
-        return RelationPage(Listing(items: found, next: mayReadMore ? nil : next.bytes), knowsName: !found.isEmpty)
+        return RelationPage(
+            Listing(items: found, next: mayReadMore ? nil : cursor.encoded()), knowsName: !found.isEmpty)
     }
 
     private var mayReadMore: Bool { rowsRead < Limits.relationsPerScan }
@@ -38,7 +45,7 @@ struct NewestRelations {
     private mutating func searchLists(of name: ScreenName) throws {
         guard let user = try store.users.find(name) else { return }
         for owner in try graph.lists.owners(of: user.uid).reversed() where owner.id <= cursor.owner {
-            if owner.id != cursor.owner { cursor = (owner.id, .max) }
+            if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
             guard let history = try ListHistory(owner, in: store), let latest = history.lastStart(query.filter) else {
                 continue
             }

@@ -1,5 +1,7 @@
+import Coding
+
 /// One period in which `to` was in the list of `from`.
-package struct Relation: Hashable, Sendable {
+package struct Relation: Hashable, Sendable, PackedRecord {
     package var service: ServiceName
     package var from: ScreenName
     package var to: ScreenName
@@ -21,6 +23,13 @@ package struct Relation: Hashable, Sendable {
         self.validTo = validTo
         self.client = client
         self.lease = lease
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            service: coder.next(\.service), from: coder.next(\.from), to: coder.next(\.to),
+            validFrom: coder.next(\.validFrom), validTo: coder.next(\.validTo), client: coder.next(\.client),
+            lease: coder.next(\.lease))
     }
 }
 
@@ -54,8 +63,30 @@ package struct RelationFilter: Hashable, Sendable {
 }
 
 /// Asks one shard for relations from the lists of its users.
-package struct RelationQuery: Hashable, Sendable {
-    package enum Scope: Hashable, Sendable { case all, from(ScreenName), to(ScreenName) }
+package struct RelationQuery: Hashable, Sendable, PackedRecord {
+    package enum Scope: Hashable, Sendable, Coded {
+        case all
+        case from(ScreenName)
+        case to(ScreenName)
+
+        private enum Tag: UInt8, CaseTag { case all = 0, from = 1, to = 2 }
+
+        package func write(to writer: inout ByteWriter) {
+            switch self {
+            case .all: writer.put(Tag.all)
+            case .from(let name): writer.put(Tag.from, name)
+            case .to(let name): writer.put(Tag.to, name)
+            }
+        }
+
+        package init(from reader: inout ByteReader) throws(CodingError) {
+            switch try reader.take(Tag.self) {
+            case .all: self = .all
+            case .from: self = try .from(reader.take())
+            case .to: self = try .to(reader.take())
+            }
+        }
+    }
 
     var scope: Scope
     var filter: RelationFilter
@@ -69,9 +100,16 @@ package struct RelationQuery: Hashable, Sendable {
         self.page = page
         self.wantsNewest = wantsNewest
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            coder.next(\.scope), RelationFilter(service: coder.next(\.filter.service), asOf: coder.next(\.filter.asOf)),
+            Page(after: coder.next(\.page.after), limit: coder.next(\.page.limit)),
+            wantsNewest: coder.next(\.wantsNewest))
+    }
 }
 
-package struct RelationPage: Hashable, Sendable {
+package struct RelationPage: Hashable, Sendable, PackedRecord {
     package var listing: Listing<Relation>
     /// Whether the shard has the name that was asked for, as a user or in a list.
     package var knowsName: Bool
@@ -80,10 +118,14 @@ package struct RelationPage: Hashable, Sendable {
         self.listing = listing
         self.knowsName = knowsName
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(coder.next(\.listing), knowsName: coder.next(\.knowsName))
+    }
 }
 
 /// Why discovery did not follow an entry of a list. The raw values are stored: never renumber them.
-package enum DiscoveryStop: UInt8, Hashable, Sendable, CaseIterable, PackedCode {
+package enum DiscoveryStop: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy {
     case maxDepth, dailyBudget, alreadyMarked, deleted
 
     /// The name in the interface.
@@ -91,7 +133,7 @@ package enum DiscoveryStop: UInt8, Hashable, Sendable, CaseIterable, PackedCode 
 }
 
 /// What became of the entries in the lists of one service.
-package struct DiscoveryCounts: Hashable, Sendable {
+package struct DiscoveryCounts: Hashable, Sendable, PackedRecord {
     /// Lists and names that discovery has not finished, over all services.
     package var underWay = 0
     /// Users that were added or marked.
@@ -110,80 +152,12 @@ package struct DiscoveryCounts: Hashable, Sendable {
         discovered += other.discovered
         for reason in DiscoveryStop.allCases { self[reason] += other[reason] }
     }
-}
 
-// MARK: Layouts: the fields in order
-
-extension Relation: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        service.pack(into: &writer)
-        from.pack(into: &writer)
-        to.pack(into: &writer)
-        writer.time(validFrom)
-        writer.optionalTime(validTo)
-        client.pack(into: &writer)
-        writer.lease(lease)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            service: try reader.service(), from: try reader.screenName(), to: try reader.screenName(),
-            validFrom: reader.time(), validTo: reader.optionalTime(), client: reader.client(),
-            lease: try reader.heldLease())
-    }
-}
-
-extension RelationQuery: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        switch scope {
-        case .all: writer.byte(0)
-        case .from(let name):
-            writer.byte(1)
-            name.pack(into: &writer)
-        case .to(let name):
-            writer.byte(2)
-            name.pack(into: &writer)
-        }
-        filter.service.pack(into: &writer)
-        writer.optionalTime(filter.asOf)
-        writer.flag(page.after != nil)
-        if let after = page.after { writer.blob(after) }
-        writer.count(page.limit)
-        writer.flag(wantsNewest)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        switch reader.byte() {
-        case 0: scope = .all
-        case 1: scope = .from(try reader.screenName())
-        case 2: scope = .to(try reader.screenName())
-        case let code: throw .malformed("scope \(code)")
-        }
-        filter = RelationFilter(service: try ServiceName?(from: &reader), asOf: reader.optionalTime())
-        page = Page(after: reader.flag() ? reader.blob() : nil, limit: try reader.tally())
-        wantsNewest = reader.flag()
-    }
-}
-
-extension RelationPage: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        listing.pack(into: &writer)
-        writer.flag(knowsName)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(try Listing(from: &reader), knowsName: reader.flag())
-    }
-}
-
-extension DiscoveryCounts: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        for count in [underWay, discovered] + leftOut { writer.count(count) }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        underWay = try reader.tally()
-        discovered = try reader.tally()
-        for index in leftOut.indices { leftOut[index] = try reader.tally() }
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var counts = Self()
+        counts.underWay = try coder.next(\.underWay)
+        counts.discovered = try coder.next(\.discovered)
+        for reason in DiscoveryStop.allCases { counts[reason] = try coder.next { $0[reason] } }
+        return counts
     }
 }

@@ -1,3 +1,5 @@
+import Coding
+
 /// Which list of an owner was valid when. It is derived from the verdicts, so relations follow every quorum and revert.
 struct ListHistory {
     let service: Service
@@ -54,7 +56,7 @@ struct ListHistory {
 /// Answers one ``RelationQuery``. The work is bounded, so a page can be short.
 struct RelationReader {
     /// The next relation to read. It contains no name.
-    private struct Cursor {
+    private struct Cursor: PackedRecord {
         var owner = OwnerID(rawValue: 0)
         var chunk = 0
         /// The position of the name in its chunk.
@@ -62,17 +64,17 @@ struct RelationReader {
         /// The position among the relations to that name.
         var relation = 0
 
-        var bytes: [UInt8] {
-            var writer = PackedWriter()
-            for value in [Int(owner.rawValue), chunk, name, relation] { writer.count(value) }
-            return writer.bytes
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                owner: OwnerID(rawValue: Int64(coder.next { Int($0.owner.rawValue) })), chunk: coder.next(\.chunk),
+                name: coder.next(\.name), relation: coder.next(\.relation))
         }
     }
 
     private let store: TaskStore
     private let graph: Graph
     private let query: RelationQuery
-    private var cursor = Cursor()
+    private var cursor: Cursor
     private var found: [Relation] = []
     private var rowsRead = 0
 
@@ -80,11 +82,7 @@ struct RelationReader {
         self.store = store
         self.query = query
         graph = store.graph
-        guard let bytes = query.page.after else { return }
-        var reader = PackedReader(bytes)
-        cursor = Cursor(
-            owner: OwnerID(rawValue: Int64(reader.count())), chunk: reader.count(), name: reader.count(),
-            relation: reader.count())
+        cursor = query.page.cursor(Cursor.self) ?? Cursor()
     }
 
     consuming func page() throws -> RelationPage {
@@ -102,7 +100,7 @@ struct RelationReader {
             knowsName = try isListed || store.users.find(name) != nil
             if isListed, query.page.limit > 0 { isAtEnd = try readRows(of: name, key) }
         }
-        return RelationPage(Listing(items: found, next: isAtEnd ? nil : cursor.bytes), knowsName: knowsName)
+        return RelationPage(Listing(items: found, next: isAtEnd ? nil : cursor.encoded()), knowsName: knowsName)
     }
 
     // Each `read` function returns whether it came to its end. Otherwise `cursor` says where to go on.

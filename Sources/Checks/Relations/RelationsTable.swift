@@ -1,10 +1,11 @@
+import Coding
 import ShardStore
 
 /// The first 64 bits of a name's keyed hash. It stands for the name wherever the text is not needed.
 typealias NameKey = Int64
 
 /// Some of the list numbers of one owner, as runs. A relation that never changes stays one run.
-struct ListSet: Equatable {
+struct ListSet: Hashable {
     private(set) var runs: [Range<Int>] = []
 
     init() {}
@@ -25,19 +26,14 @@ struct ListSet: Equatable {
 
     /// Start and length of each run. A last length of 1 is left out, so the usual set takes one byte.
     var bytes: [UInt8] {
-        var writer = PackedWriter()
-        for run in runs {
-            writer.count(run.lowerBound)
-            if run.count > 1 || run != runs.last { writer.count(run.count) }
-        }
-        return writer.bytes
+        let numbers = runs.flatMap { [$0.lowerBound, $0.count] }
+        return numbers.dropLast(numbers.last == 1 ? 1 : 0).encodedRows()
     }
 
-    init(bytes: [UInt8]) {
-        var reader = PackedReader(bytes)
-        while !reader.atEnd {
-            let start = reader.count()
-            runs.append(start..<start + (reader.atEnd ? 1 : reader.count()))
+    init(bytes: [UInt8]) throws(CodingError) {
+        var numbers = try [Int](encodedRows: bytes)[...]
+        while let start = numbers.popFirst() {
+            runs.append(start..<start + (numbers.popFirst() ?? 1))
         }
     }
 }
@@ -73,7 +69,7 @@ struct NameChunk {
         // Padding is not followed by a blank, so it is not read as a name.
         while text.count % 3 != 0 { text.append(Self.alphabet[1]) }
         let digits = Self.digits
-        var writer = PackedWriter(capacity: text.count)
+        var writer = ByteWriter(capacity: text.count)
         for start in stride(from: 0, to: text.count, by: 3) {
             var word: UInt16 = 0
             for index in start..<start + 3 { word = word * 40 + digits[Int(text[index])] }
@@ -151,8 +147,8 @@ struct RelationsTable {
             "SELECT * FROM relations WHERE name = ? AND owner <= ? ORDER BY owner DESC", name, owner, read: Self.row)
     }
 
-    private static func row(_ row: Statement) -> RelationRow {
-        RelationRow(
+    private static func row(_ row: Statement) throws -> RelationRow {
+        try RelationRow(
             name: row.int(0), owner: OwnerID(rawValue: row.int(1)), chunk: Int(row.int(2)),
             lists: ListSet(bytes: row.blob(3)))
     }

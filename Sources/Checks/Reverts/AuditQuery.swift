@@ -1,5 +1,7 @@
+import Coding
+
 /// An operator's question about who said what, and about what was taken back.
-package enum AuditQuery: Hashable, Sendable {
+package enum AuditQuery: Hashable, Sendable, Coded {
     // To the client's home shard
     case revert(RevertID)
     case reverts(ClientID, Page)
@@ -9,21 +11,67 @@ package enum AuditQuery: Hashable, Sendable {
     case count(ClientWork, after: Int64)
     case observations(ClientWork, Page)
     case origin(ScreenName, ServiceName, asOf: Timestamp?)
+
+    private enum Tag: UInt8, CaseTag { case revert = 1, reverts = 2, count = 3, observations = 4, origin = 5 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .revert(let id): writer.put(Tag.revert, id)
+        case .reverts(let client, let page): writer.put(Tag.reverts, client, page.after, page.limit)
+        case .count(let work, let after): writer.put(Tag.count, work, after)
+        case .observations(let work, let page): writer.put(Tag.observations, work, page.after, page.limit)
+        case .origin(let name, let service, let asOf): writer.put(Tag.origin, name, service, asOf)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .revert: self = try .revert(reader.take())
+        case .reverts: self = try .reverts(reader.take(), Page(after: reader.take(), limit: reader.take()))
+        case .count: self = try .count(reader.take(), after: reader.take())
+        case .observations: self = try .observations(reader.take(), Page(after: reader.take(), limit: reader.take()))
+        case .origin: self = try .origin(reader.take(), reader.take(), asOf: reader.take())
+        }
+    }
 }
 
 /// The answer to an ``AuditQuery``.
-package enum AuditResult: Hashable, Sendable {
+package enum AuditResult: Hashable, Sendable, Coded {
     case revert(RevertRecord)
     case reverts(Listing<RevertRecord>)
     /// `next` is `nil` after the last part.
     case counted(WorkCounts, next: Int64?)
     case observations(Listing<ObservationItem>)
     case origin(VerdictOrigin)
+
+    private enum Tag: UInt8, CaseTag {
+        case revert = 1, reverts = 2, counted = 3, observations = 4, origin = 5
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .revert(let record): writer.put(Tag.revert, record)
+        case .reverts(let listing): writer.put(Tag.reverts, listing)
+        case .counted(let counts, let next): writer.put(Tag.counted, counts, next)
+        case .observations(let listing): writer.put(Tag.observations, listing)
+        case .origin(let origin): writer.put(Tag.origin, origin)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .revert: self = try .revert(reader.take())
+        case .reverts: self = try .reverts(reader.take())
+        case .counted: self = try .counted(reader.take(), next: reader.take())
+        case .observations: self = try .observations(reader.take())
+        case .origin: self = try .origin(reader.take())
+        }
+    }
 }
 
 /// What one client said about one user, as an operator sees it.
-package struct ObservationItem: Hashable, Sendable {
-    package enum Status: UInt8, Hashable, Sendable, CaseIterable, PackedCode {
+package struct ObservationItem: Hashable, Sendable, PackedRecord {
+    package enum Status: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy {
         /// The user's current verdict rests on it.
         case current = 1
         /// It was outvoted, replaced by a newer verdict, or waits for another client.
@@ -51,16 +99,34 @@ package struct ObservationItem: Hashable, Sendable {
         self.status = status
         self.result = result
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var item = try Self(
+            service: coder.next(\.service), client: coder.next(\.client), lease: coder.next(\.lease),
+            at: coder.next(\.at), status: coder.next(\.status),
+            result: ReportedResult(screenName: coder.next(\.result.screenName), verdict: coder.next(\.result.verdict)))
+        let (followsChecker, hasFields) = try coder.flags {
+            ($0.result.followsChecker, $0.result.details.fields != nil)
+        }
+        item.result.followsChecker = followsChecker
+        item.result.details = try ResultDetails(
+            note: coder.next(\.result.note), fields: coder.next(if: hasFields, \.result.details.fields))
+        return item
+    }
 }
 
 /// A user's verdict for one service, with everything that was said about the user, oldest first.
-package struct VerdictOrigin: Hashable, Sendable {
+package struct VerdictOrigin: Hashable, Sendable, PackedRecord {
     package var verdict: VerdictRecord?
     package var observations: [ObservationItem]
 
     package init(verdict: VerdictRecord?, observations: [ObservationItem]) {
         self.verdict = verdict
         self.observations = observations
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(verdict: coder.next(\.verdict), observations: coder.next(\.observations))
     }
 }
 
@@ -70,8 +136,7 @@ extension ShardMachine {
         case .revert(let id):
             return try home.reverts.record(id).map { .audit(.revert($0)) } ?? .refused(.unknownRevert)
         case .reverts(let client, let page):
-            guard try home.clients.find(client) != nil else { return .refused(.unknownClient) }
-            return .audit(.reverts(try home.reverts.list(of: client, page)))
+            return try home.answer(about: client) { _ in .audit(.reverts(try home.reverts.list(of: client, page))) }
         case .count(let work, let after):
             return .audit(try WorkReader(store: users, work: work).count(after: after))
         case .observations(let work, let page):
@@ -80,106 +145,5 @@ extension ShardMachine {
             return try users.origin(of: name, service: service, asOf: asOf).map { .audit(.origin($0)) }
                 ?? .refused(.unknownUser)
         }
-    }
-}
-
-// MARK: Packed forms: a byte for the case, then the fields in the order of their declaration
-
-extension AuditQuery: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        switch self {
-        case .revert(let id):
-            writer.byte(1)
-            id.pack(into: &writer)
-        case .reverts(let client, let page):
-            writer.byte(2)
-            client.pack(into: &writer)
-            page.pack(into: &writer)
-        case .count(let work, let after):
-            writer.byte(3)
-            work.pack(into: &writer)
-            writer.signed(after)
-        case .observations(let work, let page):
-            writer.byte(4)
-            work.pack(into: &writer)
-            page.pack(into: &writer)
-        case .origin(let name, let service, let asOf):
-            writer.byte(5)
-            name.pack(into: &writer)
-            service.pack(into: &writer)
-            writer.optionalTime(asOf)
-        }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        switch reader.byte() {
-        case 1: self = .revert(try RevertID(from: &reader))
-        case 2: self = .reverts(reader.client(), try Page(from: &reader))
-        case 3: self = .count(try ClientWork(from: &reader), after: reader.signed())
-        case 4: self = .observations(try ClientWork(from: &reader), try Page(from: &reader))
-        case 5: self = .origin(try reader.screenName(), try reader.service(), asOf: reader.optionalTime())
-        case let kind: throw .malformed("audit query \(kind)")
-        }
-    }
-}
-
-extension AuditResult: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        switch self {
-        case .revert(let record):
-            writer.byte(1)
-            record.pack(into: &writer)
-        case .reverts(let listing):
-            writer.byte(2)
-            listing.pack(into: &writer)
-        case .counted(let counts, let next):
-            writer.byte(3)
-            counts.pack(into: &writer)
-            writer.flag(next != nil)
-            if let next { writer.signed(next) }
-        case .observations(let listing):
-            writer.byte(4)
-            listing.pack(into: &writer)
-        case .origin(let origin):
-            writer.byte(5)
-            origin.verdict.pack(into: &writer)
-            origin.observations.pack(into: &writer)
-        }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        switch reader.byte() {
-        case 1: self = .revert(try RevertRecord(from: &reader))
-        case 2: self = .reverts(try Listing(from: &reader))
-        case 3: self = .counted(try WorkCounts(from: &reader), next: reader.flag() ? reader.signed() : nil)
-        case 4: self = .observations(try Listing(from: &reader))
-        case 5:
-            let verdict = try VerdictRecord?(from: &reader)
-            self = .origin(VerdictOrigin(verdict: verdict, observations: try [ObservationItem](from: &reader)))
-        case let kind: throw .malformed("audit result \(kind)")
-        }
-    }
-}
-
-extension ObservationItem: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        service.pack(into: &writer)
-        client.pack(into: &writer)
-        writer.lease(lease)
-        writer.time(at)
-        writer.byte(status.code)
-        result.screenName.pack(into: &writer)
-        writer.byte(result.verdict.code)
-        writer.flag(result.followsChecker)
-        writer.optionalText(result.note)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            service: try reader.service(), client: reader.client(), lease: try reader.heldLease(), at: reader.time(),
-            status: try reader.code(),
-            result: ReportedResult(
-                screenName: try reader.screenName(), verdict: try reader.code(), followsChecker: reader.flag(),
-                note: reader.optionalText()))
     }
 }

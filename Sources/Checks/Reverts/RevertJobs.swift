@@ -1,7 +1,8 @@
+import Coding
 import ShardStore
 
 /// A pass over a client's leases in one shard.
-private struct RevertJob {
+private struct RevertJob: PackedRecord {
     /// The revert or undo to carry out. `nil` if the work is only distrusted: it still counts, and is checked again.
     var order: RevertOrder?
     var work: ClientWork
@@ -9,21 +10,11 @@ private struct RevertJob {
     var cursor: Int64 = 0
     var counts = WorkCounts()
     var isDone = false
-}
 
-extension RevertJob: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        order.pack(into: &writer)
-        work.pack(into: &writer)
-        writer.signed(cursor)
-        counts.pack(into: &writer)
-        writer.flag(isDone)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            order: try RevertOrder?(from: &reader), work: try ClientWork(from: &reader), cursor: reader.signed(),
-            counts: try WorkCounts(from: &reader), isDone: reader.flag())
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            order: coder.next(\.order), work: coder.next(\.work), cursor: coder.next(\.cursor),
+            counts: coder.next(\.counts), isDone: coder.next(\.isDone))
     }
 }
 

@@ -1,15 +1,20 @@
+import Coding
 import ShardStore
 
 /// The time during which a revert keeps an observation from counting.
-struct RevertPeriod {
+struct RevertPeriod: PackedRecord {
     var revert: RevertID
     var since: Timestamp
     /// When the undo reached the observation.
     var until: Timestamp?
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(revert: coder.next(\.revert), since: coder.next(\.since), until: coder.next(\.until))
+    }
 }
 
 /// The part of one lease's work that one revert took back.
-struct RevertMark {
+struct RevertMark: PackedRecord {
     var period: RevertPeriod
     /// Selects the lease's account mismatches.
     var work: ClientWork
@@ -27,21 +32,11 @@ struct RevertMark {
     func covers(_ position: Int) -> Bool {
         position / 8 < positions.count && positions[position / 8] & 1 << (position % 8) != 0
     }
-}
 
-extension RevertMark: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        period.revert.pack(into: &writer)
-        writer.time(period.since)
-        writer.optionalTime(period.until)
-        work.pack(into: &writer)
-        writer.blob(positions)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        period = RevertPeriod(revert: try RevertID(from: &reader), since: reader.time(), until: reader.optionalTime())
-        work = try ClientWork(from: &reader)
-        positions = reader.blob()
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var mark = try Self(period: coder.next(\.period), work: coder.next(\.work), positions: [])
+        mark.positions = try coder.next(\.positions)
+        return mark
     }
 }
 

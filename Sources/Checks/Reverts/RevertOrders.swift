@@ -1,12 +1,17 @@
+import Coding
 import HashRing
 import ShardStore
 
 /// A revert as the client's home shard stores it.
-private struct StoredRevert {
-    /// One shard's last word.
-    struct Part {
+private struct StoredRevert: PackedRecord {
+    /// One shard's latest progress.
+    struct Part: PackedRecord {
         var counts = WorkCounts()
         var isDone = false
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(counts: coder.next(\.counts), isDone: coder.next(\.isDone))
+        }
     }
 
     var order: RevertOrder
@@ -20,21 +25,9 @@ private struct StoredRevert {
             order: order, counts: parts.reduce(into: WorkCounts()) { $0.add($1.counts) }, shards: parts.count,
             shardsDone: parts.count(where: \.isDone))
     }
-}
 
-extension StoredRevert: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        order.pack(into: &writer)
-        writer.count(results)
-        for part in parts {
-            part.counts.pack(into: &writer)
-            writer.flag(part.isDone)
-        }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(order: try RevertOrder(from: &reader), results: reader.count(), parts: [])
-        while !reader.atEnd { parts.append(Part(counts: try WorkCounts(from: &reader), isDone: reader.flag())) }
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(order: coder.next(\.order), results: coder.next(\.results), parts: coder.rows(\.parts))
     }
 }
 

@@ -1,7 +1,8 @@
+import Coding
 import HashRing
 
 /// Selects observations of one client; `nil` means any.
-package struct ClientWork: Hashable, Sendable {
+package struct ClientWork: Hashable, Sendable, PackedRecord {
     package var client: ClientID
     /// Inclusive. Times are those at which the shard accepted a report.
     package var from: Timestamp?
@@ -26,10 +27,15 @@ package struct ClientWork: Hashable, Sendable {
     func overlaps(_ first: Timestamp, _ last: Timestamp) -> Bool {
         (from.map { $0 <= last } ?? true) && (to.map { first < $0 } ?? true)
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            client: coder.next(\.client), from: coder.next(\.from), to: coder.next(\.to), lease: coder.next(\.lease))
+    }
 }
 
 /// The size of a client's work. Observations that were already reverted are left out.
-package struct WorkCounts: Hashable, Sendable {
+package struct WorkCounts: Hashable, Sendable, PackedRecord {
     package var observations = 0
     /// The distinct users of those observations.
     package var users = 0
@@ -46,12 +52,21 @@ package struct WorkCounts: Hashable, Sendable {
         verdicts += other.verdicts
         unconfirmed += other.unconfirmed
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var counts = Self()
+        counts.observations = try coder.next(\.observations)
+        counts.users = try coder.next(\.users)
+        counts.verdicts = try coder.next(\.verdicts)
+        counts.unconfirmed = try coder.next(\.unconfirmed)
+        return counts
+    }
 }
 
 /// Identifies a revert: the client's home shard and 48 random bits. The text form is 16 hexadecimal digits.
 ///
 /// A counter would repeat ids after a backup is restored.
-package struct RevertID: Hashable, Sendable, CustomStringConvertible {
+package struct RevertID: Hashable, Sendable, CustomStringConvertible, CodedByProxy {
     package let home: ShardID
     let rawValue: Int64
 
@@ -77,10 +92,13 @@ package struct RevertID: Hashable, Sendable, CustomStringConvertible {
         let digits = String(rawValue, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
+
+    package var proxy: Int64 { rawValue }
+    package init?(proxy: Int64) { self.init(rawValue: proxy) }
 }
 
 /// An operator's order to take a client's work back.
-package struct RevertOrder: Hashable, Sendable {
+package struct RevertOrder: Hashable, Sendable, PackedRecord {
     package var id: RevertID
     package var work: ClientWork
     package var startedAt: Timestamp
@@ -93,10 +111,16 @@ package struct RevertOrder: Hashable, Sendable {
         self.startedAt = startedAt
         self.undoneAt = undoneAt
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            id: coder.next(\.id), work: coder.next(\.work), startedAt: coder.next(\.startedAt),
+            undoneAt: coder.next(\.undoneAt))
+    }
 }
 
 /// A revert with its progress.
-package struct RevertRecord: Hashable, Sendable {
+package struct RevertRecord: Hashable, Sendable, PackedRecord {
     package var order: RevertOrder
     /// What was reverted so far. An undo does not change it.
     package var counts: WorkCounts
@@ -112,110 +136,38 @@ package struct RevertRecord: Hashable, Sendable {
         self.shards = shards
         self.shardsDone = shardsDone
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            order: coder.next(\.order), counts: coder.next(\.counts), shards: coder.next(\.shards),
+            shardsDone: coder.next(\.shardsDone))
+    }
 }
 
 /// What a client's home shard and the users' shards tell each other about its work.
-package enum RevertEvent: Hashable, Sendable {
+package enum RevertEvent: Hashable, Sendable, Coded {
     /// To every shard: carry out the revert or its undo.
     case order(RevertOrder)
     /// To the home shard: how far the sender has come.
     case progress(RevertOrder, WorkCounts, isDone: Bool)
     /// To every shard: check the users again whose verdict rests only on distrusted work, such as this.
     case distrust(ClientWork)
-}
 
-// MARK: Packed forms, with the fields in the order of their declaration
+    private enum Tag: UInt8, CaseTag { case order = 1, progress = 2, distrust = 3 }
 
-extension ClientWork: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        client.pack(into: &writer)
-        writer.optionalTime(from)
-        writer.optionalTime(to)
-        lease.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            client: reader.client(), from: reader.optionalTime(), to: reader.optionalTime(),
-            lease: try LeaseID?(from: &reader))
-    }
-}
-
-extension WorkCounts: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        for count in [observations, users, verdicts, unconfirmed] { writer.count(count) }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        observations = try reader.tally()
-        users = try reader.tally()
-        verdicts = try reader.tally()
-        unconfirmed = try reader.tally()
-    }
-}
-
-extension RevertID: PackedRecord {
-    func pack(into writer: inout PackedWriter) { writer.signed(rawValue) }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        guard let id = RevertID(rawValue: reader.signed()) else { throw .malformed("revert") }
-        self = id
-    }
-}
-
-extension RevertOrder: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        id.pack(into: &writer)
-        work.pack(into: &writer)
-        writer.time(startedAt)
-        writer.optionalTime(undoneAt)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            id: try RevertID(from: &reader), work: try ClientWork(from: &reader), startedAt: reader.time(),
-            undoneAt: reader.optionalTime())
-    }
-}
-
-extension RevertRecord: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        order.pack(into: &writer)
-        counts.pack(into: &writer)
-        writer.count(shards)
-        writer.count(shardsDone)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            order: try RevertOrder(from: &reader), counts: try WorkCounts(from: &reader), shards: try reader.tally(),
-            shardsDone: try reader.tally())
-    }
-}
-
-extension RevertEvent: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
+    package func write(to writer: inout ByteWriter) {
         switch self {
-        case .order(let order):
-            writer.byte(1)
-            order.pack(into: &writer)
-        case .progress(let order, let counts, let isDone):
-            writer.byte(2)
-            order.pack(into: &writer)
-            counts.pack(into: &writer)
-            writer.flag(isDone)
-        case .distrust(let work):
-            writer.byte(3)
-            work.pack(into: &writer)
+        case .order(let order): writer.put(Tag.order, order)
+        case .progress(let order, let counts, let isDone): writer.put(Tag.progress, order, counts, isDone)
+        case .distrust(let work): writer.put(Tag.distrust, work)
         }
     }
 
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        switch reader.byte() {
-        case 1: self = .order(try RevertOrder(from: &reader))
-        case 2: self = .progress(try RevertOrder(from: &reader), try WorkCounts(from: &reader), isDone: reader.flag())
-        case 3: self = .distrust(try ClientWork(from: &reader))
-        case let kind: throw .malformed("revert event \(kind)")
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .order: self = try .order(reader.take())
+        case .progress: self = try .progress(reader.take(), reader.take(), isDone: reader.take())
+        case .distrust: self = try .distrust(reader.take())
         }
     }
 }

@@ -1,3 +1,5 @@
+import Coding
+
 /// A user that a lease held, with all that is known about it.
 struct LeasedUser {
     var user: UserRow
@@ -88,31 +90,34 @@ struct WorkReader {
         return .counted(sum, next: next)
     }
 
-    /// A page of the observations. The cursor is a lease's number and the first position to show in the lease after it.
+    /// A page of the observations.
     func list(_ page: Page) throws -> Listing<ObservationItem> {
-        var reader = PackedReader(page.after ?? [])
-        let (after, start) = (reader.signed(), reader.count())
+        let cursor = page.cursor(Cursor.self) ?? Cursor(after: 0)
         var items: [ObservationItem] = []
-        var next: [UInt8]?
-        let last = try visitLeases(after: after) { lease in
+        var next: Cursor?
+        let last = try visitLeases(after: cursor.after) { lease in
             guard next == nil else { return }
-            for user in try users(of: lease) where lease.number - 1 > after || user.position >= start {
+            for user in try users(of: lease) where lease.number - 1 > cursor.after || user.position >= cursor.start {
                 guard let observation = user.observation, let name = user.user.name else { continue }
                 guard items.count < page.limit else {
-                    next = Self.cursor(after: lease.number - 1, start: user.position)
+                    next = Cursor(after: lease.number - 1, start: user.position)
                     return
                 }
                 items.append(ObservationItem(observation, name, store.service(of: lease.first), user.current))
             }
         }
-        return Listing(items: items, next: next ?? last.map { Self.cursor(after: $0, start: 0) })
+        return Listing(items: items, next: (next ?? last.map { Cursor(after: $0) })?.encoded())
     }
 
-    private static func cursor(after lease: Int64, start: Int) -> [UInt8] {
-        var writer = PackedWriter()
-        writer.signed(lease)
-        writer.count(start)
-        return writer.bytes
+    private struct Cursor: PackedRecord {
+        /// A lease's number.
+        var after: Int64
+        /// The first position to show in the lease after it.
+        var start = 0
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(after: coder.next(\.after), start: coder.next(\.start))
+        }
     }
 }
 
@@ -140,7 +145,7 @@ extension ObservationItem {
             service: service, client: said.client, lease: said.lease, at: said.at,
             status: said.isReverted ? .reverted : current.rests(on: said.lease) ? .current : .unused,
             result: ReportedResult(
-                screenName: name, verdict: said.row.verdict, followsChecker: said.row.followsChecker,
-                note: said.row.note))
+                screenName: name, verdict: said.row.verdict, followsChecker: said.row.followsChecker))
+        result.details = said.row.details
     }
 }

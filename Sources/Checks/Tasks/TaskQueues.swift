@@ -1,7 +1,8 @@
+import Coding
 import ShardStore
 
 /// The tasks of one service and lane, in order of arrival: `formed..<next` wait for a bucket.
-struct TaskQueue {
+struct TaskQueue: PackedRecord {
     /// The raw values are stored. Only a main queue has tasks without a bucket.
     enum Role: Int {
         /// Marked users.
@@ -12,10 +13,10 @@ struct TaskQueue {
         case mixed = 2
     }
 
-    let id: Int
-    let service: ServiceName
-    let lane: Lane
-    let role: Role
+    var id = 0
+    var service = ServiceName.dmcheck
+    var lane = Lane.normal
+    var role = Role.main
     /// The number of the next task.
     var next = 0
     /// Bucket formation has processed all tasks below this number.
@@ -26,10 +27,17 @@ struct TaskQueue {
     var lastArrival = Timestamp(milliseconds: 0)
 
     var marking: Marking { Marking(service: service, lane: lane) }
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        // The other fields are in the table `queues`.
+        try Self(
+            next: coder.next(\.next), formed: coder.next(\.formed), waiting: coder.next(\.waiting),
+            lastArrival: coder.next(\.lastArrival))
+    }
 }
 
 /// One service's tasks by state and users by verdict. Updated in the same apply as the tasks.
-struct ServiceCounts: Equatable {
+struct ServiceCounts: Equatable, PackedRecord {
     /// Live users that this service ever marked.
     var marked = 0
     var pending = 0
@@ -63,25 +71,11 @@ struct ServiceCounts: Equatable {
         }
     }
 
-    func packed() -> [UInt8] {
-        var writer = PackedWriter()
-        for value in [marked, pending, bucketed, leased, done, failed] + byVerdict.withoutZeros(after: 8) {
-            writer.count(value)
-        }
-        return writer.bytes
-    }
-
-    init() {}
-
-    init(packed bytes: [UInt8]) {
-        var reader = PackedReader(bytes)
-        marked = reader.count()
-        pending = reader.count()
-        bucketed = reader.count()
-        leased = reader.count()
-        done = reader.count()
-        failed = reader.count()
-        for verdict in byVerdict.indices where !reader.atEnd { byVerdict[verdict] = reader.count() }
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            marked: coder.next(\.marked), pending: coder.next(\.pending), bucketed: coder.next(\.bucketed),
+            leased: coder.next(\.leased), done: coder.next(\.done), failed: coder.next(\.failed),
+            byVerdict: coder.rows { $0.byVerdict.withoutZeros(after: 8) }.padded(to: Verdict.zeroCounts.count))
     }
 }
 
@@ -104,25 +98,16 @@ final class TaskQueues {
         insert = try context.connection.prepare("INSERT INTO queues VALUES(?1, ?2, ?3)")
         let select = try context.connection.prepare("SELECT id, service, lane FROM queues ORDER BY id")
         while try select.next() {
-            let queue = TaskQueue(
-                id: Int(select.int(0)), service: ServiceName(stored: select.text(1)),
-                lane: select.int(2) & 1 == 1 ? .urgent : .normal,
-                role: TaskQueue.Role(rawValue: Int(select.int(2) >> 1)) ?? .main)
+            var queue = try context.load("queue/\(select.int(0))") ?? TaskQueue()
+            queue.id = Int(select.int(0))
+            queue.service = ServiceName(stored: select.text(1))
+            queue.lane = select.int(2) & 1 == 1 ? .urgent : .normal
+            queue.role = TaskQueue.Role(rawValue: Int(select.int(2) >> 1)) ?? .main
             all.append(queue)
             ids[queue.role, default: [:]][queue.marking] = queue.id
         }
-        for position in all.indices {
-            guard let bytes = try context.load("queue/\(position + 1)") else { continue }
-            var reader = PackedReader(bytes)
-            all[position].next = reader.count()
-            all[position].formed = reader.count()
-            all[position].waiting = reader.count()
-            all[position].lastArrival = reader.time()
-        }
         for queue in all where !services.contains(queue.service) { services.append(queue.service) }
-        for service in services {
-            if let bytes = try context.load("counts/\(service)") { counts[service] = ServiceCounts(packed: bytes) }
-        }
+        for service in services { counts[service] = try context.load("counts/\(service)") }
     }
 
     subscript(id: Int) -> TaskQueue {
@@ -163,17 +148,9 @@ final class TaskQueues {
 
     /// Writes pending changes in a deterministic order.
     func flush() throws {
-        for id in changedQueues.sorted() {
-            let queue = self[id]
-            var writer = PackedWriter()
-            writer.count(queue.next)
-            writer.count(queue.formed)
-            writer.count(queue.waiting)
-            writer.time(queue.lastArrival)
-            try context.store("queue/\(id)", writer.bytes)
-        }
+        for id in changedQueues.sorted() { try context.store("queue/\(id)", self[id]) }
         for service in changedServices.sorted() {
-            try context.store("counts/\(service)", (counts[service] ?? ServiceCounts()).packed())
+            try context.store("counts/\(service)", counts[service] ?? ServiceCounts())
         }
         changedQueues = []
         changedServices = []

@@ -32,7 +32,7 @@ final class Comparison {
     /// Stores in `row` what it needs to make a verdict, so that later changes of trust do not change the history.
     ///
     /// The spot check is drawn here, when the client can no longer change its answer.
-    func setTerms(of row: inout ObservationRows.Row, after others: [Observation]) {
+    func setTerms(of row: inout ObservationRow, after others: [Observation]) {
         row.ignored = isQuarantined ? [lease.client] : others.compactMap { counts($0) ? nil : $0.client }
         let standsAlone =
             !isSampled
@@ -67,7 +67,7 @@ final class Comparison {
     }
 
     /// Compares a row with its user's known answer, if there is one. Each answer measures a client once.
-    func compareWithKnown(_ row: ObservationRows.Row, of entry: BucketUsers.Entry) throws {
+    func compareWithKnown(_ row: ObservationRow, of entry: BucketUsers.Entry) throws {
         guard hasKnown, let name = entry.user?.screenName, let known = try store.known.find(name, in: service.name)
         else { return }
         if entry.uid != known.uid {

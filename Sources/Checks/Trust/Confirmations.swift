@@ -1,17 +1,25 @@
-import FoundationEssentials
+import Coding
 import ShardStore
 
 /// The clients that have reported on the users of a held bucket.
-struct Voters: Hashable {
-    struct Voter: Hashable {
+struct Voters: Hashable, PackedRecord {
+    struct Voter: Hashable, PackedRecord {
         var client: ClientID
         /// Where it asked from; `nil` if that is unknown, or if its result needs no confirmation.
         var network: Source?
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(client: coder.next(\.client), network: coder.next(\.network))
+        }
     }
 
     var all: [Voter]
     /// Whether they disagree, or several of their results are conditional.
     var isDisputed: Bool
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(all: coder.next(\.all), isDisputed: coder.next(\.isDisputed))
+    }
 }
 
 /// Stores the network of each sampled lease, and the voters of each held bucket.
@@ -40,7 +48,7 @@ final class Confirmations {
         insertVoters = try connection.prepare("INSERT INTO held_buckets VALUES(?1, ?2)")
         deleteVoters = try connection.prepare("DELETE FROM held_buckets WHERE first = ?1")
         let all = try connection.prepare("SELECT first, voters FROM held_buckets")
-        while try all.next() { voters[TaskKey(rawValue: all.int(0))] = try Voters(packed: WireBytes(all.blob(1))) }
+        while try all.next() { voters[TaskKey(rawValue: all.int(0))] = try Voters(encoded: all.blob(1)) }
     }
 
     func setNetwork(_ network: Source, of lease: Lease, in service: ServiceName) throws {
@@ -88,28 +96,5 @@ final class Confirmations {
         guard voters.removeValue(forKey: bucket) != nil else { return }
         deleteVoters.bind(1, bucket.rawValue)
         try deleteVoters.run()
-    }
-}
-
-extension Voters: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        all.pack(into: &writer)
-        writer.flag(isDisputed)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(all: try [Voter](from: &reader), isDisputed: reader.flag())
-    }
-}
-
-extension Voters.Voter: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        client.pack(into: &writer)
-        writer.flag(network != nil)
-        if let network { writer.varint(network.rawValue) }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(client: reader.client(), network: reader.flag() ? Source(rawValue: reader.varint()) : nil)
     }
 }

@@ -1,5 +1,7 @@
+import Coding
+
 /// How many results were compared, and how many of them agreed.
-package struct Agreement: Hashable, Sendable {
+package struct Agreement: Hashable, Sendable, PackedRecord {
     package var compared: Int
     package var agreed: Int
 
@@ -19,16 +21,25 @@ package struct Agreement: Hashable, Sendable {
         sum.compared += part.compared
         sum.agreed += part.agreed
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let agreed = try coder.next(\.agreed)
+        return try Self(compared: agreed + coder.next(\.disagreed), agreed: agreed)
+    }
 }
 
 /// An agreement that belongs to one client.
-package struct ClientAgreement: Hashable, Sendable {
+package struct ClientAgreement: Hashable, Sendable, PackedRecord {
     package var client: ClientID
     package var agreement: Agreement
 
     package init(client: ClientID, agreement: Agreement) {
         self.client = client
         self.agreement = agreement
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(client: coder.next(\.client), agreement: coder.next(\.agreement))
     }
 }
 
@@ -46,7 +57,7 @@ extension [ClientAgreement] {
 }
 
 /// What one report showed about the results of one lease. It goes to the home shard of the lease's client.
-package struct Evidence: Hashable, Sendable {
+package struct Evidence: Hashable, Sendable, PackedRecord {
     let service: ServiceName
     /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
     package var granted = Timestamp(milliseconds: 0)
@@ -72,59 +83,24 @@ package struct Evidence: Hashable, Sendable {
         total += withKnown
         return total
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var evidence = try Self(service: coder.next(\.service))
+        evidence.granted = try coder.next(\.granted)
+        evidence.voices = try coder.next(\.voices)
+        evidence.isRoutine = try coder.next(\.isRoutine)
+        evidence.withVerdicts = try coder.next(\.withVerdicts)
+        evidence.withKnown = try coder.next(\.withKnown)
+        evidence.disputes = try Int(Int32(clamping: coder.next { Int64($0.disputes) }))
+        evidence.partners = try coder.next(\.partners)
+        evidence.accusers = try coder.next(\.accusers)
+        return evidence
+    }
 }
 
 extension [ClientID] {
     /// Adds accusers, as long as more of them make a difference.
     mutating func addAccusers(_ clients: some Sequence<ClientID>) {
         for client in clients where count < Limits.accusers && !contains(client) { append(client) }
-    }
-}
-
-/// Layout: agreed, disagreed.
-extension Agreement: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.count(agreed)
-        writer.count(disagreed)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        agreed = try reader.tally()
-        compared = try agreed + reader.tally()
-    }
-}
-
-extension ClientAgreement: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        client.pack(into: &writer)
-        agreement.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(client: reader.client(), agreement: try Agreement(from: &reader))
-    }
-}
-
-extension Evidence: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        service.pack(into: &writer)
-        writer.time(granted)
-        writer.count(voices)
-        writer.flag(isRoutine)
-        withVerdicts.pack(into: &writer)
-        withKnown.pack(into: &writer)
-        writer.signed(Int64(disputes))
-        partners.pack(into: &writer)
-        accusers.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        service = try reader.service()
-        (granted, voices, isRoutine) = (reader.time(), try reader.tally(), reader.flag())
-        withVerdicts = try Agreement(from: &reader)
-        withKnown = try Agreement(from: &reader)
-        disputes = Int(Int32(clamping: reader.signed()))
-        partners = try [ClientAgreement](from: &reader)
-        accusers = try [ClientID](from: &reader)
     }
 }

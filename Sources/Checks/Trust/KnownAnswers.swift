@@ -1,7 +1,8 @@
+import Coding
 import ShardStore
 
 /// A user whose verdict the operator knows.
-package struct KnownAnswer: Hashable, Sendable {
+package struct KnownAnswer: Hashable, Sendable, PackedRecord {
     package var user: UserReference
     package var verdict: Verdict
 
@@ -9,16 +10,9 @@ package struct KnownAnswer: Hashable, Sendable {
         self.user = user
         self.verdict = verdict
     }
-}
 
-extension KnownAnswer: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        user.pack(into: &writer)
-        writer.byte(verdict.code)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(user: try UserReference(from: &reader), verdict: try reader.code())
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(user: coder.next(\.user), verdict: coder.next(\.verdict))
     }
 }
 

@@ -1,5 +1,7 @@
+import Coding
+
 /// How far a client can be believed, with the evidence. Only operators see it.
-package struct Reliability: Hashable, Sendable {
+package struct Reliability: Hashable, Sendable, PackedRecord {
     /// Results that were compared with a verdict of several clients or with a known answer.
     package var agreement = Agreement()
     /// Of these, the known answers.
@@ -13,10 +15,21 @@ package struct Reliability: Hashable, Sendable {
     package var invite: InviteID?
 
     package init() {}
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var record = Self()
+        record.agreement = try coder.next(\.agreement)
+        record.known = try coder.next(\.known)
+        record.disputes = try coder.next(\.disputes)
+        record.trustedFor = try coder.next(\.trustedFor)
+        record.partners = try coder.next(\.partners)
+        record.invite = try coder.next(\.invite)
+        return record
+    }
 }
 
 /// Names an invite without revealing it: the first four bytes of its digest.
-package struct InviteID: Hashable, Sendable, CustomStringConvertible {
+package struct InviteID: Hashable, Sendable, CustomStringConvertible, CodedByProxy {
     let rawValue: UInt32
 
     init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -25,11 +38,14 @@ package struct InviteID: Hashable, Sendable, CustomStringConvertible {
 
     /// Eight hexadecimal digits.
     package var description: String { String(String(1 << 32 | UInt64(rawValue), radix: 16).dropFirst()) }
+
+    package var proxy: UInt32 { rawValue }
+    package init?(proxy: UInt32) { self.init(rawValue: proxy) }
 }
 
 /// The totals of sampling and known answers, of one shard or of all.
-package struct TrustTotals: Hashable, Sendable {
-    package struct OfService: Hashable, Sendable {
+package struct TrustTotals: Hashable, Sendable, PackedRecord {
+    package struct OfService: Hashable, Sendable, PackedRecord {
         package var service: ServiceName
         package var trustedClients = 0
         package var knownUsers = 0
@@ -39,6 +55,15 @@ package struct TrustTotals: Hashable, Sendable {
         package var awaitingThird = 0
 
         package init(service: ServiceName) { self.service = service }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            var totals = try Self(service: coder.next(\.service))
+            totals.trustedClients = try coder.next(\.trustedClients)
+            totals.knownUsers = try coder.next(\.knownUsers)
+            totals.awaitingSecond = try coder.next(\.awaitingSecond)
+            totals.awaitingThird = try coder.next(\.awaitingThird)
+            return totals
+        }
     }
 
     /// The services that use sampling or known answers, by name.
@@ -70,52 +95,12 @@ package struct TrustTotals: Hashable, Sendable {
         }
         leastReliable = Array(ranked.prefix(Limits.leastReliableClients))
     }
-}
 
-extension Reliability: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        agreement.pack(into: &writer)
-        known.pack(into: &writer)
-        writer.count(disputes)
-        trustedFor.pack(into: &writer)
-        partners.pack(into: &writer)
-        writer.flag(invite != nil)
-        if let invite { writer.varint(UInt64(invite.rawValue)) }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        agreement = try Agreement(from: &reader)
-        known = try Agreement(from: &reader)
-        disputes = try reader.tally()
-        trustedFor = try [ServiceName](from: &reader)
-        partners = try [ClientAgreement](from: &reader)
-        invite = reader.flag() ? InviteID(rawValue: UInt32(clamping: reader.varint())) : nil
-    }
-}
-
-extension TrustTotals: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        services.pack(into: &writer)
-        agreement.pack(into: &writer)
-        leastReliable.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        services = try [OfService](from: &reader)
-        agreement = try Agreement(from: &reader)
-        leastReliable = try [ClientAgreement](from: &reader)
-    }
-}
-
-extension TrustTotals.OfService: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        service.pack(into: &writer)
-        for count in [trustedClients, knownUsers, awaitingSecond, awaitingThird] { writer.count(count) }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        service = try reader.service()
-        (trustedClients, knownUsers) = (try reader.tally(), try reader.tally())
-        (awaitingSecond, awaitingThird) = (try reader.tally(), try reader.tally())
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var totals = Self()
+        totals.services = try coder.next(\.services)
+        totals.agreement = try coder.next(\.agreement)
+        totals.leastReliable = try coder.next(\.leastReliable)
+        return totals
     }
 }

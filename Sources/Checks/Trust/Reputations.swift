@@ -1,9 +1,10 @@
+import Coding
 import HashRing
 import ShardStore
 
 /// The evidence about the clients of a home shard. Every change of a client's ``TrustStatus`` is sent to all shards.
 final class Reputations {
-    fileprivate struct Reputation {
+    private struct Reputation: PackedRecord {
         var reliability = Reliability()
         var tracks: [TrackRecord] = []
         var isQuarantined = false
@@ -14,6 +15,12 @@ final class Reputations {
             let allies = isQuarantined ? reliability.partners.filter { $0.agreement.agreed > 0 } : []
             return TrustStatus(
                 isQuarantined: isQuarantined, trustedFor: reliability.trustedFor, allies: allies.map(\.client))
+        }
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                reliability: coder.next(\.reliability), tracks: coder.next(\.tracks),
+                isQuarantined: coder.next(\.isQuarantined), clearedAt: coder.next(\.clearedAt))
         }
     }
 
@@ -130,20 +137,5 @@ final class Reputations {
         guard reputation.isQuarantined != before.isQuarantined || reputation.reliability.trustedFor != before.trustedFor
         else { return }
         for shard in context.shards { try channels.emit(.trustChanged(client: client, reputation.status), to: shard) }
-    }
-}
-
-extension Reputations.Reputation: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        reliability.pack(into: &writer)
-        tracks.pack(into: &writer)
-        writer.flag(isQuarantined)
-        writer.time(clearedAt)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            reliability: try Reliability(from: &reader), tracks: try [TrackRecord](from: &reader),
-            isQuarantined: reader.flag(), clearedAt: reader.time())
     }
 }

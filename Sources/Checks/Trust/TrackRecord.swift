@@ -1,13 +1,19 @@
+import Coding
+
 /// The evidence about one client in one service, and the rules that turn it into trust or quarantine.
 ///
 /// The test is a cumulative sum (CUSUM): the *excess* is the largest number of disagreements beyond those that
 /// `minimumAgreement` allows, over all periods that end now. So a long honest past does not hide recent lies. The Trust
 /// article has the error rates.
-struct TrackRecord {
+struct TrackRecord: PackedRecord {
     /// The comparisons of one lease. The first period also holds all older leases.
-    fileprivate struct Period {
+    private struct Period: PackedRecord {
         var start: Timestamp
         var agreement = Agreement()
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(start: coder.next(\.start), agreement: coder.next(\.agreement))
+        }
     }
 
     /// What new evidence changed. `since` is when the client was last confirmed.
@@ -113,35 +119,17 @@ struct TrackRecord {
         }
         return periods[0].start
     }
-}
 
-extension TrackRecord: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        service.pack(into: &writer)
-        writer.flag(isTrusted)
-        writer.flag(isUnreliable)
-        for count in [disputes, credit, wrongKnown] { writer.count(count) }
-        accusers.pack(into: &writer)
-        periods.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        service = try reader.service()
-        (isTrusted, isUnreliable) = (reader.flag(), reader.flag())
-        (disputes, credit, wrongKnown) = (reader.count(), reader.count(), reader.count())
-        accusers = try [ClientID](from: &reader)
-        periods = try [Period](from: &reader)
-        if periods.isEmpty { throw .malformed("track record") }
-    }
-}
-
-extension TrackRecord.Period: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.time(start)
-        agreement.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(start: reader.time(), agreement: try Agreement(from: &reader))
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var track = try Self(service: coder.next(\.service))
+        track.isTrusted = try coder.next(\.isTrusted)
+        track.isUnreliable = try coder.next(\.isUnreliable)
+        track.disputes = try coder.next(\.disputes)
+        track.credit = try coder.next(\.credit)
+        track.wrongKnown = try coder.next(\.wrongKnown)
+        track.accusers = try coder.next(\.accusers)
+        track.periods = try coder.next(\.periods)
+        try coder.require(!track.periods.isEmpty, "track record")
+        return track
     }
 }

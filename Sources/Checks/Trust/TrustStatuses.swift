@@ -1,8 +1,8 @@
-import FoundationEssentials
+import Coding
 import ShardStore
 
 /// What a client's results count for. Its home shard decides this.
-package struct TrustStatus: Hashable, Sendable {
+package struct TrustStatus: Hashable, Sendable, PackedRecord {
     let isQuarantined: Bool
     let trustedFor: [ServiceName]
     /// The partners that a quarantined client has agreed with.
@@ -13,19 +13,11 @@ package struct TrustStatus: Hashable, Sendable {
         self.trustedFor = trustedFor
         self.allies = allies
     }
-}
 
-extension TrustStatus: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.flag(isQuarantined)
-        trustedFor.pack(into: &writer)
-        allies.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(
-            isQuarantined: reader.flag(), trustedFor: try [ServiceName](from: &reader),
-            allies: try [ClientID](from: &reader))
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            isQuarantined: coder.next(\.isQuarantined), trustedFor: coder.next(\.trustedFor),
+            allies: coder.next(\.allies))
     }
 }
 
@@ -42,7 +34,7 @@ final class TrustStatuses {
         let all = try connection.prepare("SELECT client, status FROM trust_statuses")
         while try all.next() {
             let client = ClientID(rawValue: UInt64(bitPattern: all.int(0)))
-            index(try TrustStatus(packed: WireBytes(all.blob(1))), of: client)
+            index(try TrustStatus(encoded: all.blob(1)), of: client)
         }
     }
 

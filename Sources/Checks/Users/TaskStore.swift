@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// The users of a shard with their tasks, buckets, leases and observations.
@@ -52,7 +53,7 @@ final class TaskStore {
         trust = try TrustStatuses(connection)
         confirmations = try Confirmations(connection)
         known = try KnownAnswers(context)
-        totals = try UserTotals(packed: context.load("totals") ?? UserTotals().packed())
+        totals = try context.load("totals") ?? UserTotals()
         savedTotals = totals
         for (queue, entry) in try buckets.ready() {
             if entry.apart == nil {
@@ -70,7 +71,7 @@ final class TaskStore {
         try graph.ledger.flush()
         try queues.flush()
         if totals != savedTotals {
-            try context.store("totals", totals.packed())
+            try context.store("totals", totals)
             savedTotals = totals
         }
     }
@@ -96,7 +97,7 @@ final class TaskStore {
 }
 
 /// Counters of a shard as a whole. Kept in memory, written back before a commit.
-struct UserTotals: Equatable {
+struct UserTotals: Equatable, PackedRecord {
     /// Users that are not deleted.
     private(set) var users = 0
     /// Of `users`, those of Bluesky.
@@ -113,18 +114,6 @@ struct UserTotals: Equatable {
 
     init() {}
 
-    init(packed bytes: [UInt8]) throws(CommandDecodingError) {
-        var reader = PackedReader(bytes)
-        users = reader.count()
-        deleted = reader.count()
-        unmarked = reader.count()
-        possiblyRenamed = reader.count()
-        leasesGranted = reader.count()
-        resultsAccepted = reader.count()
-        if !reader.atEnd { handles = reader.count() }
-        if !reader.atEnd { history = try ResultHistory(from: &reader) }
-    }
-
     func userCount(of platform: Platform) -> Int {
         switch platform {
         case .x: users - handles
@@ -137,14 +126,17 @@ struct UserTotals: Equatable {
         if platform == .bluesky { handles += change }
     }
 
-    func packed() -> [UInt8] {
-        var writer = PackedWriter()
-        for value in [users, deleted, unmarked, possiblyRenamed, leasesGranted, resultsAccepted] {
-            writer.count(value)
-        }
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var totals = Self()
+        totals.users = try coder.next(\.users)
+        totals.deleted = try coder.next(\.deleted)
+        totals.unmarked = try coder.next(\.unmarked)
+        totals.possiblyRenamed = try coder.next(\.possiblyRenamed)
+        totals.leasesGranted = try coder.next(\.leasesGranted)
+        totals.resultsAccepted = try coder.next(\.resultsAccepted)
         // Left out while empty: replicas must have equal bytes during an upgrade from state version 1.
-        if handles > 0 || !history.isEmpty { writer.count(handles) }
-        if !history.isEmpty { history.pack(into: &writer) }
-        return writer.bytes
+        totals.handles = try coder.trailing { $0.handles > 0 || !$0.history.isEmpty ? $0.handles : nil } ?? 0
+        totals.history = try coder.trailing { $0.history.isEmpty ? nil : $0.history } ?? ResultHistory()
+        return totals
     }
 }

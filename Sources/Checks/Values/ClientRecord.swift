@@ -1,5 +1,7 @@
+import Coding
+
 /// A client's declared capacity. It counts users, not buckets, so a partly filled bucket uses less of it.
-package struct Capability: Hashable, Sendable {
+package struct Capability: Hashable, Sendable, PackedRecord {
     /// Users it can check in a window.
     package var usersPerWindow: Int
     /// The window's length.
@@ -18,15 +20,21 @@ package struct Capability: Hashable, Sendable {
         self.maxBuckets = maxBuckets
         self.services = services
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            usersPerWindow: coder.next(\.usersPerWindow), windowSeconds: coder.next(\.windowSeconds),
+            maxBuckets: coder.next(\.maxBuckets), services: coder.next(\.services))
+    }
 }
 
 /// Whether a client may take leases.
-package enum ClientState: String, Hashable, Sendable, CaseIterable {
+package enum ClientState: String, Hashable, Sendable, CaseIterable, CodedByPosition {
     case active, unregistered, throttled, quarantined
 }
 
 /// A fault that is counted against a client.
-package enum ClientFault: UInt8, Hashable, Sendable, CaseIterable {
+package enum ClientFault: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy {
     /// A row for a user that is not in the bucket.
     case unassignedUser = 1
     /// Any call on another client's lease.
@@ -38,7 +46,7 @@ package enum ClientFault: UInt8, Hashable, Sendable, CaseIterable {
 }
 
 /// A client as the API shows it.
-package struct ClientRecord: Hashable, Sendable {
+package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package var id: ClientID
     /// Its screen name as it was given.
     package var screenName: String
@@ -73,10 +81,26 @@ package struct ClientRecord: Hashable, Sendable {
         self.capability = capability
         self.statistics = statistics
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let (id, screenName) = try (coder.next(\.id), coder.next(\.screenName))
+        let (hasReliability, isSecret): (UInt8, UInt8) = (0x80, 0x40)
+        let head = try coder.next {
+            $0.state.position | hasReliability.when($0.reliability != nil) | isSecret.when($0.isAgreementSecret)
+        }
+        var record = try Self(
+            id: id, screenName: screenName, state: ClientState(position: head & 0x3F), reason: coder.next(\.reason),
+            firstRegisteredAt: coder.next(\.firstRegisteredAt), lastRegisteredAt: coder.next(\.lastRegisteredAt),
+            lastAccessAt: coder.next(\.lastAccessAt), capability: coder.next(\.capability),
+            statistics: coder.next(\.statistics))
+        record.isAgreementSecret = head.has(isSecret)
+        record.reliability = try coder.next(if: head.has(hasReliability), \.reliability)
+        return record
+    }
 }
 
 /// A client's counters. Always `assigned = done + released + held` (I4).
-package struct ClientStatistics: Hashable, Sendable {
+package struct ClientStatistics: Hashable, Sendable, PackedRecord {
     /// Buckets granted to it.
     package var bucketsAssigned = 0
     /// Buckets that it finished.
@@ -105,15 +129,37 @@ package struct ClientStatistics: Hashable, Sendable {
     package var judged = 0
 
     package init() {}
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var counts = Self()
+        counts.bucketsAssigned = try coder.next(\.bucketsAssigned)
+        counts.bucketsDone = try coder.next(\.bucketsDone)
+        counts.bucketsDead = try coder.next(\.bucketsDead)
+        counts.bucketsReleased = try coder.next(\.bucketsReleased)
+        counts.bucketsHeld = try coder.next(\.bucketsHeld)
+        counts.unassignedUser = try coder.next(\.unassignedUser)
+        counts.notOwnBucket = try coder.next(\.notOwnBucket)
+        counts.unknownBucket = try coder.next(\.unknownBucket)
+        counts.malformed = try coder.next(\.malformed)
+        counts.usersInWindow = try coder.next(\.usersInWindow)
+        counts.agreeing = try coder.next(\.agreeing)
+        counts.judged = try coder.next(\.judged)
+        counts.usersByVerdict = try coder.next(\.usersByVerdict)
+        return counts
+    }
 }
 
 /// The number of results with one verdict.
-package struct VerdictCount: Hashable, Sendable {
+package struct VerdictCount: Hashable, Sendable, PackedRecord {
     package var verdict: Verdict
     package var count: Int
 
     package init(verdict: Verdict, count: Int) {
         self.verdict = verdict
         self.count = count
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(verdict: coder.next(\.verdict), count: coder.next(\.count))
     }
 }

@@ -1,15 +1,18 @@
+import Coding
+import HashRing
+
 /// The lasting id of an account: 1 to 19 decimal digits (X) or a DID (Bluesky).
 ///
 /// Digits are kept as text, too, because 64-bit ids do not survive JavaScript.
-public struct AccountID: Hashable, Sendable, CustomStringConvertible {
+package struct AccountID: Hashable, Sendable, CustomStringConvertible {
     /// The id as it was given. A DID is case-sensitive.
-    public let text: String
+    package let text: String
 
     /// The longest DID, in bytes.
     package static let maximumDIDLength = 128
 
     /// `nil` when `text` is neither 1 to 19 decimal digits nor a DID.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         let utf8 = text.utf8
         let isNumber = (1...19).contains(utf8.count) && utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
         guard isNumber || Self.isDID(utf8) else { return nil }
@@ -33,13 +36,13 @@ public struct AccountID: Hashable, Sendable, CustomStringConvertible {
     package var platform: Platform { text.utf8.first == UInt8(ascii: "d") ? .bluesky : .x }
 
     /// The id.
-    public var description: String { text }
+    package var description: String { text }
 
     /// Whether this is `exact` with its last digits lost: spreadsheets and JavaScript keep 15 to 17 of them and write
     /// zeros.
     ///
     /// Two accounts are never that close: they would be made in the same millisecond.
-    public func isRounded(from exact: AccountID) -> Bool {
+    package func isRounded(from exact: AccountID) -> Bool {
         let length = text.utf8.count
         guard length > 15, exact.text.utf8.count == length, exact != self, let value = UInt64(text),
             let whole = UInt64(exact.text)
@@ -51,16 +54,21 @@ public struct AccountID: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+extension AccountID: CodedByProxy {
+    package var proxy: String { text }
+    package init?(proxy: String) { self.init(proxy) }
+}
+
 /// A volunteer's identity: the account id of a volunteer, 1 to 19 decimal digits without a leading zero.
-public struct ClientID: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct ClientID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The number itself: 19 digits fit 64 bits.
-    public let rawValue: UInt64
+    package let rawValue: UInt64
 
     /// The number as it is kept in records and commands.
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
 
     /// `nil` when `text` is not 1 to 19 decimal digits without a leading zero.
-    public init?(_ text: some StringProtocol) {
+    package init?(_ text: some StringProtocol) {
         let utf8 = text.utf8
         guard (1...19).contains(utf8.count), utf8.first != 0x30, utf8.allSatisfy({ $0 >= 0x30 && $0 <= 0x39 }),
             let value = UInt64(text)
@@ -69,43 +77,61 @@ public struct ClientID: Hashable, Comparable, Sendable, CustomStringConvertible 
     }
 
     /// Orders ids by their number.
-    public static func < (lhs: ClientID, rhs: ClientID) -> Bool { lhs.rawValue < rhs.rawValue }
+    package static func < (lhs: ClientID, rhs: ClientID) -> Bool { lhs.rawValue < rhs.rawValue }
     /// The decimal digits.
-    public var description: String { String(rawValue) }
+    package var description: String { String(rawValue) }
+}
+
+extension ClientID: CodedByProxy {
+    package var proxy: UInt64 { rawValue }
+    package init?(proxy: UInt64) { self.init(rawValue: proxy) }
 }
 
 /// SHA-256 of a secret, 32 bytes. The cluster never keeps the secret itself.
-public struct SecretHash: Hashable, Sendable {
+package struct SecretHash: Hashable, Sendable {
     /// The digest, 32 bytes.
-    public let bytes: [UInt8]
+    package let bytes: [UInt8]
 
     /// `nil` when it is not 32 bytes.
-    public init?(_ bytes: [UInt8]) {
+    package init?(_ bytes: [UInt8]) {
         guard bytes.count == 32 else { return nil }
         self.bytes = bytes
     }
 
     /// Compares in constant time, so that an answer's delay tells nothing about the stored digest.
-    public func matches(_ other: SecretHash) -> Bool {
+    package func matches(_ other: SecretHash) -> Bool {
         var difference: UInt8 = 0
         for (left, right) in zip(bytes, other.bytes) { difference |= left ^ right }
         return difference == 0
     }
 }
 
+extension SecretHash: Coded {
+    package func write(to writer: inout ByteWriter) { writer.raw(bytes) }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        self = try Self(Array(reader.raw(32))).orMalformed()
+    }
+}
+
 /// A moment, in milliseconds since 1970-01-01 UTC, as a proposer stamped it.
-public struct Timestamp: Hashable, Comparable, Sendable {
+package struct Timestamp: Hashable, Comparable, Sendable {
     /// Milliseconds since 1970-01-01 UTC.
-    public let milliseconds: Int64
+    package let milliseconds: Int64
 
     /// The time `milliseconds` after 1970-01-01 UTC.
-    public init(milliseconds: Int64) { self.milliseconds = milliseconds }
+    package init(milliseconds: Int64) { self.milliseconds = milliseconds }
 
     /// This moment moved by whole seconds.
-    public func adding(seconds: Int) -> Timestamp { Timestamp(milliseconds: milliseconds + Int64(seconds) * 1000) }
+    package func adding(seconds: Int) -> Timestamp { Timestamp(milliseconds: milliseconds + Int64(seconds) * 1000) }
 
     /// The earlier time comes first.
-    public static func < (lhs: Timestamp, rhs: Timestamp) -> Bool { lhs.milliseconds < rhs.milliseconds }
+    package static func < (lhs: Timestamp, rhs: Timestamp) -> Bool { lhs.milliseconds < rhs.milliseconds }
+}
+
+extension Timestamp: CodedByProxy {
+    package var proxy: Int64 { milliseconds }
+    package init?(proxy: Int64) { self.init(milliseconds: proxy) }
 }
 
 /// 128 random bits that the proposer adds to a command. Apply derives all its random choices from them.
@@ -114,3 +140,5 @@ package struct RandomSeed: Hashable, Sendable {
 
     package init(rawValue: UInt128) { self.rawValue = rawValue }
 }
+
+extension ShardID: CodedByProxy {}

@@ -1,14 +1,15 @@
+import Coding
 import HashRing
 
 /// The unique id of a lease. It is also the fencing token: every write names it and apply compares it.
 ///
 /// It consists of the bucket's shard and 128 unguessable bits. The text form is 24 characters of base64url. 18 bytes
 /// fill them exactly, so each id has only one spelling.
-public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The shard that grants and holds the lease.
-    public let shard: ShardID
+    package let shard: ShardID
     /// The unguessable part.
-    public let secret: UInt128
+    package let secret: UInt128
 
     package init(shard: ShardID, secret: UInt128) {
         self.shard = shard
@@ -16,12 +17,12 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     /// By shard, then by secret.
-    public static func < (lhs: LeaseID, rhs: LeaseID) -> Bool {
+    package static func < (lhs: LeaseID, rhs: LeaseID) -> Bool {
         (lhs.shard, lhs.secret) < (rhs.shard, rhs.secret)
     }
 
     /// The binary form, 18 bytes: shard, then secret, big endian.
-    public var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(18)
         withUnsafeBytes(of: shard.rawValue.bigEndian) { bytes.append(contentsOf: $0) }
@@ -30,7 +31,7 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     /// `nil` when it is not 18 bytes that name a shard.
-    public init?(bytes: some Collection<UInt8>) {
+    package init?(bytes: some Collection<UInt8>) {
         guard bytes.count == 18 else { return nil }
         let shard = bytes.prefix(2).reduce(UInt16(0)) { $0 << 8 | UInt16($1) }
         guard let shard = ShardID(rawValue: shard) else { return nil }
@@ -41,7 +42,7 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
 
     /// The text by which clients name the lease.
-    public var description: String {
+    package var description: String {
         let bytes = bytes
         var text: [UInt8] = []
         text.reserveCapacity(24)
@@ -53,7 +54,7 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     /// `nil` for every text that is not exactly what ``description`` gives.
-    public init?(_ text: some StringProtocol) {
+    package init?(_ text: some StringProtocol) {
         guard text.utf8.count == 24 else { return nil }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(18)
@@ -67,5 +68,13 @@ public struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
             }
         }
         self.init(bytes: bytes)
+    }
+}
+
+extension LeaseID: Coded {
+    package func write(to writer: inout ByteWriter) { writer.raw(bytes) }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        self = try Self(bytes: reader.raw(18)).orMalformed()
     }
 }

@@ -1,5 +1,7 @@
+import Coding
+
 /// A lease as its holder sees it.
-package struct LeaseRecord: Hashable, Sendable {
+package struct LeaseRecord: Hashable, Sendable, PackedRecord {
     package var id: LeaseID
     package var service: ServiceName
     /// When it was granted.
@@ -29,71 +31,43 @@ package struct LeaseRecord: Hashable, Sendable {
         self.reported = reported
         self.users = users
     }
-}
 
-/// A user's name and optional account id.
-package struct UserReference: Hashable, Sendable {
-    package var screenName: ScreenName
-    /// The account's number, if it is known.
-    package var accountID: AccountID?
-
-    package init(screenName: ScreenName, accountID: AccountID? = nil) {
-        self.screenName = screenName
-        self.accountID = accountID
-    }
-}
-
-/// One well-formed row of a report.
-package struct ReportedResult: Hashable, Sendable {
-    package var screenName: ScreenName
-    /// The id of the account that was checked, if the client sent it.
-    package var accountID: AccountID?
-    package var verdict: Verdict
-    /// The user follows the checker, so that a `dm` says nothing about others (N14).
-    package var followsChecker: Bool
-    /// The time of the check, by the client's clock.
-    package var checkedAt: Timestamp?
-    /// At most ``Limits/noteLength`` bytes.
-    package var note: String?
-    /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
-    package var list: ListPart?
-
-    var schema: Service.Schema { list == nil ? .verdict : .users }
-
-    package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) && list?.endsList != false }
-
-    package init(
-        screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
-        checkedAt: Timestamp? = nil, note: String? = nil, list: ListPart? = nil
-    ) {
-        self.screenName = screenName
-        self.accountID = accountID
-        self.verdict = verdict
-        self.followsChecker = followsChecker
-        self.checkedAt = checkedAt
-        self.note = note
-        self.list = list
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let (id, service, grantedAt) = try (coder.next(\.id), coder.next(\.service), coder.next(\.grantedAt))
+        let duration = try coder.next { $0.deadline.milliseconds &- grantedAt.milliseconds }
+        let attempt = try coder.next(\.attempt)
+        let (reported, hasLists) = try coder.flags { ($0.reported, $0.lists != nil) }
+        var lease = try Self(
+            id: id, service: service, grantedAt: grantedAt,
+            deadline: Timestamp(milliseconds: grantedAt.milliseconds &+ duration), attempt: attempt, reported: reported,
+            users: coder.next(\.users))
+        lease.lists = try coder.next(if: hasLists, \.lists)
+        return lease
     }
 }
 
 /// Why a row of a report was rejected.
-package enum RowRejection: String, Hashable, Sendable {
+package enum RowRejection: String, Hashable, Sendable, CodedByPosition {
     case notInBucket, invalidVerdict, invalidScreenName, accountMismatch, malformedRow, conflictsWithEarlier
 }
 
 /// The result of a report. The four counts are disjoint and add up to the rows passed to apply.
-package struct ReportReceipt: Hashable, Sendable {
+package struct ReportReceipt: Hashable, Sendable, PackedRecord {
     /// The state of the lease after the report.
-    package enum State: String, Hashable, Sendable { case open, done, released }
+    package enum State: String, Hashable, Sendable, CodedByPosition { case open, done, released }
 
     /// A rejected row. `row` is its index among the rows passed to apply.
-    package struct Rejected: Hashable, Sendable {
+    package struct Rejected: Hashable, Sendable, PackedRecord {
         package var row: Int
         package var reason: RowRejection
 
         package init(row: Int, reason: RowRejection) {
             self.row = row
             self.reason = reason
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(row: coder.next(\.row), reason: coder.next(\.reason))
         }
     }
 
@@ -108,10 +82,21 @@ package struct ReportReceipt: Hashable, Sendable {
     package var state = State.open
 
     package init() {}
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var receipt = Self()
+        receipt.accepted = try coder.next(\.accepted)
+        receipt.replayed = try coder.next(\.replayed)
+        receipt.discarded = try coder.next(\.discarded)
+        receipt.remaining = try coder.next(\.remaining)
+        receipt.state = try coder.next(\.state)
+        receipt.rejected = try coder.next(\.rejected)
+        return receipt
+    }
 }
 
 /// A dry run of a report. It lets the leader log only the rows that change something.
-package struct ReportPreview: Hashable, Sendable {
+package struct ReportPreview: Hashable, Sendable, PackedRecord {
     /// The receipt that the report would get.
     package var receipt: ReportReceipt
     /// The rows that would change anything, by their positions in the report, in order.
@@ -148,5 +133,9 @@ package struct ReportPreview: Hashable, Sendable {
         }
         answer.rejected = (receipt.rejected.filter { !isWritten.contains($0.row) } + later).sorted { $0.row < $1.row }
         return answer
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(receipt: coder.next(\.receipt), rows: coder.next(\.rows), isOver: coder.next(\.isOver))
     }
 }

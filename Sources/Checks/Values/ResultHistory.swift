@@ -1,3 +1,5 @@
+import Coding
+
 /// The number of accepted results over time, in a few hundred bytes.
 ///
 /// Results are counted in bins whose width is a power of two seconds. The newest bins are one second wide. Older bins are
@@ -5,11 +7,15 @@
 ///
 /// The bins depend only on the results, not on the order in which they were added. So every node computes the same sum over
 /// the shards.
-package struct ResultHistory: Hashable, Sendable {
-    private struct Bin: Hashable {
+package struct ResultHistory: Hashable, Sendable, PackedRecord {
+    private struct Bin: Hashable, PackedRecord {
         /// Seconds since 1970.
         var start: Int
         var results: Int
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(start: coder.next(\.start), results: coder.next(\.results))
+        }
     }
 
     /// A bin doubles its width when it is this many widths old.
@@ -18,6 +24,8 @@ package struct ResultHistory: Hashable, Sendable {
     private static let lastSecond = 1 << 40
     /// More than the time until ``lastSecond`` can fill.
     private static let maximumBins = 512
+    /// The sum over all shards must not overflow.
+    private static let maximumResults = 1 << 48
 
     /// Oldest first.
     private var bins: [Bin] = []
@@ -85,32 +93,20 @@ package struct ResultHistory: Hashable, Sendable {
     }
 
     private static func time(_ second: Int) -> Timestamp { Timestamp(milliseconds: Int64(second) * 1000) }
-}
 
-/// The number of bins; then for each bin the seconds since the previous one, and its results.
-extension ResultHistory: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.count(bins.count)
-        var previous = 0
-        for bin in bins {
-            writer.count(bin.start - previous)
-            writer.count(bin.results)
-            previous = bin.start
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        // Each start is stored as the distance from the previous one.
+        let steps = try coder.next { history in
+            zip(history.bins, [0] + history.bins.map(\.start)).map { Bin(start: $0.start - $1, results: $0.results) }
         }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init()
-        let count = reader.count()
-        guard count <= Self.maximumBins else { throw .malformed("history") }
-        var (start, total) = (0, 0)
-        for _ in 0..<count {
-            let distance = try reader.tally()
-            let results = try reader.tally()
-            start += distance
-            total += results
-            guard start <= Self.lastSecond, total <= Limits.tally else { throw .malformed("history") }
-            bins.append(Bin(start: start, results: results))
+        try coder.require(steps.count <= maximumBins, "history")
+        var (history, start, total) = (Self(), 0, 0)
+        for step in steps {
+            start += step.start
+            total += step.results
+            history.bins.append(Bin(start: start, results: step.results))
         }
+        try coder.require(start <= lastSecond && total <= maximumResults, "history")
+        return history
     }
 }

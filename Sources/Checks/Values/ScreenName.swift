@@ -1,15 +1,23 @@
+import Coding
+
 /// The social network that an account belongs to. The form of a name or of an account id tells which one it is.
-public enum Platform: String, Hashable, Sendable, CaseIterable { case x, bluesky }
+package enum Platform: String, Hashable, Sendable, CaseIterable { case x, bluesky }
+
+extension Platform: CodedByProxy {
+    /// Empty for X, so that a service of X has the same bytes in every state version.
+    package var proxy: String { self == .x ? "" : rawValue }
+    package init?(proxy: String) { self.init(rawValue: proxy.isEmpty ? Platform.x.rawValue : proxy) }
+}
 
 /// The key of a user, folded to lower case: an X screen name (1 to 15 of `a-z 0-9 _`) or a Bluesky handle (a domain name).
 ///
 /// A value that exists is valid. Swift keeps up to 15 bytes inline, so an X screen name needs no allocation.
-public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The folded name.
-    public let folded: String
+    package let folded: String
 
     /// The longest X screen name, in bytes.
-    public static let maximumLength = 15
+    package static let maximumLength = 15
     /// The longest Bluesky handle, in bytes.
     package static let maximumHandleLength = 253
     /// The longest label of a domain name (RFC 1035, section 2.3.4).
@@ -21,10 +29,10 @@ public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertibl
     package var platform: Platform { folded.utf8.contains(UInt8(ascii: ".")) ? .bluesky : .x }
 
     /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
-    public init?(_ text: String) { self.init(folding: text.utf8) }
+    package init?(_ text: String) { self.init(folding: text.utf8) }
 
     /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
-    public init?(_ text: Substring) { self.init(folding: text.utf8) }
+    package init?(_ text: Substring) { self.init(folding: text.utf8) }
 
     // Generic in here only: across modules it would be called unspecialised, for every row of every report.
     private init?(folding text: some Collection<UInt8>) {
@@ -90,7 +98,12 @@ public struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertibl
     }
 
     /// By folded name.
-    public static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.folded < rhs.folded }
+    package static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.folded < rhs.folded }
     /// The name in lower case.
-    public var description: String { folded }
+    package var description: String { folded }
+}
+
+extension ScreenName: CodedByProxy {
+    package var proxy: String { folded }
+    package init?(proxy: String) { self.init(proxy) }
 }

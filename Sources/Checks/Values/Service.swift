@@ -1,10 +1,13 @@
+import Coding
+import HashRing
+
 /// A kind of check. Services are data, created and changed at run time.
-package struct Service: Hashable, Sendable {
+package struct Service: Hashable, Sendable, NumberedRecord {
     /// Whether the service forms and grants buckets.
-    package enum State: String, Hashable, Sendable, CaseIterable { case active, paused, revoked }
+    package enum State: String, Hashable, Sendable, CaseIterable, CodedByProxy { case active, paused, revoked }
 
     /// The kind of result.
-    package enum Schema: String, Hashable, Sendable, CaseIterable {
+    package enum Schema: String, Hashable, Sendable, CaseIterable, CodedByProxy {
         /// One verdict for each user.
         case verdict
         /// A list of other users for each user.
@@ -39,10 +42,22 @@ package struct Service: Hashable, Sendable {
         self.state = state
         self.settings = settings
     }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var service = try Self(
+            name: coder.field(1, \.name), schema: coder.field(2, \.schema), platform: coder.field(5, \.platform),
+            state: coder.field(3, \.state), settings: ServiceSettings())
+        let numbers = try coder.rows(4) { service in
+            service.settings.storedNames.map { UInt32(clamping: service.settings[$0]) }
+        }
+        for (name, number) in zip(ServiceSettingName.allCases, numbers) { service.settings[name] = Int(number) }
+        service.settings.discoverFor = try coder.field(6, \.settings.discoverFor?.wire).map([ServiceName].init(wire:))
+        return service
+    }
 }
 
 /// The name of a service: `[a-z][a-z0-9-]{0,31}`.
-package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertible, CodedByProxy {
     package let text: String
 
     /// `nil` when the name does not follow the rule.
@@ -67,12 +82,15 @@ package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConverti
 
     package static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
     package var description: String { text }
+
+    package var proxy: String { text }
+    package init?(proxy: String) { self.init(proxy) }
 }
 
 /// The settings of the whole cluster.
 package struct ClusterSettings: Hashable, Sendable {
     /// Who may register.
-    package enum Enrollment: String, Hashable, Sendable { case open, invite }
+    package enum Enrollment: String, Hashable, Sendable, CodedByProxy { case open, invite }
 
     /// When a client counts as malfunctioning.
     package struct Malfunction: Hashable, Sendable {
@@ -84,6 +102,11 @@ package struct ClusterSettings: Hashable, Sendable {
         package var minimumBuckets = 10
         /// The allowed number of refusals for a full usage window, per window, as a multiple of the client's cap.
         package var windowFactor = 3
+
+        fileprivate var storedEnabled: Int {
+            get { enabled ? 1 : 0 }
+            set { enabled = newValue != 0 }
+        }
 
         package init() {}
     }
@@ -107,7 +130,7 @@ package struct ClusterSettings: Hashable, Sendable {
 }
 
 /// The part of the registry that shards need to apply commands: all services and the settings, at one version.
-package struct DomainConfiguration: Hashable, Sendable {
+package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
     /// The registry version. A shard ignores an older configuration.
     package var version: UInt64
     /// All services, by name.
@@ -123,4 +146,30 @@ package struct DomainConfiguration: Hashable, Sendable {
         self.services = services
         self.settings = settings
     }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var all = try Self(
+            version: coder.field(1, \.version), services: coder.repeated(2, \.services), settings: ClusterSettings())
+        all.settings.enrollment = try coder.field(3, \.settings.enrollment)
+        let numbers = try coder.rows(4) { all in storedNumbers.map { UInt32(clamping: all.settings[keyPath: $0]) } }
+        for (path, number) in zip(storedNumbers, numbers) { all.settings[keyPath: path] = Int(number) }
+        all.settings.publicPage = try coder.field(5, \.settings.publicPage)
+        all.shardCount = try coder.field(6, \.shardCount)
+        try coder.require(all.shardCount <= ShardID.valid.upperBound, "shard count")
+        return all
+    }
+
+    /// The order is stored: only append.
+    private static let storedNumbers: [any WritableKeyPath<ClusterSettings, Int> & Sendable] = [
+        \.registrationsPerMinutePerSource, \.requestsPerSecondPerClient, \.replaceAfterSeconds,
+        \.malfunction.deadShareThousandths, \.malfunction.minimumBuckets, \.malfunction.windowFactor,
+        \.unreportedUsersPerSource, \.malfunction.storedEnabled,
+    ]
+}
+
+extension [ServiceName] {
+    /// The names, separated by spaces.
+    package var wire: String { map(\.text).joined(separator: " ") }
+
+    package init(wire: String) { self = wire.split(separator: " ").compactMap { ServiceName(String($0)) } }
 }

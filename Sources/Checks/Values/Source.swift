@@ -1,8 +1,10 @@
+import Coding
+
 /// The network of a caller, as limits count it: an IPv4 address, or the /64 of an IPv6 address, because one host
 /// usually controls a whole /64.
 ///
 /// It has 64 bits, so it can be stored and sent as a number.
-package struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct Source: Hashable, Comparable, Sendable, CustomStringConvertible, CodedByProxy {
     /// The first half of an IPv6 address. IPv4 addresses lie in `0000::/8`, which is reserved and has no hosts.
     package let rawValue: UInt64
 
@@ -33,6 +35,9 @@ package struct Source: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     package static func < (left: Source, right: Source) -> Bool { left.rawValue < right.rawValue }
+
+    package var proxy: UInt64 { rawValue }
+    package init?(proxy: UInt64) { self.init(rawValue: proxy) }
 }
 
 /// An IPv4 or IPv6 address. IPv4 is kept as IPv6 maps it (`::ffff:192.0.2.7`), so that both spellings are one address.

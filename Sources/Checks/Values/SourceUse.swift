@@ -1,14 +1,21 @@
+import Coding
+
 /// A network's use of its budget: the users shown to it and reported by it within the last hour.
 ///
 /// Each bin covers five minutes and counts until its end is an hour old. So there are at most 13 bins, and the count of
 /// shown users is never too low.
-package struct SourceUse: Hashable, Sendable {
-    struct Bin: Hashable, Sendable {
+package struct SourceUse: Hashable, Sendable, PackedRecord {
+    struct Bin: Hashable, Sendable, PackedRecord {
         /// The start of the bin, in bin lengths since 1970.
         var number: Int64
         /// Users that were shown then and are not reported yet.
         var unreported: Int
         var reported: Int
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                number: coder.next(\.number), unreported: coder.next(\.unreported), reported: coder.next(\.reported))
+        }
     }
 
     private static let binMilliseconds: Int64 = 300_000
@@ -71,10 +78,24 @@ package struct SourceUse: Hashable, Sendable {
         if bins.last?.number != number { bins.append(Bin(number: number, unreported: 0, reported: 0)) }
         return bins.count - 1
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        // Each number is stored as the distance from the previous one.
+        var bins = try coder.next { use in
+            var steps = use.bins
+            for index in steps.indices.dropFirst() { steps[index].number &-= use.bins[index - 1].number }
+            return steps
+        }
+        for index in bins.indices.dropFirst() { bins[index].number &+= bins[index - 1].number }
+        try coder.require(
+            bins.count <= binsPerHour + 1 && bins.allSatisfy { UInt32(exactly: $0.number) != nil }, "usage of a network"
+        )
+        return Self(bins: bins)
+    }
 }
 
 /// The stored usage of one network.
-package struct SourceRecord: Hashable, Sendable {
+package struct SourceRecord: Hashable, Sendable, PackedRecord {
     package var source: Source
     /// Empty usage deletes the record.
     package var use: SourceUse
@@ -83,42 +104,8 @@ package struct SourceRecord: Hashable, Sendable {
         self.source = source
         self.use = use
     }
-}
 
-/// Layout: network, bin count, then for each bin its distance from the previous one, `unreported` and `reported`.
-extension SourceRecord: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.varint(source.rawValue)
-        use.pack(into: &writer)
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        self.init(source: Source(rawValue: reader.varint()), use: try SourceUse(from: &reader))
-    }
-}
-
-extension SourceUse: PackedRecord {
-    func pack(into writer: inout PackedWriter) {
-        writer.count(bins.count)
-        var last: Int64 = 0
-        for bin in bins {
-            writer.signed(bin.number &- last)
-            writer.count(bin.unreported)
-            writer.count(bin.reported)
-            last = bin.number
-        }
-    }
-
-    init(from reader: inout PackedReader) throws(CommandDecodingError) {
-        let count = reader.count()
-        guard count <= Self.binsPerHour + 1 else { throw .malformed("a network's bins") }
-        var last: Int64 = 0
-        var bins: [Bin] = []
-        for _ in 0..<count {
-            last = last &+ reader.signed()
-            guard (0...Int64(UInt32.max)).contains(last) else { throw .malformed("a network's bins") }
-            bins.append(Bin(number: last, unreported: try reader.tally(), reported: try reader.tally()))
-        }
-        self.init(bins: bins)
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(source: coder.next(\.source), use: coder.next(\.use))
     }
 }

@@ -1,5 +1,7 @@
+import Coding
+
 /// The result of one look-up. The raw values are stored in buckets: never renumber them.
-public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
+package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     /// The account accepts direct messages from the checker.
     case dm = 1
     /// The account does not accept them.
@@ -21,7 +23,7 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     static let zeroCounts = [Int](repeating: 0, count: allCases.count + 1)
 
     /// The name in the interface.
-    public var name: String {
+    package var name: String {
         switch self {
         case .dm: "dm"
         case .nonDM: "non_dm"
@@ -38,7 +40,7 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     private static let longestName = 11
 
     /// The verdict of that name in the interface, if any.
-    public init?(name: String) {
+    package init?(name: String) {
         // This runs for every row of a report, so it avoids `allCases`. The length is checked first because the name is
         // untrusted, and comparing a long text of combining marks takes quadratic time.
         guard name.utf8.count <= Self.longestName else { return nil }
@@ -56,6 +58,8 @@ public enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     }
 }
 
+extension Verdict: CodedByProxy {}
+
 extension Verdict {
     /// A `dm` from someone the user follows says nothing about others (N14).
     package func isConditional(followsChecker: Bool) -> Bool { self == .dm && followsChecker }
@@ -67,15 +71,15 @@ extension Verdict {
 }
 
 /// The priority of a task.
-public enum Lane: UInt8, Hashable, Comparable, Sendable, CaseIterable {
+package enum Lane: UInt8, Hashable, Comparable, Sendable, CaseIterable {
     case normal = 0
     case urgent = 1
 
     /// The name in the interface.
-    public var name: String { self == .urgent ? "urgent" : "normal" }
+    package var name: String { self == .urgent ? "urgent" : "normal" }
 
     /// The lane of that name in the interface, if any.
-    public init?(name: String) {
+    package init?(name: String) {
         guard name.utf8.count <= 6 else { return nil }
         switch name {
         case "normal": self = .normal
@@ -85,11 +89,13 @@ public enum Lane: UInt8, Hashable, Comparable, Sendable, CaseIterable {
     }
 
     /// `normal` comes before `urgent`.
-    public static func < (lhs: Lane, rhs: Lane) -> Bool { lhs.rawValue < rhs.rawValue }
+    package static func < (lhs: Lane, rhs: Lane) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
+extension Lane: CodedByProxy {}
+
 /// Why a task failed. The raw values are stored: never renumber them.
-public enum TaskFailure: UInt8, Hashable, Sendable, CaseIterable {
+package enum TaskFailure: UInt8, Hashable, Sendable, CaseIterable {
     /// Its leases expired too often under proven clients.
     case attempts = 0
     /// It was set apart and got no result within `maxWaitSeconds`.
@@ -100,10 +106,25 @@ public enum TaskFailure: UInt8, Hashable, Sendable, CaseIterable {
     case accountMismatch = 3
 
     /// The name in the interface.
-    public var name: String { "\(self)" }
+    package var name: String { "\(self)" }
 }
 
+extension TaskFailure: CodedByProxy {}
+
 /// The stage of a task.
-public enum TaskState: String, Hashable, Sendable, CaseIterable {
+package enum TaskState: String, Hashable, Sendable, CaseIterable {
     case unmarked, pending, bucketed, leased, done, failed
+}
+
+extension TaskState: CodedByPosition {}
+
+/// Stored lists of counters, one for each verdict. Older programs know fewer verdicts.
+extension [Int] {
+    /// Drops the counters after the first `known` if they are all zero. A record then has the bytes that an older program
+    /// writes, so replicas stay equal during an upgrade.
+    func withoutZeros(after known: Int) -> [Int] {
+        dropFirst(known).allSatisfy { $0 == 0 } ? Array(prefix(known)) : self
+    }
+
+    func padded(to length: Int) -> [Int] { self + repeatElement(0, count: Swift.max(0, length - count)) }
 }

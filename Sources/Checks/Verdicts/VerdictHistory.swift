@@ -84,8 +84,8 @@ private struct VerdictHistory {
         records.append(
             VerdictRecord(
                 service: service, verdict: observation.row.verdict, conditional: false,
-                validFrom: observation.at, validTo: nil, clients: agreeing.map(\.client), leases: agreeing.map(\.lease))
-        )
+                validFrom: observation.at, validTo: nil, clients: agreeing.map(\.client), leases: agreeing.map(\.lease),
+                details: observation.row.details))
     }
 
     /// A conditional verdict closes nothing.
@@ -98,7 +98,8 @@ private struct VerdictHistory {
         records.append(
             VerdictRecord(
                 service: service, verdict: observation.row.verdict, conditional: true, validFrom: observation.at,
-                validTo: nil, clients: [observation.client], leases: [observation.lease]))
+                validTo: nil, clients: [observation.client], leases: [observation.lease],
+                details: observation.row.details))
     }
 
     /// After a revert or its undo: closes the verdicts that no longer hold, and opens those that hold instead.

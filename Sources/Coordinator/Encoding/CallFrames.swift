@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 import Wire
@@ -28,10 +29,10 @@ extension CallBody {
         case .sources(let shard, let tallies):
             writer.put(Kind.sources.rawValue)
             writer.put(shard.rawValue)
-            var packed = PackedWriter()
+            var packed = ByteWriter()
             for tally in tallies {
                 packed.varint(tally.source.rawValue)
-                for count in [tally.wanted, tally.returned, tally.shown, tally.reported] { packed.count(count) }
+                for count in [tally.wanted, tally.returned, tally.shown, tally.reported] { packed.put(count) }
             }
             writer.putRest(packed.bytes)
         }
@@ -61,12 +62,12 @@ extension CallBody {
     }
 
     private static func tallies(_ bytes: [UInt8]) throws(FrameError) -> [SourceTally] {
-        var reader = PackedReader(bytes)
+        var reader = ByteReader(bytes)
         var tallies: [SourceTally] = []
         while !reader.atEnd {
-            let source = Source(rawValue: reader.varint())
-            let counts = (0..<4).map { _ in reader.count() }
-            guard !reader.failed, counts.allSatisfy({ $0 <= Int(UInt32.max) }) else {
+            guard let source = try? reader.take(Source.self), let counts: [Int] = try? reader.take(count: 4),
+                counts.allSatisfy({ $0 <= Int(UInt32.max) })
+            else {
                 throw FrameError(what: "what networks were shown")
             }
             tallies.append(

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 import Membership
@@ -149,7 +150,7 @@ extension Announcement {
             // A confirmed index is never 0, so 0 encodes `nil`.
             writer.put(lead.confirmed?.index ?? 0)
             writer.put(lead.confirmed?.at.milliseconds ?? 0)
-            writer.putCounted(lead.ready.encoded())
+            writer.putCounted(ReadinessMessage(ready: lead.ready).encoded())
         }
     }
 
@@ -166,7 +167,7 @@ extension Announcement {
             let at = Timestamp(milliseconds: try reader.take(Int64.self))
             let bytes = try reader.takeCounted()
             let ready: [ShardSummary.Readiness]
-            do { ready = try [ShardSummary.Readiness](encoded: bytes) } catch { throw FrameError(what: "readiness") }
+            do { ready = try ReadinessMessage(encoded: bytes).ready } catch { throw FrameError(what: "readiness") }
             let confirmed = index == 0 ? nil : Confirmation(index: index, at: at)
             leads.append(Lead(group: group, term: term, ready: ready, jobs: jobs, confirmed: confirmed))
         }

@@ -132,7 +132,7 @@ extension Registry.Invite {
 extension Service {
     init(_ wire: WireRegistryService) throws(WireError) {
         guard let name = ServiceName(wire.name), let schema = Schema(rawValue: wire.schema),
-            let platform = Platform(wire: wire.platform), let state = State(rawValue: wire.state)
+            let platform = Platform(proxy: wire.platform), let state = State(rawValue: wire.state)
         else { throw WireError("a service") }
         var settings = ServiceSettings()
         for setting in try mapAll(wire.settings, { wire throws(WireError) in try ServiceChange.Setting(wire) }) {
@@ -146,7 +146,7 @@ extension Service {
         var wire = WireRegistryService()
         wire.name = name.text
         wire.schema = schema.rawValue
-        wire.platform = platform.wire
+        wire.platform = platform.proxy
         wire.state = state.rawValue
         if let names = settings.discoverFor { wire.discoverFor = names.wire }
         wire.settings = settings.storedNames.map {

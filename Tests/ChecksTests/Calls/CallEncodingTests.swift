@@ -1,46 +1,44 @@
 import Checks
+import Coding
 import Testing
 
 @Suite("What nodes ask each other survives its encoding, and no bytes break a reader")
 struct CallEncodingTests {
     /// Every case has samples, they are samples of it, and each is read back as it was written.
-    private func check<Case: CallCase>(
-        _ cases: Case.Type, _ encode: (Case.Value) -> [UInt8],
-        _ decode: ([UInt8]) throws(CommandDecodingError) -> Case.Value
-    ) throws {
+    private func check<Case: CallCase>(_ cases: Case.Type) throws where Case.Value: Coded {
         for sort in Case.allCases {
             #expect(!sort.samples.isEmpty, "\(sort)")
             for sample in sort.samples {
                 #expect(Case(sample) == sort)
-                #expect(try decode(encode(sample)) == sample)
+                #expect(try Case.Value(encoded: sample.encoded()) == sample)
             }
         }
     }
 
     @Test("every command is read back as it was written")
     func commands() throws {
-        try check(CommandCase.self, { $0.encoded() }, Command.init(encoded:))
+        try check(CommandCase.self)
     }
 
     @Test("every query is read back as it was written")
     func queries() throws {
-        try check(QueryCase.self, { $0.encoded() }, Query.init(encoded:))
+        try check(QueryCase.self)
     }
 
     @Test("every answer to a query is read back as it was written")
     func results() throws {
-        try check(QueryResultCase.self, { $0.encoded() }, QueryResult.init(encoded:))
+        try check(QueryResultCase.self)
     }
 
     @Test("every outcome is read back as it was written")
     func outcomes() throws {
-        try check(OutcomeCase.self, { $0.encoded() }, Outcome.init(encoded:))
+        try check(OutcomeCase.self)
     }
 
     @Test("what a shard can grant is read back as it was written")
     func readiness() throws {
-        for list in [[], Sample.readiness] {
-            #expect(try [ShardSummary.Readiness](encoded: list.encoded()) == list)
+        for list in [ReadinessMessage(ready: []), Sample.readiness] {
+            #expect(try ReadinessMessage(encoded: list.encoded()) == list)
         }
     }
 
@@ -48,20 +46,20 @@ struct CallEncodingTests {
     func unknownCases() {
         // Field 15, and a refusal of code 200 in an outcome.
         for bytes: [UInt8] in [[], [0x78, 1]] {
-            #expect(throws: CommandDecodingError.unknownCommand) { try Query(encoded: bytes) }
-            #expect(throws: CommandDecodingError.unknownCommand) { try QueryResult(encoded: bytes) }
-            #expect(throws: CommandDecodingError.unknownCommand) { try Outcome(encoded: bytes) }
+            #expect(throws: CodingError.unknownCase) { try Query(encoded: bytes) }
+            #expect(throws: CodingError.unknownCase) { try QueryResult(encoded: bytes) }
+            #expect(throws: CodingError.unknownCase) { try Outcome(encoded: bytes) }
         }
-        #expect(throws: CommandDecodingError.malformed("refusal 200")) { try Outcome(encoded: [0x12, 1, 200]) }
-        #expect(throws: CommandDecodingError.unknownVersion(0)) { try Command(encoded: []) }
-        #expect(throws: CommandDecodingError.unknownCommand) { try Command(encoded: [8, 1]) }
+        #expect(throws: CodingError.unknownCase) { try Outcome(encoded: [0x12, 1, 200]) }
+        #expect(throws: CodingError.unknownVersion(0)) { try Command(encoded: []) }
+        #expect(throws: CodingError.unknownCase) { try Command(encoded: [8, 1]) }
     }
 
     @Test("a list that claims more rows than there are bytes is refused before room is made for it")
     func claims() {
         // Slots, as many as a varint can say.
         let count: [UInt8] = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F]
-        #expect(throws: CommandDecodingError.self) {
+        #expect(throws: CodingError.self) {
             try QueryResult(encoded: [0x3A, UInt8(count.count)] + count)
         }
     }
@@ -73,7 +71,7 @@ struct CallEncodingTests {
         for byte in [UInt8(ascii: "-"), 0, 0xFF] {
             var wrong = bytes
             wrong[position] = byte
-            #expect(throws: CommandDecodingError.self) { try Command(encoded: wrong) }
+            #expect(throws: CodingError.self) { try Command(encoded: wrong) }
         }
     }
 

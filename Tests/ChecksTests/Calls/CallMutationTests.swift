@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import SeededRandom
 import Testing
 
@@ -10,42 +11,39 @@ struct CallMutationTests {
     private static let seeds: [UInt64] = Array(1...20)
     private static let rounds = 5000
 
-    private func mutate<Value: Equatable>(
-        _ seed: UInt64, _ corpus: [[UInt8]], _ encode: (Value) -> [UInt8],
-        _ decode: ([UInt8]) throws(CommandDecodingError) -> Value
-    ) {
-        var mutation = Mutation(seed: seed, corpus: corpus)
+    private func mutate<Value: Coded & Equatable>(_ seed: UInt64, _ samples: [Value]) {
+        var mutation = Mutation(seed: seed, corpus: samples.map { $0.encoded() })
         for _ in 0..<Self.rounds {
             let bytes = mutation.next()
-            guard let value = try? decode(bytes) else { continue }
-            let again = try? decode(encode(value))
+            guard let value = try? Value(encoded: bytes) else { continue }
+            let again = try? Value(encoded: value.encoded())
             #expect(again == value, "seed \(seed): \(bytes)")
         }
     }
 
     @Test("commands", arguments: seeds)
     func commands(seed: UInt64) {
-        mutate(seed, CommandCase.allSamples.map { $0.encoded() }, { $0.encoded() }, Command.init(encoded:))
+        mutate(seed, CommandCase.allSamples)
     }
 
     @Test("queries", arguments: seeds)
     func queries(seed: UInt64) {
-        mutate(seed, QueryCase.allSamples.map { $0.encoded() }, { $0.encoded() }, Query.init(encoded:))
+        mutate(seed, QueryCase.allSamples)
     }
 
     @Test("answers to queries", arguments: seeds)
     func results(seed: UInt64) {
-        mutate(seed, QueryResultCase.allSamples.map { $0.encoded() }, { $0.encoded() }, QueryResult.init(encoded:))
+        mutate(seed, QueryResultCase.allSamples)
     }
 
     @Test("outcomes", arguments: seeds)
     func outcomes(seed: UInt64) {
-        mutate(seed, OutcomeCase.allSamples.map { $0.encoded() }, { $0.encoded() }, Outcome.init(encoded:))
+        mutate(seed, OutcomeCase.allSamples)
     }
 
     @Test("what a shard can grant", arguments: seeds)
     func readiness(seed: UInt64) {
-        mutate(seed, [Sample.readiness.encoded()], { $0.encoded() }, [ShardSummary.Readiness].init(encoded:))
+        mutate(seed, [Sample.readiness])
     }
 
     @Test("no message cut short anywhere breaks a reader")

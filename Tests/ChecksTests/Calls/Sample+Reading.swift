@@ -95,10 +95,10 @@ extension Sample {
             }()),
     ]
 
-    static let readiness = [
+    static let readiness = ReadinessMessage(ready: [
         ShardSummary.Readiness(service: .dmcheck, lane: .normal, buckets: 0),
         ShardSummary.Readiness(service: service, lane: .urgent, buckets: tally),
-    ]
+    ])
 }
 
 enum DetailCase: CallCase {

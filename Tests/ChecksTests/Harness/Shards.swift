@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import HashRing
 import SeededRandom
 

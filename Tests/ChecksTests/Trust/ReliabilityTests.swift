@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Testing
 
 @Suite("Reliability: quarantine, known answers, groups")

@@ -1,5 +1,6 @@
 import Checks
 import ClusterSimulation
+import Coding
 import Coordinator
 import HashRing
 

@@ -1,5 +1,6 @@
 import Checks
 import ClusterSimulation
+import Coding
 import HashRing
 
 /// A shard that does what its test says: commands and queries are recorded and answered by closures.

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 
 /// What nodes ask of each other's shards, and what their logs hold.
 extension FuzzedDecoder {

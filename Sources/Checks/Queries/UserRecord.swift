@@ -1,25 +1,7 @@
-/// A user in a listing, as one service sees it.
-package struct UserListItem: Hashable, Sendable {
-    package var user: UserReference
-    package var state: TaskState
-    /// In which lane; `nil` when unmarked.
-    package var lane: Lane?
-    /// Attempts that were begun.
-    package var attempt: Int
-    /// Why the task failed, if it did.
-    package var failure: TaskFailure?
-
-    package init(user: UserReference, state: TaskState, lane: Lane?, attempt: Int, failure: TaskFailure? = nil) {
-        self.failure = failure
-        self.user = user
-        self.state = state
-        self.lane = lane
-        self.attempt = attempt
-    }
-}
+import Coding
 
 /// Everything known of a user.
-package struct UserRecord: Hashable, Sendable {
+package struct UserRecord: Hashable, Sendable, PackedRecord {
     package var user: UserReference
     /// When the user was added.
     package var addedAt: Timestamp
@@ -39,7 +21,7 @@ package struct UserRecord: Hashable, Sendable {
     package var relations: [Relation] = []
 
     /// The current task of one service.
-    package struct TaskRecord: Hashable, Sendable {
+    package struct TaskRecord: Hashable, Sendable, PackedRecord {
         package var service: ServiceName
         package var state: TaskState
         package var lane: Lane
@@ -56,6 +38,12 @@ package struct UserRecord: Hashable, Sendable {
             self.lane = lane
             self.attempt = attempt
         }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                service: coder.next(\.service), state: coder.next(\.state), lane: coder.next(\.lane),
+                attempt: coder.next(\.attempt), failure: coder.next(\.failure))
+        }
     }
 
     package init(
@@ -69,10 +57,22 @@ package struct UserRecord: Hashable, Sendable {
         self.possiblyRenamed = possiblyRenamed
         self.accountMismatches = accountMismatches
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var record = try Self(
+            user: coder.next(\.user), addedAt: coder.next(\.addedAt), tasks: coder.next(\.tasks),
+            verdicts: coder.next(\.verdicts), possiblyRenamed: false)
+        (record.possiblyRenamed, record.mayHaveRelations) = try coder.flags {
+            ($0.possiblyRenamed, $0.mayHaveRelations)
+        }
+        record.accountMismatches = try coder.next(\.accountMismatches)
+        if record.mayHaveRelations { record.depth = try coder.next(\.depth) }
+        return record
+    }
 }
 
 /// An account id that a client reported for a user and that differs from the stored one.
-package struct AccountMismatch: Hashable, Sendable {
+package struct AccountMismatch: Hashable, Sendable, PackedRecord {
     package var account: AccountID
     package var client: ClientID
     package var lease: LeaseID
@@ -85,10 +85,16 @@ package struct AccountMismatch: Hashable, Sendable {
         self.lease = lease
         self.at = at
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            account: coder.next(\.account), client: coder.next(\.client), lease: coder.next(\.lease),
+            at: coder.next(\.at))
+    }
 }
 
 /// A verdict with its period of validity and its sources.
-package struct VerdictRecord: Hashable, Sendable {
+package struct VerdictRecord: Hashable, Sendable, PackedRecord {
     package var service: ServiceName
     package var verdict: Verdict
     /// Whether only clients that the user follows reported it.
@@ -101,10 +107,12 @@ package struct VerdictRecord: Hashable, Sendable {
     package var clients: [ClientID]
     /// Their leases, in the order of `clients`.
     package var leases: [LeaseID]
+    /// The details of the observation that made the verdict valid, without its note.
+    package let details: ResultDetails
 
     package init(
         service: ServiceName, verdict: Verdict, conditional: Bool, validFrom: Timestamp, validTo: Timestamp?,
-        clients: [ClientID], leases: [LeaseID]
+        clients: [ClientID], leases: [LeaseID], details: ResultDetails = ResultDetails()
     ) {
         self.service = service
         self.verdict = verdict
@@ -113,11 +121,21 @@ package struct VerdictRecord: Hashable, Sendable {
         self.validTo = validTo
         self.clients = clients
         self.leases = leases
+        self.details = ResultDetails(note: nil, fields: details.fields)
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let (service, verdict) = try (coder.next(\.service), coder.next(\.verdict))
+        let (conditional, hasFields) = try coder.flags { ($0.conditional, $0.details.fields != nil) }
+        return try Self(
+            service: service, verdict: verdict, conditional: conditional, validFrom: coder.next(\.validFrom),
+            validTo: coder.next(\.validTo), clients: coder.next(\.clients), leases: coder.next(\.leases),
+            details: ResultDetails(note: nil, fields: coder.next(if: hasFields, \.details.fields)))
     }
 }
 
 /// One event in the trace of a user or the activity of a client. `kind` is camelCase; only what applies is set.
-package struct EventRecord: Hashable, Sendable {
+package struct EventRecord: Hashable, Sendable, PackedRecord {
     package var at: Timestamp
     package var kind: String
     package var service: ServiceName?
@@ -128,16 +146,42 @@ package struct EventRecord: Hashable, Sendable {
     package var details: [Detail]
 
     /// A named value.
-    package struct Detail: Hashable, Sendable {
+    package struct Detail: Hashable, Sendable, PackedRecord {
         package var name: String
         package var value: Value
         package init(name: String, value: Value) {
             self.name = name
             self.value = value
         }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(name: coder.next(\.name), value: coder.next(\.value))
+        }
     }
 
-    package enum Value: Hashable, Sendable { case text(String), number(Int), flag(Bool) }
+    package enum Value: Hashable, Sendable, Coded {
+        case text(String)
+        case number(Int)
+        case flag(Bool)
+
+        private enum Tag: UInt8, CaseTag { case text = 1, number = 2, flag = 3 }
+
+        package func write(to writer: inout ByteWriter) {
+            switch self {
+            case .text(let text): writer.put(Tag.text, text)
+            case .number(let number): writer.put(Tag.number, Int64(number))
+            case .flag(let flag): writer.put(Tag.flag, flag)
+            }
+        }
+
+        package init(from reader: inout ByteReader) throws(CodingError) {
+            switch try reader.take(Tag.self) {
+            case .text: self = try .text(reader.take())
+            case .number: self = try .number(Int(reader.take(Int64.self)))
+            case .flag: self = try .flag(reader.take())
+            }
+        }
+    }
 
     package init(
         at: Timestamp, kind: String, service: ServiceName? = nil, client: ClientID? = nil, lease: LeaseID? = nil,
@@ -150,98 +194,10 @@ package struct EventRecord: Hashable, Sendable {
         self.lease = lease
         self.details = details
     }
-}
 
-/// Tasks of one service in one shard.
-package struct ShardCounts: Hashable, Sendable {
-    /// Users that the service never marked.
-    package var unmarked = 0
-    /// Tasks that wait for a bucket.
-    package var pending = 0
-    /// Tasks in a bucket that waits for a lease.
-    package var bucketed = 0
-    /// Tasks under a live lease.
-    package var leased = 0
-    /// Tasks with a verdict.
-    package var done = 0
-    /// Tasks that failed; see ``TaskFailure``.
-    package var failed = 0
-    /// Users that were deleted and not added again.
-    package var deleted = 0
-    /// Users with an account mismatch, over all services.
-    package var possiblyRenamed = 0
-    /// Users by their current verdict.
-    package var byVerdict: [VerdictCount] = []
-    /// When the task that waits longest was marked.
-    package var oldestWaiting: Timestamp?
-    /// Set for one service, if the cluster has lists.
-    package var discovery: DiscoveryCounts?
-    package init() {}
-}
-
-/// Totals of one shard.
-package struct ShardStatistics: Hashable, Sendable {
-    /// Users that are not deleted.
-    package var users = 0
-    /// All services together; users that no service marked are `unmarked`.
-    package var tasks = ShardCounts()
-    /// The counts of each service that has tasks.
-    package var services: [ServiceCounts] = []
-    /// Clients whose home this shard is, by state, in the order of ``ClientState``.
-    package var clients: [ClientStateCount] = []
-    package var leasesLive = 0
-    /// The total since the shard was created.
-    package var leasesGranted: UInt64 = 0
-    /// The total of accepted report rows.
-    package var resultsAccepted: UInt64 = 0
-    /// When those rows were accepted.
-    package var history = ResultHistory()
-    package var trust = TrustTotals()
-
-    /// The counts of one service.
-    package struct ServiceCounts: Hashable, Sendable {
-        package var service: ServiceName
-        package var counts: ShardCounts
-        package init(service: ServiceName, counts: ShardCounts) {
-            self.service = service
-            self.counts = counts
-        }
-    }
-
-    /// How many clients are in one state.
-    package struct ClientStateCount: Hashable, Sendable {
-        package var state: ClientState
-        package var count: Int
-        package init(state: ClientState, count: Int) {
-            self.state = state
-            self.count = count
-        }
-    }
-    package init() {}
-}
-
-/// One user of an export.
-package struct ExportRow: Hashable, Sendable {
-    package var user: UserReference
-    package var state: TaskState
-    /// The current verdict, conditional or not.
-    package var verdict: Verdict?
-    /// Whether the verdict holds only under a condition.
-    package var conditional: Bool
-    /// When the verdict became valid.
-    package var validFrom: Timestamp?
-    /// The clients whose observations made the verdict.
-    package var clients: [ClientID]
-
-    package init(
-        user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
-        clients: [ClientID]
-    ) {
-        self.user = user
-        self.state = state
-        self.verdict = verdict
-        self.conditional = conditional
-        self.validFrom = validFrom
-        self.clients = clients
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            at: coder.next(\.at), kind: coder.next(\.kind), service: coder.next(\.service),
+            client: coder.next(\.client), lease: coder.next(\.lease), details: coder.next(\.details))
     }
 }

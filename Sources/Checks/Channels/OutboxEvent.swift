@@ -1,0 +1,110 @@
+import Coding
+import HashRing
+
+/// An event from one shard to another. It takes effect exactly once.
+package enum OutboxEvent: Hashable, Sendable, Coded {
+    /// How a lease ended.
+    package enum Ending: UInt8, Hashable, Sendable, CodedByProxy { case done = 1, released = 2 }
+
+    /// Concerns lists, and goes to the task store.
+    case graph(GraphEvent)
+
+    case revert(RevertEvent)
+    /// A lease passed its deadline; counted dead once.
+    case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
+    /// A live lease ended, so the home shard closes its slot. `users` is the number of users that were granted.
+    case leaseEnded(client: ClientID, slot: SlotID, lease: LeaseID, ending: Ending, users: Int, at: Timestamp)
+    /// Results were accepted: counts by verdict, how many of them were conclusive, and agreement with verdicts made by
+    /// several clients.
+    case resultsAccepted(
+        client: ClientID, counts: [VerdictCount], conclusive: Int, agreeing: Int, judged: Int, at: Timestamp)
+    /// Results of the client were compared with other clients' or with known answers.
+    case compared(client: ClientID, Evidence)
+    /// From the client's home shard to all shards.
+    case trustChanged(client: ClientID, TrustStatus)
+    /// Rows for users that are not in the bucket.
+    case faults(client: ClientID, fault: ClientFault, count: Int, lease: LeaseID, at: Timestamp)
+
+    private enum Tag: UInt8, CaseTag {
+        case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
+        case trustChanged = 71, revert = 80
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .graph(let event): writer.put(Tag.graph, event)
+        case .revert(let event): writer.put(Tag.revert, event)
+        case .leaseDead(let client, let slot, let lease, let at): writer.put(Tag.leaseDead, client, slot, lease, at)
+        case .leaseEnded(let client, let slot, let lease, let ending, let users, let at):
+            writer.put(Tag.leaseEnded, client, slot, lease, ending, users, at)
+        case .resultsAccepted(let client, let counts, let conclusive, let agreeing, let judged, let at):
+            writer.put(Tag.resultsAccepted, client, counts, conclusive, agreeing, judged, at)
+        case .compared(let client, let evidence): writer.put(Tag.compared, client, evidence)
+        case .trustChanged(let client, let status): writer.put(Tag.trustChanged, client, status)
+        case .faults(let client, let fault, let count, let lease, let at):
+            writer.put(Tag.faults, client, fault, count, lease, at)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .graph: self = try .graph(reader.take())
+        case .revert: self = try .revert(reader.take())
+        case .leaseDead:
+            self = try .leaseDead(client: reader.take(), slot: reader.take(), lease: reader.take(), at: reader.take())
+        case .leaseEnded:
+            self = try .leaseEnded(
+                client: reader.take(), slot: reader.take(), lease: reader.take(), ending: reader.take(),
+                users: reader.take(), at: reader.take())
+        case .resultsAccepted:
+            let (client, counts) = try (reader.take(ClientID.self), reader.take([VerdictCount].self))
+            guard counts.count <= Verdict.allCases.count else { throw .malformed("counts of verdicts") }
+            self = try .resultsAccepted(
+                client: client, counts: counts, conclusive: reader.take(), agreeing: reader.take(),
+                judged: reader.take(), at: reader.take())
+        case .compared: self = try .compared(client: reader.take(), reader.take())
+        case .trustChanged: self = try .trustChanged(client: reader.take(), reader.take())
+        case .faults:
+            self = try .faults(
+                client: reader.take(), fault: reader.take(), count: reader.take(), lease: reader.take(),
+                at: reader.take())
+        }
+    }
+}
+
+extension OutboxEvent {
+    fileprivate var needsVersion3: Bool {
+        switch self {
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: false
+        case .graph, .compared, .trustChanged, .revert: true
+        }
+    }
+}
+
+extension ShardMachine {
+    /// Applies incoming events once each. Events up to the watermark are skipped. Events after a gap are ignored, and
+    /// the source sends them again. So are events that need a state version which has not reached this shard yet.
+    func take(_ events: [OutboxEvent], from source: ShardID, first: UInt64) throws -> Outcome {
+        if context.hasVersion3 || !events.contains(where: \.needsVersion3),
+            let covered = channels.covered(source, first: first, count: events.count)
+        {
+            for event in events.dropFirst(covered) { try take(event, from: source) }
+            if !events.isEmpty { channels.take(source, through: first + UInt64(events.count) - 1) }
+        }
+        return .inbox(source: source, through: channels.taken(source))
+    }
+
+    func take(_ event: OutboxEvent, from source: ShardID) throws {
+        switch event {
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
+        case .trustChanged(let client, let status):
+            try users.trust.set(status, of: client)
+            try home.take(event)
+        case .graph(let event): try users.graph.take(event, from: source, in: users)
+        case .revert(.order(let order)): try revertJobs.start(order)
+        case .revert(.distrust(let work)): try revertJobs.distrust(work)
+        case .revert(.progress(let order, let counts, let isDone)):
+            try home.reverts.noteProgress(order, counts, isDone: isDone, of: source)
+        }
+    }
+}

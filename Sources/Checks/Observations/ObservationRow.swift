@@ -1,0 +1,131 @@
+import Coding
+
+/// What a client said about one position of a bucket. It is copied often, so its rare parts take one word each.
+struct ObservationRow: Equatable {
+    private struct Rare: Hashable {
+        var ignored: [ClientID]
+        var list: ListSummary?
+    }
+
+    var position: Int
+    var details = ResultDetails()
+    @Boxed private var rare: Rare?
+    var checkedAt: Timestamp?
+    var verdict: Verdict
+    var followsChecker: Bool
+    /// Whether it makes no verdict alone, whatever the bucket's redundancy is.
+    var needsSecond = false
+
+    init(_ result: ReportedResult, at position: Int) {
+        self.position = position
+        verdict = result.verdict
+        followsChecker = result.followsChecker
+        checkedAt = result.checkedAt
+        details = result.details
+    }
+
+    /// The voters that were quarantined when it was reported. They do not help it to make a verdict.
+    var ignored: [ClientID] {
+        get { rare?.ignored ?? [] }
+        set { rare = newValue.isEmpty && list == nil ? nil : Rare(ignored: newValue, list: list) }
+    }
+
+    /// Set if the verdict is `listed`.
+    var list: ListSummary? {
+        get { rare?.list }
+        set { rare = ignored.isEmpty && newValue == nil ? nil : Rare(ignored: ignored, list: newValue) }
+    }
+
+    var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
+    var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
+
+    /// Whether two clients found the same.
+    func agrees(with other: ObservationRow) -> Bool {
+        guard let list, let otherList = other.list else { return verdict == other.verdict }
+        return list.agrees(with: otherList)
+    }
+
+    /// Whether `result` has the same verdict and `followsChecker`.
+    func agrees(with result: ReportedResult) -> Bool {
+        verdict == result.verdict && followsChecker == result.followsChecker
+    }
+}
+
+/// The stored form of a report: one record with about two bytes per user. It is written by hand for speed.
+///
+/// For each row: the number of positions skipped before it, one or two bytes of bits, and what they announce: the ignored
+/// clients, `checkedAt` as an offset from the report's time, the details. The verdict `listed` adds its ``ListSummary``.
+extension ObservationRow {
+    private enum Head {
+        static let verdict: UInt8 = 0x07
+        static let followsChecker: UInt8 = 0x08
+        static let hasTime: UInt8 = 0x10
+        static let hasNote: UInt8 = 0x20
+        static let fourthVerdictBit: UInt8 = 0x40
+        static let hasMore: UInt8 = 0x80
+    }
+
+    private enum More {
+        static let needsSecond: UInt8 = 0x10
+        static let hasIgnored: UInt8 = 0x20
+        static let hasFields: UInt8 = 0x40
+    }
+
+    static func pack(_ rows: [Self], at time: Timestamp) -> [UInt8] {
+        var writer = ByteWriter(capacity: rows.count * 2)
+        var next = 0
+        for row in rows {
+            writer.put(row.position - next)
+            next = row.position + 1
+            row.write(to: &writer, at: time)
+        }
+        return writer.bytes
+    }
+
+    static func unpack(_ bytes: [UInt8], at time: Timestamp, where isWanted: (_ position: Int) -> Bool)
+        throws(CodingError) -> [Self]
+    {
+        var reader = ByteReader(bytes)
+        var rows: [Self] = []
+        rows.reserveCapacity(bytes.count / 2)
+        var position = -1
+        while !reader.atEnd {
+            position += try 1 + reader.take(Int.self)
+            let head = try reader.byte()
+            // Most rows have no further fields.
+            if head < Verdict.listed.rawValue, !isWanted(position) { continue }
+            let row = try Self(position: position, head: head, from: &reader, at: time)
+            if isWanted(position) { rows.append(row) }
+        }
+        return rows
+    }
+
+    private func write(to writer: inout ByteWriter, at time: Timestamp) {
+        let more =
+            More.needsSecond.when(needsSecond) | More.hasIgnored.when(!ignored.isEmpty)
+            | More.hasFields.when(details.fields != nil)
+        var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
+        head |= Head.followsChecker.when(followsChecker) | Head.hasTime.when(checkedAt != nil)
+        head |= Head.hasNote.when(details.note != nil) | Head.hasMore.when(more != 0)
+        writer.byte(head)
+        if more != 0 { writer.byte(more) }
+        if more.has(More.hasIgnored) { writer.put(ignored) }
+        if let checkedAt { writer.put(time.milliseconds &- checkedAt.milliseconds) }
+        details.write(to: &writer)
+        if verdict == .listed { writer.put(list) }
+    }
+
+    private init(position: Int, head: UInt8, from reader: inout ByteReader, at time: Timestamp) throws(CodingError) {
+        let more = head.has(Head.hasMore) ? try reader.byte() : 0
+        self.position = position
+        verdict = try Verdict(rawValue: head & Head.verdict | (head & Head.fourthVerdictBit) >> 3).orMalformed()
+        followsChecker = head.has(Head.followsChecker)
+        needsSecond = more.has(More.needsSecond)
+        if more.has(More.hasIgnored) { ignored = try reader.take() }
+        if head.has(Head.hasTime) {
+            checkedAt = try Timestamp(milliseconds: time.milliseconds &- reader.take(Int64.self))
+        }
+        details = try ResultDetails(from: &reader, hasNote: head.has(Head.hasNote), hasFields: more.has(More.hasFields))
+        if verdict == .listed { list = try reader.take(ListSummary?.self) }
+    }
+}

@@ -1,0 +1,135 @@
+import Coding
+
+// The rows of leases and reports. They come by the hundred, so their packed forms are written by hand.
+
+/// A user's name and optional account id.
+package struct UserReference: Hashable, Sendable {
+    package var screenName: ScreenName
+    /// The account's number, if it is known.
+    package var accountID: AccountID?
+
+    package init(screenName: ScreenName, accountID: AccountID? = nil) {
+        self.screenName = screenName
+        self.accountID = accountID
+    }
+}
+
+/// One well-formed row of a report. It is copied often, so its rare parts take one word each.
+package struct ReportedResult: Hashable, Sendable {
+    package var screenName: ScreenName
+    /// The id of the account that was checked, if the client sent it.
+    package var accountID: AccountID?
+    package var details: ResultDetails
+    /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
+    @Boxed package var list: ListPart?
+    /// The time of the check, by the client's clock.
+    package var checkedAt: Timestamp?
+    package var verdict: Verdict
+    /// The user follows the checker, so that a `dm` says nothing about others (N14).
+    package var followsChecker: Bool
+
+    package var note: String? { details.note }
+
+    var schema: Service.Schema { list == nil ? .verdict : .users }
+
+    package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) && list?.endsList != false }
+
+    package init(
+        screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
+        checkedAt: Timestamp? = nil, note: String? = nil, list: ListPart? = nil
+    ) {
+        self.screenName = screenName
+        self.accountID = accountID
+        self.verdict = verdict
+        self.followsChecker = followsChecker
+        self.checkedAt = checkedAt
+        self.details = ResultDetails(note: note)
+        self.list = list
+    }
+}
+
+/// The bits of a row's first byte.
+private enum Head {
+    /// 0 for a longer name, whose length then comes before it.
+    static let nameLength: UInt8 = 0x0F
+    static let hasAccount: UInt8 = 0x10
+    static let hasTime: UInt8 = 0x20
+    static let hasNote: UInt8 = 0x40
+    static let hasList: UInt8 = 0x80
+}
+
+/// Layout: ``Head``, name, account id.
+extension UserReference: Coded {
+    package func write(to writer: inout ByteWriter) {
+        writer.byte(head)
+        writeBody(to: &writer)
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let head = try reader.byte()
+        guard head & ~(Head.nameLength | Head.hasAccount) == 0 else { throw .malformed("user") }
+        try self.init(head: head, body: &reader)
+    }
+
+    fileprivate var head: UInt8 {
+        let length = screenName.folded.utf8.count
+        return (length <= Head.nameLength ? UInt8(length) : 0) | Head.hasAccount.when(accountID != nil)
+    }
+
+    fileprivate func writeBody(to writer: inout ByteWriter) {
+        let name = screenName.folded.utf8
+        if name.count > Head.nameLength { writer.put(name.count) }
+        writer.raw(name)
+        accountID?.write(to: &writer)
+    }
+
+    fileprivate init(head: UInt8, body reader: inout ByteReader) throws(CodingError) {
+        let length = head.has(Head.nameLength) ? Int(head & Head.nameLength) : try reader.take(Int.self)
+        screenName = try ScreenName(reader.text(length)).orMalformed()
+        accountID = try reader.take(if: head.has(Head.hasAccount))
+    }
+}
+
+/// Layout: ``Head``, the verdict with two more bits, name, account id, time, note, numbered fields, list.
+extension ReportedResult: Coded {
+    private static let hasFields: UInt8 = 0x40
+    private static let follows: UInt8 = 0x80
+
+    package func write(to writer: inout ByteWriter) {
+        let user = UserReference(screenName: screenName, accountID: accountID)
+        writer.byte(
+            user.head | Head.hasTime.when(checkedAt != nil) | Head.hasNote.when(note != nil)
+                | Head.hasList.when(list != nil))
+        writer.byte(verdict.rawValue | Self.follows.when(followsChecker) | Self.hasFields.when(details.fields != nil))
+        user.writeBody(to: &writer)
+        checkedAt?.write(to: &writer)
+        details.write(to: &writer)
+        list?.write(to: &writer)
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let (head, second) = try (reader.byte(), reader.byte())
+        let user = try UserReference(head: head, body: &reader)
+        (screenName, accountID) = (user.screenName, user.accountID)
+        verdict = try Verdict(rawValue: second & ~(Self.follows | Self.hasFields)).orMalformed()
+        followsChecker = second.has(Self.follows)
+        checkedAt = try reader.take(if: head.has(Head.hasTime))
+        details = try ResultDetails(
+            from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields))
+        list = try reader.take(if: head.has(Head.hasList))
+    }
+}
+
+/// Keeps an optional value on the heap. The property takes one word, and `nil` needs no allocation.
+@propertyWrapper
+package enum Boxed<Value: Hashable & Sendable>: Hashable, Sendable {
+    case absent
+    indirect case present(Value)
+
+    package init(wrappedValue: Value?) { self = if let wrappedValue { .present(wrappedValue) } else { .absent } }
+
+    package var wrappedValue: Value? {
+        get { if case .present(let value) = self { value } else { nil } }
+        set { self = Boxed(wrappedValue: newValue) }
+    }
+}

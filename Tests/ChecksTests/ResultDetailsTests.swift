@@ -1,0 +1,66 @@
+import Checks
+import Coding
+import Testing
+
+/// Fields as a later program would add them. The shard does not know them.
+extension ResultDetails {
+    fileprivate var language: String? {
+        get { self[200] }
+        set { self[200] = newValue }
+    }
+
+    fileprivate var posts: Int? {
+        get { self[201] }
+        set { self[201] = newValue }
+    }
+}
+
+@Suite("Optional fields of a result")
+struct ResultDetailsTests {
+    private let shards: Shards
+    private let ann = Volunteer(1)
+
+    init() throws {
+        shards = try Shards()
+        try shards.register(ann)
+        try shards.add(["a", "b"])
+    }
+
+    /// Reports `row` for the user `a`, and a plain row after it.
+    private func report(_ row: ReportedResult) throws -> ReportReceipt? {
+        let lease = try #require(try shards.lease(ann).first)
+        let rows = [row, ReportedResult(screenName: name("b"), verdict: .nonDM)]
+        let outcome = try shards.apply(.report(lease.id, ann.id, ann.secret, rows: rows, release: false))
+        return if case .reported(let receipt) = outcome { receipt } else { nil }
+    }
+
+    @Test("they reach the verdict and the observation, also through another node", arguments: [false, true])
+    func storedAndShown(isConditional: Bool) throws {
+        var row = ReportedResult(screenName: name("a"), verdict: .dm, followsChecker: isConditional, note: "hello")
+        (row.details.posts, row.details.language) = (0, "de")
+        #expect(try report(row)?.accepted == 2)
+        let verdict = try #require(try shards.user("a")?.verdicts.first)
+        #expect(verdict.details.language == "de" && verdict.details.posts == 0)
+        #expect(try shards.user("b")?.verdicts.map(\.details) == [ResultDetails()])
+        #expect(try shards.observations(ClientWork(client: ann.id)).first?.result == row)
+        let origin = try shards.query(.audit(.origin(name("a"), .dmcheck, asOf: nil)))
+        #expect(try QueryResult(encoded: origin.encoded()) == origin)
+    }
+
+    @Test("they share the limit of the note")
+    func limit() throws {
+        var row = ReportedResult(
+            screenName: name("a"), verdict: .dm, note: String(repeating: "x", count: Limits.noteLength))
+        row.details.posts = 1
+        #expect(try report(row)?.rejected == [.init(row: 0, reason: .malformedRow)])
+    }
+
+    @Test("absent fields take no byte, and a row fits one cache line")
+    func absent() {
+        var row = ReportedResult(screenName: name("a"), verdict: .dm)
+        row.details.language = "de"
+        row.details.language = nil
+        #expect(row.encoded() == [1, 1, UInt8(ascii: "a")])
+        #expect(MemoryLayout<ReportedResult>.stride <= 64)
+    }
+}
