@@ -105,6 +105,7 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
+                .byName(name: "PlantedFaults", condition: .when(traits: ["PlantedFaults"])),
             ],
             resources: [
                 "bluesky.js", "client.js", "common.js", "icon.svg", "style.css", "thanks.html", "thanks.js",
@@ -128,7 +129,8 @@ let package = Package(
         .target(
             name: "ClusterSimulation",
             dependencies: [
-                "Checks", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "ShardStore",
+                "Checks", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults",
+                "ShardStore",
             ],
             path: "Tests/ClusterSimulation",
             swiftSettings: strict
@@ -159,6 +161,9 @@ let package = Package(
             path: "Tests/Benchmarks",
             swiftSettings: strict
         ),
+        .target(
+            name: "PlantedFaults", dependencies: ["Checks", "Consensus", "Coordinator", "HashRing", "ShardStore"],
+            path: "Tests/PlantedFaults", swiftSettings: strict),
         .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: strict),
         .target(name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/CrawlModel", swiftSettings: strict),
         .target(name: "ChaosChecker", dependencies: ["CrawlModel"], path: "Tests/ChaosChecker", swiftSettings: strict),
@@ -207,7 +212,8 @@ let package = Package(
         ),
         .testTarget(
             name: "ClusterSimulationTests",
-            dependencies: ["Checks", "ClusterSimulation", "Coding", "Coordinator", "HashRing"], swiftSettings: strict),
+            dependencies: ["Checks", "ClusterSimulation", "Coding", "Coordinator", "HashRing", "PlantedFaults"],
+            swiftSettings: strict),
         .testTarget(
             name: "WireTests", dependencies: ["Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
             swiftSettings: strict),

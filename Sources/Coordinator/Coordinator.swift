@@ -17,18 +17,14 @@ package struct Coordinator: Sendable {
 
     /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
     /// Call ``start(now:using:)`` next.
-    package init(_ restored: RestoredNode, now: Moment, using random: inout some RandomNumberGenerator) {
-        self.init(restored, faults: [], now: now, using: &random)
-    }
-
-    /// The same with deliberate faults.
     package init(
-        _ restored: RestoredNode, faults: PlantedFaults, now: Moment, using random: inout some RandomNumberGenerator
+        _ restored: RestoredNode, rules: any NodeRules = StandardNodeRules(), now: Moment,
+        using random: inout some RandomNumberGenerator
     ) {
         let keys = restored.groups.map(\.key)
         precondition(keys.first == .registry && keys == keys.sorted(), "a node holds group 0 and shards, in order")
         let seeds = restored.groups.map { _ in random.next() as UInt64 }
-        let node = NodeState(restored, faults: faults, seeds: seeds, gossipSeed: random.next(), now: now)
+        let node = NodeState(restored, rules: rules, seeds: seeds, gossipSeed: random.next(), now: now)
         context = NodeContext(leasing: LeasingContext(node: node))
     }
 
@@ -78,7 +74,7 @@ package struct Coordinator: Sendable {
         operations.filter { !($0.value is WaitWatch) }.reduce(into: [:]) { $0[$1.key.rawValue] = type(of: $1.value) }
     }
 
-    /// What consensus found broken; ends the process but with a planted fault.
+    /// A violated invariant of consensus, if the rules record violations instead of ending the process.
     package var broken: String? { context.node.groups.lazy.compactMap { $0.raft?.broken }.first }
 
     /// Runs operations and Raft groups until neither has work left.
@@ -117,7 +113,6 @@ struct NodeContext: Sendable {
     var now: Moment { node.now }
     var identity: NodeIdentity { node.identity }
     var registry: Registry { node.registry }
-    var faults: PlantedFaults { node.faults }
     var shards: [ShardID] { node.shards }
     func leads(_ shard: ShardID) -> Bool { node.leads(shard) }
     func home(of client: ClientID) -> ShardID { node.home(of: client) }
@@ -197,7 +192,7 @@ struct NodeContext: Sendable {
     /// refusal is not logged. Call ``refreshRegistry()`` first.
     mutating func admit(_ command: RegistryCommand) {
         var trial = registry
-        let outcome = trial.apply(command, at: now.wall, faults: faults)
+        let outcome = trial.apply(command, at: now.wall)
         if case .refused = outcome {
             node.agenda.send(.registry(0, .success(outcome)), to: node.agenda.current)
         } else {

@@ -9,8 +9,7 @@ import Membership
 /// parts is a method of this type, in the file of its subject. Requests see only a ``NodeContext``.
 struct NodeState: Sendable {
     let identity: NodeIdentity
-    /// Empty except in tests.
-    let faults: PlantedFaults
+    let rules: any NodeRules
     let shards: [ShardID]
     /// The registry that this node acts on, and the placement that follows from it.
     var registry = Registry()
@@ -32,11 +31,11 @@ struct NodeState: Sendable {
     var sources: SourceCounts
 
     /// Creates the state from disk. The node leads no group yet.
-    init(_ restored: RestoredNode, faults: PlantedFaults, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
+    init(_ restored: RestoredNode, rules: any NodeRules, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
         identity = restored.identity
-        self.faults = faults
+        self.rules = rules
         shards = ShardID.all(count: identity.shardCount)
-        agenda = Agenda(Clocks(now, trustsItself: faults.contains(.trustOwnClock)))
+        agenda = Agenda(Clocks(now))
         groups = ([.registry] + shards.map { .shard($0) }).map { HostedGroup($0) }
         requests = Requests(groups: groups.count)
         readiness = Readiness(shards: shards.count)
@@ -46,7 +45,7 @@ struct NodeState: Sendable {
         batches = HomeBatches(shards: shards.count)
         sources = SourceCounts(shards: shards.count)
         for (found, seed) in zip(restored.groups, seeds) where found.key.position < groups.count {
-            groups[found.key.position] = HostedGroup(found, seed: seed, now: now.monotonic, rules: faults.ofConsensus)
+            groups[found.key.position] = HostedGroup(found, seed: seed, now: now.monotonic, rules: rules)
         }
         for shard in shards { groups[shard.index + 1].summary = restored.summaries[shard] }
         guard let image = restored.registry else { return }

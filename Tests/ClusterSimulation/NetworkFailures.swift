@@ -40,7 +40,7 @@ extension SimulatedCluster {
     }
 
     /// Delays messages on the link from `one` to `other`. Datagrams are not affected.
-    func stall(_ one: SimulatedNode, _ other: SimulatedNode, by milliseconds: ClosedRange<Int>) {
+    package func stall(_ one: SimulatedNode, _ other: SimulatedNode, by milliseconds: ClosedRange<Int>) {
         network.failures.links[Direction(from: one.number, to: other.number)] = milliseconds
         onEvent("what \(one.identity.name) sends \(other.identity.name) on its link is \(milliseconds) ms late")
     }

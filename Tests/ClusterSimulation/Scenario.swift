@@ -1,6 +1,7 @@
 import Checks
 import Coordinator
 import HashRing
+import PlantedFaults
 
 /// The description of a simulated run: a cluster, a workload and a mix of failures.
 ///
@@ -30,8 +31,8 @@ package struct Scenario {
     package var unregisterOneIn = 200
     /// A volunteer abandons one of this many leases after a few renewals.
     package var abandonOneIn = 12
-    /// The bugs planted in the cluster.
-    package var faults: PlantedFaults = []
+    /// The bug planted in the cluster.
+    package var fault: PlantedFault?
     /// Whether every peer message is encoded and decoded on its way.
     package var encodesMessages = false
 

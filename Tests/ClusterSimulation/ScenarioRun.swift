@@ -27,8 +27,8 @@ final class ScenarioRun {
         design.operators = [("root", token)]
         auditor = Auditor(findings)
         cluster = try SimulatedCluster(
-            seed: seed, design: design, store: MachineShards(faults: scenario.faults), findings: findings,
-            faults: scenario.faults)
+            seed: seed, design: design, store: MachineShards(fault: scenario.fault), findings: findings,
+            fault: scenario.fault)
         cluster.latencies = scenario.latencies
         if scenario.encodesMessages { cluster.transformMessage = { try PeerMessage(encoded: $0.encoded()) } }
         userOperator = UserOperator(caller: caller, limit: scenario.users, findings: findings)

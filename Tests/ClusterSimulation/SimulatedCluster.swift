@@ -2,6 +2,7 @@ import Checks
 import Consensus
 import Coordinator
 import HashRing
+import PlantedFaults
 
 /// A deterministic simulation of a whole cluster. Equal seeds give equal runs.
 ///
@@ -34,8 +35,8 @@ package final class SimulatedCluster {
 
     let design: ClusterDesign
     let store: any SimulatedShardStore
-    /// The bugs planted in the coordinators.
-    let faults: PlantedFaults
+    /// The bug planted in the coordinators.
+    let fault: PlantedFault?
     private(set) lazy var network = SimulatedNetwork(cluster: self)
     var events = EventQueue()
     private(set) var actors: [any SimulatedActor] = []
@@ -46,14 +47,14 @@ package final class SimulatedCluster {
     /// Founds a cluster of one node and starts it.
     package init(
         seed: UInt64, design: ClusterDesign, store: any SimulatedShardStore, findings: Findings = Findings(),
-        faults: PlantedFaults = []
+        fault: PlantedFault? = nil
     ) throws {
         self.seed = seed
         random = SplitMix64(seed: seed)
         self.design = design
         self.store = store
         self.findings = findings
-        self.faults = faults
+        self.fault = fault
         try found()
     }
 

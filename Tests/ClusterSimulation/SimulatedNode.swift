@@ -2,6 +2,7 @@ import Checks
 import Coordinator
 import HashRing
 import Membership
+import PlantedFaults
 
 /// One node of a simulated cluster: a disk, a clock, and, while it runs, a process with the real coordinator.
 package final class SimulatedNode {
@@ -45,6 +46,9 @@ package final class SimulatedNode {
     /// The registry as it has applied it.
     package var registry: Registry? { process?.coordinator.registry }
 
+    /// Whether it leads the shard and serves requests, as far as it knows.
+    package func serves(_ shard: ShardID) -> Bool { process?.coordinator.serves(shard) ?? false }
+
     /// How many groups it leads, as far as it knows.
     var leaderships: Int { process?.coordinator.leaderships ?? 0 }
 
@@ -77,7 +81,8 @@ package final class SimulatedNode {
         guard let found = try restore(into: &appliers) else { return }
         let origin = cluster.draw(0...100_000_000)
         let now = Moment(monotonic: cluster.time + origin, wall: clock.reading(after: cluster.time))
-        let coordinator = Coordinator(found, faults: cluster.faults, now: now, using: &cluster.random)
+        let rules: any NodeRules = cluster.fault ?? StandardNodeRules()
+        let coordinator = Coordinator(found, rules: rules, now: now, using: &cluster.random)
         process = NodeProcess(boot: boots, coordinator: coordinator, origin: origin)
         process?.appliers = appliers
         isDamaged = false
@@ -128,6 +133,7 @@ package final class SimulatedNode {
         guard process != nil, !inputs.isEmpty else { return }
         perform { node in
             let now = node.now
+            let inputs = node.cluster.fault.map { fault in inputs.map { fault.change($0, at: now) } } ?? inputs
             for input in inputs { node.cluster.onInput(input, node) }
             guard
                 let effects = node.process?.coordinator.handle(inputs, now: now, using: &node.cluster.random)

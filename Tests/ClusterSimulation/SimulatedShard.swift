@@ -1,5 +1,6 @@
 import Checks
 import HashRing
+import PlantedFaults
 
 /// A shard's state machine: the real one or a test double.
 package protocol SimulatedShard: AnyObject {
@@ -32,14 +33,15 @@ extension ShardMachine: SimulatedShard {
 package final class MachineShards: SimulatedShardStore {
     private static let keys = ShardKeys(tombstone: [UInt8](repeating: 7, count: 32)) { fnv(Array($0.folded.utf8)) }
 
-    private let faults: PlantedFaults
+    private let fault: PlantedFault?
 
-    package init(faults: PlantedFaults = []) { self.faults = faults }
+    package init(fault: PlantedFault? = nil) { self.fault = fault }
 
     package func open(_ shard: ShardID, on node: NodeID, contents: [UInt8]?) throws -> any SimulatedShard {
-        try contents.map {
-            try ShardMachine(snapshot: $0, shard: shard, keys: Self.keys, faults: faults)
-        }
-            ?? ShardMachine(path: nil, shard: shard, keys: Self.keys, faults: faults)
+        let machine =
+            try contents.map { try ShardMachine(snapshot: $0, shard: shard, keys: Self.keys) }
+            ?? ShardMachine(path: nil, shard: shard, keys: Self.keys)
+        if let fault { machine.follow(fault) }
+        return machine
     }
 }

@@ -25,7 +25,7 @@ package struct OutboxHead: Hashable, Sendable, PackedRecord {
 ///
 /// An event is written in the same apply as its cause. Events are numbered per target, from 1 without gaps. The target
 /// stores the highest number that it has applied: its watermark.
-final class Channels {
+package final class Channels {
     private struct Channel {
         /// The last outgoing event that the target has acknowledged.
         var delivered: UInt64 = 0
@@ -63,7 +63,7 @@ final class Channels {
     }
 
     /// Puts an event into the outbox.
-    func emit(_ event: OutboxEvent, to target: ShardID) throws {
+    package func emit(_ event: OutboxEvent, to target: ShardID) throws {
         let number = channels[target, default: Channel()].sent + 1
         channels[target, default: Channel()].sent = number
         changed.insert(target)

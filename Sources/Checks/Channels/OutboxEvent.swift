@@ -94,7 +94,7 @@ extension ShardMachine {
         return .inbox(source: source, through: channels.taken(source))
     }
 
-    func take(_ event: OutboxEvent, from source: ShardID) throws {
+    package func take(_ event: OutboxEvent, from source: ShardID) throws {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
         case .trustChanged(let client, let status):

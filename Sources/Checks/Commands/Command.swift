@@ -112,8 +112,9 @@ package enum Command: Hashable, Sendable {
 
 extension ShardMachine {
     /// Dispatches a command to the store that handles it.
-    func apply(_ command: Command) throws -> Outcome {
-        switch command {
+    package func apply(_ entry: CommandEnvelope) throws -> Outcome {
+        context.begin(stamp: entry.stamp, seed: entry.seed)
+        switch entry.command {
         case .configure(let configuration):
             try context.configure(configuration)
             users.leases.noteAllLive()

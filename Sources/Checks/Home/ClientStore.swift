@@ -85,9 +85,7 @@ final class ClientStore {
         try slots.flush()
         let now = State(lastSlot: slots.lastID, lastActivity: activity.lastNumber, laneTurn: lanes.turn)
         guard now != saved else { return }
-        var stored = now
-        if context.faults.contains(.omitLastSlot) { stored.lastSlot = 0 }
-        try context.store("home", stored)
+        try context.store("home", now)
         saved = now
     }
 

@@ -222,9 +222,6 @@ extension ClientStore {
     /// client has registered again.
     func finishUnregister(_ id: ClientID, generation: UInt64) throws -> Outcome {
         let open = slots.open(of: id).map(\.ask)
-        if context.faults.contains(.endLaterRegistrations), !open.isEmpty {
-            return .ending(generation: generation, open: open)
-        }
         guard var client = try clients.find(id), client.generation == generation, client.status == .ending else {
             return .done
         }

@@ -64,9 +64,7 @@ extension TaskStore {
             try refusals.add(order.lease, .none, at: max(now, order.notAfter))
             return .nothingToGrant
         }
-        let isGrantedAgain =
-            context.faults.contains(.grantTwice) && bucket.waiting > 0 && leases.live(on: bucket.first) == nil
-        if !isGrantedAgain { withdraw(bucket) }
+        withdraw(bucket)
         bucket.state = .leased
         try buckets.save(bucket)
         let waiting = bucket.waiting

@@ -38,9 +38,7 @@ extension TaskStore {
             return .refused(lease.isForgotten(at: now) ? .leaseGone : .notYours)
         }
         guard lease.secret.matches(secret) else { return .refused(.leaseGone) }
-        if lease.state == .live || context.faults.contains(.acceptEnded),
-            let bucket = try buckets.bucket(at: lease.first)
-        {
+        if lease.state == .live, let bucket = try buckets.bucket(at: lease.first) {
             return .held(lease, bucket)
         }
         return lease.isForgotten(at: now) ? .refused(.leaseGone) : .ended(lease)

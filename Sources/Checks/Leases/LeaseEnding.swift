@@ -54,7 +54,7 @@ extension TaskStore {
             }
         case .live, .done, .expired: break
         }
-        if bucket.waiting == 0 || context.faults.contains(.closeEarly) {
+        if context.rules.mayCloseBucket(waiting: bucket.waiting) {
             bucket.state = .closed
             try exclusions.bucketClosed(bucket)
         } else {

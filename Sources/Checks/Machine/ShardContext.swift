@@ -22,8 +22,7 @@ final class ShardContext {
     let shard: ShardID
     let connection: Connection
     let keys: ShardKeys
-    /// Empty except in tests.
-    let faults: PlantedFaults
+    var rules: any ShardRules = StandardShardRules()
     /// The shard's time: the maximum of all stamps. It advances only with new entries.
     private var time = Timestamp(milliseconds: 0)
     /// The wall time of the current query.
@@ -39,11 +38,10 @@ final class ShardContext {
 
     private let save: Statement
 
-    init(shard: ShardID, connection: Connection, keys: ShardKeys, faults: PlantedFaults) throws {
+    init(shard: ShardID, connection: Connection, keys: ShardKeys) throws {
         self.keys = keys
         self.shard = shard
         self.connection = connection
-        self.faults = faults
         save = try connection.prepare(
             "INSERT INTO state(key, value) VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2")
         time = try load("time") ?? time

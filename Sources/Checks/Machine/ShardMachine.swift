@@ -11,9 +11,9 @@ package final class ShardMachine {
     /// The last entry applied, committed to the file or not.
     package private(set) var appliedIndex: UInt64
 
-    let file: ShardFile
+    package let file: ShardFile
     let context: ShardContext
-    let channels: Channels
+    package let channels: Channels
     let users: TaskStore
     let revertJobs: RevertJobs
     let home: ClientStore
@@ -30,25 +30,16 @@ package final class ShardMachine {
     package convenience init(
         path: String?, shard: ShardID, keys: ShardKeys, cluster: String? = nil, creating: Bool = true
     ) throws {
-        try self.init(
-            path: path, shard: shard, keys: keys, cluster: cluster, creating: creating, faults: [])
-    }
-
-    /// The same with deliberate faults.
-    package convenience init(
-        path: String?, shard: ShardID, keys: ShardKeys, cluster: String? = nil, creating: Bool = true,
-        faults: PlantedFaults
-    ) throws {
         let file = try ShardFile(
             path: path, shard: shard.rawValue, cluster: cluster, creating: creating, migrations: ShardSchema.migrations)
-        try self.init(file, shard: shard, keys: keys, faults: faults)
+        try self.init(file, shard: shard, keys: keys)
     }
 
-    init(_ file: ShardFile, shard: ShardID, keys: ShardKeys, faults: PlantedFaults) throws {
+    init(_ file: ShardFile, shard: ShardID, keys: ShardKeys) throws {
         self.shard = shard
         self.file = file
         appliedIndex = file.committedIndex
-        context = try ShardContext(shard: shard, connection: file.connection, keys: keys, faults: faults)
+        context = try ShardContext(shard: shard, connection: file.connection, keys: keys)
         channels = try Channels(file.connection)
         users = try TaskStore(context, channels: channels)
         home = try ClientStore(context, channels: channels, trust: users.trust, isMeasuring: users.measuresClients)
@@ -58,8 +49,8 @@ package final class ShardMachine {
     /// Whether a durable job waits.
     var hasJobs: Bool { users.jobs.count > 0 || users.graph.hasWork || revertJobs.hasWork }
 
-    /// `nil` unless a test has planted a fault.
-    var saboteur: Saboteur? { context.faults.isEmpty ? nil : Saboteur(self) }
+    /// Replaces the standard rules.
+    package func follow(_ rules: any ShardRules) { context.rules = rules }
 
     /// Statements run on the shard's file since it was opened (N7).
     package var statements: UInt64 { file.connection.statements }
@@ -80,9 +71,7 @@ package final class ShardMachine {
             var leases: [AppliedBatch.LeaseChange] = []
             for entry in entries where entry.index > appliedIndex {
                 if let bytes = entry.command {
-                    let envelope = try CommandEnvelope(encoded: bytes)
-                    context.begin(stamp: envelope.stamp, seed: envelope.seed)
-                    let outcome = try saboteur?.apply(envelope.command) ?? apply(envelope.command)
+                    let outcome = try context.rules.apply(CommandEnvelope(encoded: bytes), to: self)
                     try users.graph.finishEntry(in: users)
                     try users.formDue()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))
@@ -123,7 +112,7 @@ package final class ShardMachine {
     }
 
     /// Writes pending in-memory changes to the tables.
-    func flush() throws {
+    package func flush() throws {
         try context.flush()
         try channels.flush()
         try users.flush()
@@ -145,7 +134,7 @@ package final class ShardMachine {
     package func query(_ query: Query, at moment: Timestamp? = nil) throws -> QueryResult {
         context.asked = moment
         defer { context.asked = nil }
-        return try saboteur?.answer(query) ?? answer(query)
+        return try context.rules.answer(query, from: self)
     }
 
 }

@@ -36,16 +36,9 @@ extension ShardMachine {
     package convenience init(
         snapshot: [UInt8], shard: ShardID, keys: ShardKeys, cluster: String? = nil
     ) throws {
-        try self.init(snapshot: snapshot, shard: shard, keys: keys, cluster: cluster, faults: [])
-    }
-
-    /// The same with deliberate faults.
-    package convenience init(
-        snapshot: [UInt8], shard: ShardID, keys: ShardKeys, cluster: String? = nil, faults: PlantedFaults
-    ) throws {
         let file = try ShardFile(
             image: snapshot, shard: shard.rawValue, cluster: cluster, migrations: ShardSchema.migrations)
-        try self.init(file, shard: shard, keys: keys, faults: faults)
+        try self.init(file, shard: shard, keys: keys)
     }
 
     /// A digest of all tables, with rows in key order (I8). The `position` table is left out because it depends on

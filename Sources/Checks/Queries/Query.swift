@@ -230,7 +230,7 @@ package enum QueryResult: Hashable, Sendable, Numbered {
 }
 
 extension ShardMachine {
-    func answer(_ query: Query) throws -> QueryResult {
+    package func answer(_ query: Query) throws -> QueryResult {
         switch query {
         case .authenticate(let id, let secret): return try home.authenticate(id, secret)
         case .mayLease(let reservation): return try home.mayLease(reservation)

@@ -67,7 +67,7 @@ package enum GraphEvent: Hashable, Sendable, Coded {
         var origin: Origin
         var service: ServiceName
         /// The depth of the users.
-        var depth: Int
+        package var depth: Int
         var users: [UserReference]
 
         package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -88,7 +88,7 @@ package struct RelationQuery: Hashable, Sendable, PackedRecord {
         }
     }
 
-    var scope: Scope
+    package var scope: Scope
     var filter: RelationFilter
     var page: Page
     /// Each page has only the newest relations of the stretch that it covers. Not for ``Scope/all``.

@@ -14,13 +14,8 @@ struct Clocks: Sendable {
     private var skewed: Set<NodeID> = []
     /// Whether the local clock agreed with the peers at the last announcement and has not jumped since.
     private var isConfirmed = false
-    /// Disables skew detection. Set only by a planted fault.
-    private let trustsItself: Bool
 
-    init(_ reading: Moment, trustsItself: Bool = false) {
-        self.reading = reading
-        self.trustsItself = trustsItself
-    }
+    init(_ reading: Moment) { self.reading = reading }
 
     /// The uncorrected wall time, which is sent to peers.
     var wall: Timestamp { reading.wall }
@@ -37,10 +32,10 @@ struct Clocks: Sendable {
     }
 
     /// Whether this node's clock skew is too large for it to lead.
-    var isSkewed: Bool { abs(ownOffset) > Limits.clockSkew && !trustsItself }
+    var isSkewed: Bool { abs(ownOffset) > Limits.clockSkew }
 
     /// Whether a peer's clock skew, as seen from here, is too large for it to lead.
-    func isSkewed(_ node: NodeID) -> Bool { skewed.contains(node) && !trustsItself }
+    func isSkewed(_ node: NodeID) -> Bool { skewed.contains(node) }
 
     /// The time that the coordinator uses.
     var corrected: Moment {

@@ -41,7 +41,7 @@ extension NodeState {
 
     /// Whether a leaving member has no replica left.
     private func isGone(_ member: Registry.Member) -> Bool {
-        member.isLeaving && !registry.holdsAnything(member.node, faults)
+        member.isLeaving && !registry.holdsAnything(member.node)
     }
 
     /// Whether the node's replica of the registry has caught up.

@@ -282,11 +282,6 @@ private struct Delivery: Duty {
             if let last = node.outboxes.channel(pair)?.last { node.noteDelivered(pair, through: last) }
             return deliverNext(in: &node)
         }
-        if node.faults.contains(.loseEvents) {
-            node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target)
-            node.noteDelivered(pair, through: first + UInt64(events.count) - 1)
-            return deliverNext(in: &node)
-        }
         node.propose(
             .inbox(source: pair.source, first: first, events: events), to: pair.target, ticket: node.agenda.ticket())
         return .running

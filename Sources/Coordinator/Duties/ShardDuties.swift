@@ -16,12 +16,9 @@ struct ShardDuties: Sendable {
 
     init(_ shard: ShardID) { self.shard = shard }
 
-    mutating func noteLeases(_ changes: [AppliedBatch.LeaseChange], faults: PlantedFaults, in agenda: inout Agenda) {
+    mutating func noteLeases(_ changes: [AppliedBatch.LeaseChange], in agenda: inout Agenda) {
         guard !changes.isEmpty else { return }
-        for var change in changes {
-            if faults.contains(.forgetRenewals), leases.isRenewal(change) { change.term = nil }
-            leases.note(change, now: agenda.now)
-        }
+        for change in changes { leases.note(change, now: agenda.now) }
         if let next = leases.next { expiryTimer.set(.expiry(shard), at: next, in: &agenda) }
     }
 
@@ -155,12 +152,6 @@ private struct LeaseClock: Sendable {
             queue.add(Entry(lease: change.lease, due: lease.due), due: lease.due)
         }
         live[change.lease] = lease
-    }
-
-    /// Whether the lease has a later deadline now.
-    func isRenewal(_ change: AppliedBatch.LeaseChange) -> Bool {
-        guard let known = live[change.lease], let term = change.term else { return false }
-        return known.deadline < term.deadline
     }
 
     /// The time left until a new deadline. The offset between the shard's time and this node's clock is clamped to the

@@ -299,14 +299,10 @@ struct HostedGroup: Sendable {
     }
 
     /// Requests one read index for the queued questions. Returns those that must go to another leader.
-    mutating func askGathered(_ faults: PlantedFaults, in agenda: inout Agenda) -> [Question] {
+    mutating func askGathered(in agenda: inout Agenda) -> [Question] {
         guard !unread.isEmpty else { return [] }
         let gathered = unread.takeAll()
         let id = agenda.nextRead()
-        if faults.contains(.readWithoutAsking) {
-            reading.append(Reading(id: id, index: handedOut, questions: gathered))
-            return []
-        }
         do throws(ReadError) {
             try raft?.read(id, now: agenda.now.monotonic)
             reading.append(Reading(id: id, index: nil, questions: gathered))

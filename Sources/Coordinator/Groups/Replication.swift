@@ -13,7 +13,7 @@ extension NodeState {
                 for proposal in groups[position].proposeGathered(using: &random, in: &agenda) {
                     forward(proposal, at: position)
                 }
-                for question in groups[position].askGathered(faults, in: &agenda) { forward(question, at: position) }
+                for question in groups[position].askGathered(in: &agenda) { forward(question, at: position) }
                 carryReady(of: position)
                 serveReads(at: position)
                 updateLeaderState(of: position)
@@ -42,7 +42,7 @@ extension NodeState {
             groups[position].settleProposals(with: ready.committed, in: &agenda)
             switch key {
             case .registry:
-                if registryReplica.apply(ready.committed, of: &groups[0], faults: faults, in: &agenda) {
+                if registryReplica.apply(ready.committed, of: &groups[0], rules: rules, in: &agenda) {
                     adoptReplicated()
                 }
             case .shard(let shard): agenda.emit(.apply(shard, ready.committed.map(CommittedEntry.init)))
@@ -73,7 +73,7 @@ extension NodeState {
         let before = groups[position].summary
         groups[position].handleApplied(batch, in: &agenda)
         if groups[position].isEstablishedLeader {
-            duties[shard.index].noteLeases(batch.leases, faults: faults, in: &agenda)
+            duties[shard.index].noteLeases(batch.leases, in: &agenda)
         }
         guard groups[position].leads else { return }
         for change in batch.credentials { duties[shard.index].callers.take(change) }

@@ -90,14 +90,8 @@ struct LeaseCall: Operation {
         case .show: node.ask(.lease(lease, client, secret), of: lease.shard)
         case .renew: node.admit(.renew(lease, client, secret), to: lease.shard)
         case .giveBack: node.admit(.giveBack(lease, client, secret), to: lease.shard)
-        case .report(let rows, _, _):
-            node.admit(
-                .report(lease, client, secret, rows: batches.rows, release: batches.release), to: lease.shard, step: 0)
-            guard node.faults.contains(.answerBeforeCommit) else { return }
-            var receipt = ReportReceipt()
-            receipt.accepted = rows.count
-            receipt.state = .done
-            _ = node.finish(.reported(receipt))
+        case .report:
+            node.admit(.report(lease, client, secret, rows: batches.rows, release: batches.release), to: lease.shard)
         }
     }
 

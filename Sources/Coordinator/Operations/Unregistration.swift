@@ -68,7 +68,6 @@ struct Unregistration: Operation {
         case (.cancelling(let generation, _), .begin): cancel(generation, in: &node)
         case (.beginning, .outcome(_, .success(.ending(let generation, let open)))):
             slots = open
-            if node.faults.contains(.answerBeforeCancels) { _ = node.finish(.done) }
             node.leasing.endRequests(of: client)
             cancel(generation, in: &node)
         case (.cancelling(let generation, let outstanding), .outcome(let step, let result)):

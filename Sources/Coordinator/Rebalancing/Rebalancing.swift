@@ -58,7 +58,7 @@ extension NodeState {
         reachable.insert(identity.node)
         let lastTransfer = groups[position].rebalancing.lastTransfer
         let leaderSince = groups[position].leaderState.leadership?.since
-        var plan = RebalancingPlan(
+        return RebalancingPlan(
             target: target, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
             configuration: status.configuration, followers: status.followers, committed: status.commit,
             own: identity.node,
@@ -69,9 +69,8 @@ extension NodeState {
             mayCopy: key == .registry || copiesUnderWay < Limits.copiesAtOnce,
             mayTransfer: !isClockSkewed
                 && lastTransfer.map { now.monotonic - $0 >= Limits.transferRetry } ?? true
-                && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true)
-        plan.awaitsLearners = !faults.contains(.promoteEarly)
-        return plan
+                && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true,
+            rules: rules)
     }
 
     /// The number of shards led here in which a future voter is catching up.

@@ -22,8 +22,7 @@ struct RebalancingPlan: Sendable {
     var mayCopy: Bool
     /// Whether leadership may be handed over now.
     var mayTransfer: Bool
-    /// Whether a learner must catch up before promotion. Only a planted fault clears it.
-    var awaitsLearners = true
+    var rules: any RaftRules
 
     /// The next step. One at a time: what follows depends on how this one ends.
     var next: RebalancingStep {
@@ -88,12 +87,12 @@ struct RebalancingPlan: Sendable {
         let joining = wanted.filter { !configuration.voters.contains($0) }
         let going = configuration.voters.filter { !wanted.contains($0) }
         guard !joining.isEmpty || !going.isEmpty else { return nil }
-        let ready = joining.filter { follower($0)?.isCaughtUp == true || !awaitsLearners }
+        let ready = joining.filter { rules.mayPromote(isCaughtUp: follower($0)?.isCaughtUp == true) }
         guard ready.count == joining.count else {
             return .wait(on: joining.first { !ready.contains($0) }.flatMap(node(of:)))
         }
         // A majority of the new voters must be active, or the change would stall the group.
-        let well = wanted.count { id in node(of: id) == own || follower(id)?.isActive == true || !awaitsLearners }
+        let well = wanted.count { id in node(of: id) == own || follower(id)?.isActive == true }
         guard well > wanted.count / 2 else { return .wait(on: nil) }
         var steps = joining.map { ConfigurationChange.Step.promote($0) }
         for replica in going {

@@ -17,11 +17,11 @@ struct RingTarget: Sendable {
     /// commits.
     static let registryVoterLimit = 5
 
-    /// Rebuilds the ring from the registry. Only a planted fault passes `isIgnored`.
-    mutating func update(_ registry: Registry, leavingOut isIgnored: ((NodeID) -> Bool)? = nil) {
+    /// Rebuilds the ring from the registry.
+    mutating func update(_ registry: Registry, isOnRing: (Registry.Member) -> Bool) {
         version = registry.version
         pins = registry.pins
-        let active = registry.members.filter { $0.state == .active && !$0.isLeaving && isIgnored?($0.node) != true }
+        let active = registry.members.filter(isOnRing)
         let members = active.map { HashRing.Member(id: $0.node, weight: $0.weight, zone: $0.zone) }
         ring =
             registry.shardCount == 0

@@ -114,13 +114,9 @@ extension Registry {
     ///
     /// The node keeps its copy of the keys, so the same entry rotates the gossip key and the authority. It also revokes
     /// all join tokens: with the old authority's key, an attacker could impersonate the cluster to their holders.
-    mutating func remove(
-        _ node: NodeID, gossipKey: [UInt8], authority: ClusterSecrets.Authority, _ faults: PlantedFaults
-    ) -> RegistryOutcome {
+    mutating func remove(_ node: NodeID, gossipKey: [UInt8], authority: ClusterSecrets.Authority) -> RegistryOutcome {
         guard let position = members.firstIndex(where: { $0.node == node }) else { return .done }
-        guard members[position].isLeaving, !holdsAnything(node, faults) else {
-            return .refused(.stillHolding)
-        }
+        guard members[position].isLeaving, !holdsAnything(node) else { return .refused(.stillHolding) }
         members.remove(at: position)
         revokeOperators(of: node)
         removed.append(node)
@@ -133,10 +129,7 @@ extension Registry {
     }
 
     /// Whether the node holds any replica.
-    func holdsAnything(_ node: NodeID, _ faults: PlantedFaults) -> Bool {
-        let countsRegistry = !faults.contains(.drainForgetsRegistry)
-        return replicas.contains { $0.node == node && ($0.group != .registry || countsRegistry) }
-    }
+    func holdsAnything(_ node: NodeID) -> Bool { replicas.contains { $0.node == node } }
 
     mutating func createJoinToken(_ token: JoinToken) -> RegistryOutcome {
         joinTokens.removeAll { $0.expiresAt <= time || $0.nodes.count >= $0.uses && $0.digest != token.digest }
@@ -217,16 +210,10 @@ extension Registry {
         return .done
     }
 
-    mutating func addReplica(of group: GroupKey, on node: NodeID, _ faults: PlantedFaults) -> RegistryOutcome {
+    mutating func addReplica(of group: GroupKey, on node: NodeID) -> RegistryOutcome {
         guard member(node) != nil, groups.contains(group) else { return .refused(.unknownMember) }
         guard replica(of: group, on: node) == nil else { return .done }
-        if faults.contains(.inheritVotes),
-            let heritage = replicas.firstIndex(where: { $0.group == group && member($0.node)?.isLeaving == true })
-        {
-            replicas[heritage].node = node
-        } else {
-            insertReplica(of: group, on: node)
-        }
+        insertReplica(of: group, on: node)
         changed(configuration: false)
         return .done
     }

@@ -53,7 +53,7 @@ package struct Registry: Hashable, Sendable {
     /// The cluster's id.
     package internal(set) var cluster = ""
     /// In order of their ids.
-    package internal(set) var members: [Member] = []
+    package var members: [Member] = []
     /// In order of their names.
     package internal(set) var services: [Service] = []
     /// The cluster's settings.
@@ -69,7 +69,7 @@ package struct Registry: Hashable, Sendable {
     /// The target number of replicas per shard.
     package internal(set) var replicationFactor = 0
     /// Which node holds which replica, in order of groups, then of ids.
-    package internal(set) var replicas: [Replica] = []
+    package var replicas: [Replica] = []
     /// The id that the next replica gets.
     package internal(set) var nextReplica: UInt64 = 0
     /// Removed nodes, which may never join again, oldest first.
@@ -98,9 +98,7 @@ package struct Registry: Hashable, Sendable {
     }
 
     /// Applies one entry of group 0's log. A command that does not fit changes nothing.
-    mutating func apply(
-        _ command: RegistryCommand, at stamp: Timestamp, faults: PlantedFaults
-    ) -> RegistryOutcome {
+    mutating func apply(_ command: RegistryCommand, at stamp: Timestamp) -> RegistryOutcome {
         if case .found(let first) = command {
             guard version == 0 else { return .done }
             self = first
@@ -124,8 +122,8 @@ package struct Registry: Hashable, Sendable {
         case .setMemberState(let node, let state, let leaving, let isCompromised):
             return setState(node, state, leaving: leaving, isCompromised: isCompromised)
         case .removeMember(let node, let key, let authority):
-            return remove(node, gossipKey: key, authority: authority, faults)
-        case .addReplica(let group, let node): return addReplica(of: group, on: node, faults)
+            return remove(node, gossipKey: key, authority: authority)
+        case .addReplica(let group, let node): return addReplica(of: group, on: node)
         case .removeReplica(let group, let id): return removeReplica(id, of: group)
         case .createJoinToken(let token): return createJoinToken(token)
         case .pin(let shard, let node): return pin(shard, to: node)

@@ -22,7 +22,7 @@ struct RegistryReplica: Sendable {
 
     /// Applies committed entries of group 0 synchronously. Its state is small and in memory.
     /// Returns whether the state changed.
-    mutating func apply(_ entries: [Entry], of group: inout HostedGroup, faults: PlantedFaults, in agenda: inout Agenda)
+    mutating func apply(_ entries: [Entry], of group: inout HostedGroup, rules: any NodeRules, in agenda: inout Agenda)
         -> Bool
     {
         let before = state
@@ -32,7 +32,7 @@ struct RegistryReplica: Sendable {
             guard let command = try? RegistryEntry(encoded: bytes) else {
                 preconditionFailure("entry \(entry.index) of the registry is of a later version than this program")
             }
-            let outcome = state.apply(command.command, at: command.stamp, faults: faults)
+            let outcome = rules.apply(command.command, at: command.stamp, to: &state)
             let ticket = group.takeTicket(at: entry.index, in: &agenda)
             agenda.complete(ticket, registry: .success(outcome))
         }
@@ -129,9 +129,7 @@ extension NodeState {
         if registry.members != before.members || registry.pins != before.pins
             || registry.shardCount != before.shardCount
         {
-            ring.update(
-                registry,
-                leavingOut: faults.contains(.placeByGossip) ? { [peers] in peers.health(of: $0) == .dead } : nil)
+            ring.update(registry) { [rules, peers] in rules.isOnRing($0, health: peers.health(of: $0.node)) }
             peers.updatePeers(registry: registry, in: &agenda)
             for member in before.members where registry.member(member.node) == nil {
                 peers.expel(member.node, registry: registry, in: &agenda)
@@ -171,7 +169,7 @@ extension NodeState {
         let generation = groups[position].generation + 1
         groups[position].raft = RaftGroup(
             id: replica, settings: Settings(), restored: .joining, seed: entropySeed(replica), now: now.monotonic,
-            rules: faults.ofConsensus)
+            rules: rules)
         groups[position].handedOut = .zero
         groups[position].generation = generation
         var write = GroupWrite(group: key)

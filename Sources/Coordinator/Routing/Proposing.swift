@@ -9,6 +9,10 @@ extension NodeState {
     mutating func propose(_ command: Command, to shard: ShardID) { propose(command, to: shard, ticket: nil) }
 
     mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket?, admits: Bool = false) {
+        if let ticket, let outcome = rules.outcome(beforeCommitOf: command) {
+            agenda.complete(ticket, outcome: .success(outcome))
+            return propose(command, to: shard, ticket: nil, admits: admits)
+        }
         guard let position = position(of: shard) else {
             if let ticket { agenda.complete(ticket, outcome: .failure(.noLeader)) }
             return

@@ -36,7 +36,7 @@ package actor CoordinatorHost: RequestPerforming {
 
     init(
         restored: RestoredNode, clock: any NodeClock, log: LogWriter, appliers: [ShardID: ShardApplier],
-        folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, faults: PlantedFaults
+        folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, rules: any NodeRules
     ) {
         self.folder = folder
         self.network = network
@@ -44,7 +44,7 @@ package actor CoordinatorHost: RequestPerforming {
         self.log = log
         self.appliers = appliers
         self.observer = observer
-        coordinator = Coordinator(restored, faults: faults, now: clock.now(), using: &random)
+        coordinator = Coordinator(restored, rules: rules, now: clock.now(), using: &random)
     }
 
     /// Starts the coordinator and executes its initial effects.

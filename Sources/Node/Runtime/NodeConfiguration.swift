@@ -34,8 +34,7 @@ package struct NodeConfiguration: Sendable {
     package var trustedProxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.
     package var protectPages = false
-    /// Deliberate faults; empty except in tests.
-    package var plantedFaults: PlantedFaults = []
+    var rules: any NodeRules = StandardNodeRules()
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = PlatformAddress.bluesky
 

@@ -5,6 +5,9 @@ import Logging
 #else
     import Foundation
 #endif
+#if PlantedFaults
+    import PlantedFaults
+#endif
 
 /// The program `dmcheck start`.
 package enum NodeProgram {
@@ -12,6 +15,12 @@ package enum NodeProgram {
     ///
     /// - Throws: an error whose `description` is the line to print.
     package static func run(_ configuration: NodeConfiguration, logger: Logger) async throws {
+        #if PlantedFaults
+            var configuration = configuration
+            if let fault = try PlantedFault.named(in: ProcessInfo.processInfo.environment) {
+                configuration.rules = fault
+            }
+        #endif
         PrivateFile.makePrivateByDefault()
         if configuration.insecureHTTP, !configuration.http.isLoopback {
             throw StartError(
@@ -21,7 +30,7 @@ package enum NodeProgram {
         let limits = ProcessLimits.prepare()
         try DataFolder(path: configuration.dataFolder).becomeUser()
         let node = try await RunningNode.start(
-            configuration.withPlantedFault(), logger: logger, handlesSignals: true,
+            configuration, logger: logger, handlesSignals: true,
             crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
         try await node.run()
     }

@@ -48,7 +48,7 @@ struct NodeServices: ServiceLifecycle.Service {
             let applier = ShardApplier(
                 shard: shard, folder: folder, keys: found.keys.forShards, cluster: found.identity.cluster,
                 on: applyLoops[number % applyLoops.count], observer: observer, crashPoints: crashPoints,
-                faults: configuration.plantedFaults)
+                rules: configuration.rules)
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }
             summaries[shard] = try await applier.open(generation: group.generation)
@@ -57,7 +57,7 @@ struct NodeServices: ServiceLifecycle.Service {
             found, configuration, key: key, secrets: secrets, summaries: summaries, in: folder)
         let host = CoordinatorHost(
             restored: restored, clock: clock, log: log, appliers: appliers, folder: folder, network: network,
-            observer: observer, faults: configuration.plantedFaults)
+            observer: observer, rules: configuration.rules)
         let ordered = appliers.keys.sorted().compactMap { appliers[$0] }
         for applier in ordered { await applier.connect(host.post) }
         await log.connect(host.post)

@@ -35,8 +35,7 @@ actor ShardApplier {
     private nonisolated let executor: any SerialExecutor
     private let observer: RuntimeObserver
     private let crashPoints: CrashPoints
-    /// Deliberate faults; empty except in tests.
-    private let faults: PlantedFaults
+    private let rules: any ShardRules
     /// `nil` once it is closed.
     private var machine: ShardMachine?
     private var post: (@Sendable (Input) -> Void)?
@@ -51,7 +50,7 @@ actor ShardApplier {
     /// An applier without a file.
     init(
         shard: ShardID, folder: DataFolder, keys: ShardKeys, cluster: String, on loop: any EventLoop,
-        observer: RuntimeObserver, crashPoints: CrashPoints, faults: PlantedFaults
+        observer: RuntimeObserver, crashPoints: CrashPoints, rules: any ShardRules
     ) {
         self.shard = shard
         self.folder = folder
@@ -60,7 +59,7 @@ actor ShardApplier {
         executor = loop.executor
         self.observer = observer
         self.crashPoints = crashPoints
-        self.faults = faults
+        self.rules = rules
     }
 
     /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
@@ -71,7 +70,8 @@ actor ShardApplier {
         sinceCheckpoint = 0
         let opened = try ShardMachine(
             path: folder.shard(shard, generation: generation), shard: shard, keys: keys,
-            cluster: cluster, faults: faults)
+            cluster: cluster)
+        opened.follow(rules)
         machine = opened
         self.generation = generation
         if before != 0, before != generation {

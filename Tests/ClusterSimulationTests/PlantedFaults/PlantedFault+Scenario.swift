@@ -1,5 +1,5 @@
-import Checks
 import ClusterSimulation
+import PlantedFaults
 
 extension PlantedFault {
     /// The rule of the crawl that must find it. A crawl that merely does not end has found nothing.

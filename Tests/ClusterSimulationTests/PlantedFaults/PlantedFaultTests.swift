@@ -1,6 +1,6 @@
-import Checks
 import ClusterSimulation
 import Foundation
+import PlantedFaults
 import Synchronization
 import Testing
 
@@ -11,7 +11,7 @@ struct PlantedFaultTests {
 
     /// Faults that no known seed shows. They are searched only when `DMCHECK_PLANTED_FAULT` names them.
     ///
-    /// - `forgetCancel` needs messages of two leaders about one slot to overtake each other.
+    /// - `forgetCancel` needs a cancellation to overtake its grant. `OvertakingTests` arranges that.
     /// - `endLaterRegistrations` needs one of two calls to unregister to lose a step and go on later.
     /// - `readWithoutAsking` needs a leader that still answers after another one was elected. The simulation of
     ///   consensus finds the same fault (`readWithoutRound`).
@@ -32,7 +32,7 @@ struct PlantedFaultTests {
     func found(fault: PlantedFault) {
         let (name, control) = fault.scenario
         var faulty = control
-        faulty.faults = [fault]
+        faulty.fault = fault
         let first = Self.hints[fault] ?? 1
         for seed in [first] + (1...Self.lastSeed).filter({ $0 != first }) {
             let violations = Self.violations(faulty, seed: seed)

@@ -2,6 +2,7 @@ import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import PlantedFaults
 import Testing
 
 /// Three nodes over real state machines, balanced, on machines and a network that are never slow: for what is not left to
@@ -11,12 +12,14 @@ struct ThreeNodes {
     let cluster: SimulatedCluster
 
     /// - Parameter spare: nodes beyond the three.
-    init(seed: UInt64, shards: Int = 4, spare: Int = 0, operatorsGoWithFounder: Bool = false) throws {
+    init(
+        seed: UInt64, shards: Int = 4, spare: Int = 0, operatorsGoWithFounder: Bool = false, fault: PlantedFault? = nil
+    ) throws {
         var design = ClusterDesign()
         design.shardCount = shards
         design.operators = [("root", .simulated(0))]
         design.operatorsGoWithFounder = operatorsGoWithFounder
-        cluster = try SimulatedCluster(seed: seed, design: design, store: MachineShards())
+        cluster = try SimulatedCluster(seed: seed, design: design, store: MachineShards(fault: fault), fault: fault)
         cluster.latencies.slowWrite = cluster.latencies.write
         cluster.latencies.slowMessage = cluster.latencies.message
         while try cluster.answer(to: .readiness)?.obstacles?.isEmpty != true {
@@ -51,6 +54,23 @@ struct ThreeNodes {
         let members = try view(at: node("n1")).members
         let most = try #require(members.max { ($0.leaders, $1.name) < ($1.leaders, $0.name) })
         return try node(most.name)
+    }
+
+    func leader(of shard: ShardID) throws -> SimulatedNode { try #require(cluster.nodes.first { $0.serves(shard) }) }
+
+    /// Registers the client. Returns its request for one lease.
+    func register(_ client: ClientID, waitSeconds: Int = 0) throws -> Request {
+        let registration = Registration(
+            screenName: "c", secret: .simulated(1), capability: Capability(usersPerWindow: 1_000), invited: false)
+        _ = try answer(to: .register(client, registration, invite: nil), at: cluster.nodes[0]).get()
+        let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: waitSeconds, key: nil)
+        return .lease(.client(client, .simulated(1)), order)
+    }
+
+    /// Adds and marks one user of the shard.
+    func addWork(to shard: ShardID) throws {
+        let (node, marking) = (try leader(of: shard), Marking(service: .dmcheck, lane: .normal))
+        _ = try answer(to: .addUsers(Self.caller, [user(in: shard, at: node)], mark: marking), at: node).get()
     }
 
     /// Users of which `shard` holds one at least.

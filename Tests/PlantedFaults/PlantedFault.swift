@@ -1,9 +1,9 @@
 /// A deliberate fault in the coordinator or the state machine. The tests must detect each one, which shows that they
 /// can find real faults.
 ///
-/// Faults are off in programs unless they are built with the package trait of the same name. Each fault omits or
-/// mistimes one required step in one place. New faults of the state machine belong in ``Saboteur``, not in its rules.
-package enum PlantedFault: UInt64, CaseIterable, Sendable {
+/// A program contains this module only if it is built with the package trait `PlantedFaults`. Each fault omits or
+/// mistimes one required step in one place. New faults of the state machine belong in ``Saboteur``.
+package enum PlantedFault: String, CaseIterable, Sendable {
     // Coordinator
 
     /// A report is acknowledged when it is proposed.
@@ -37,7 +37,7 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
 
     // State machine
 
-    /// A leased bucket can be granted once more.
+    /// A grant also lists the users of another live lease.
     case grantTwice
     /// Results are accepted under a lease that has ended.
     case acceptEnded
@@ -92,15 +92,23 @@ package enum PlantedFault: UInt64, CaseIterable, Sendable {
     case ignoreUndo
 }
 
-/// The set of enabled faults; empty in production.
-///
-/// A check is one bit test. No check runs per row of a report or bucket.
-package struct PlantedFaults: Hashable, Sendable, ExpressibleByArrayLiteral {
-    private let bits: UInt64
+extension PlantedFault {
+    /// The faults that a real node can have. The others need ``change(_:at:)``, which only the simulation calls.
+    private static let ofRealNodes = allCases.filter { $0 != .trustOwnClock && $0 != .forgetRenewals }
 
-    package init(arrayLiteral faults: PlantedFault...) { bits = faults.reduce(0) { $0 | 1 << $1.rawValue } }
+    /// The fault that `DMCHECK_PLANTED_FAULT` names for a real node, if any.
+    package static func named(in environment: [String: String]) throws -> PlantedFault? {
+        guard let name = environment["DMCHECK_PLANTED_FAULT"], !name.isEmpty else { return nil }
+        guard let fault = PlantedFault(rawValue: name), ofRealNodes.contains(fault) else { throw Unknown(name: name) }
+        return fault
+    }
 
-    package var isEmpty: Bool { bits == 0 }
+    private struct Unknown: Error, CustomStringConvertible {
+        let name: String
 
-    package func contains(_ fault: PlantedFault) -> Bool { bits & 1 << fault.rawValue != 0 }
+        var description: String {
+            "DMCHECK_PLANTED_FAULT=\(name) names no planted fault: write one of "
+                + ofRealNodes.map(\.rawValue).joined(separator: ", ")
+        }
+    }
 }

@@ -1,0 +1,32 @@
+import Checks
+import Consensus
+
+/// The rules of a node that a test cannot break through its inputs and effects. The extension below defines them.
+///
+/// They form a protocol so that a test can replace one rule with a wrong one and show that the mistake is detected.
+package protocol NodeRules: RaftRules, ShardRules {
+    func outcome(beforeCommitOf command: Command) -> Outcome?
+    func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool
+    func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
+}
+
+/// The correct rules, with none replaced.
+package struct StandardNodeRules: NodeRules {
+    package init() {}
+}
+
+extension NodeRules {
+    /// An operation learns no outcome before its command is committed and applied (I2).
+    package func outcome(beforeCommitOf command: Command) -> Outcome? { nil }
+
+    /// The ring depends only on the registry. Nodes may disagree about a member's health (I9).
+    package func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool {
+        member.state == .active && !member.isLeaving
+    }
+
+    /// Only its committed commands change the registry.
+    package func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
+    {
+        registry.apply(command, at: stamp)
+    }
+}

@@ -1,0 +1,213 @@
+import Checks
+import HashRing
+import ShardStore
+
+/// Plants faults from outside the rules. It changes commands and events on their way into a shard, answers on their way
+/// out, or the tables after a command.
+struct Saboteur {
+    let fault: PlantedFault
+    let machine: ShardMachine
+
+    // MARK: Commands
+
+    func apply(_ entry: CommandEnvelope) throws -> Outcome {
+        var entry = entry
+        if fault == .localDraw, case .grant = entry.command {
+            entry.seed = RandomSeed(rawValue: UInt128(machine.statements))
+        }
+        entry.command = try change(entry.command, at: entry.stamp)
+        let outcome = try intercept(entry) ?? machine.apply(entry)
+        try damageTables(after: entry, outcome)
+        return try change(outcome, of: entry.command)
+    }
+
+    private func change(_ command: Command, at now: Timestamp) throws -> Command {
+        switch (fault, command) {
+        case (.expireEarly, .configure(var configuration)):
+            for index in configuration.services.indices { configuration.services[index].settings.graceSeconds = 0 }
+            return .configure(configuration)
+        case (.acceptStrangers, .report(let id, _, _, let rows, let release)):
+            return try lease(id).map { .report(id, $0.client, $0.secret, rows: rows, release: release) } ?? command
+        case (.loseEarlierParts, .report(let lease, let client, let secret, let rows, let release)):
+            return .report(lease, client, secret, rows: rows.map(emptied), release: release)
+        case (.revertTooLittle, .revert(var work)):
+            work.from = now.adding(seconds: -1)
+            return .revert(work)
+        case (_, .inbox(let source, let first, let events)):
+            return .inbox(source: source, first: first, events: events.map(change))
+        default: return command
+        }
+    }
+
+    /// Acts before the command or in its place. Returns `nil` if the command is still to be applied.
+    private func intercept(_ entry: CommandEnvelope) throws -> Outcome? {
+        func apply(_ command: Command) throws -> Outcome {
+            try machine.apply(CommandEnvelope(stamp: entry.stamp, seed: entry.seed, command: command))
+        }
+        switch (fault, entry.command) {
+        case (.forgetCancel, .cancel(let id, _)): if try lease(id) == nil { return .fenced(granted: nil) }
+        case (.deleteInOneShard, .graph(.adopt)): return .done
+        case (.ignoreUndo, .undoRevert(let id)):
+            if case .audit(.revert(let record)) = try machine.answer(.audit(.revert(id))) { return .revert(record) }
+        case (.endLaterRegistrations, .finishUnregister(let client, let generation)):
+            guard case .slots(let open) = try machine.answer(.slots(client)), !open.isEmpty else { break }
+            return .ending(generation: generation, open: open)
+        case (.keepName, .deleteUser(let name)):
+            let uid = try tables().number("SELECT coalesce(max(uid), 0) FROM users WHERE name = '\(name.folded)'")
+            let outcome = try machine.apply(entry)
+            try tables().execute("UPDATE users SET name = '\(name.folded)' WHERE uid = \(uid)")
+            return outcome
+        case (.repeatEvents, .inbox(let source, let first, let events)):
+            guard case .inbox(_, let taken) = try apply(.inbox(source: source, first: first, events: [])) else { break }
+            for (number, event) in zip(first..., events) where number <= taken { try machine.take(event, from: source) }
+        case (.completeOnGiveBack, .giveBack(let id, let client, let secret)):
+            guard case .lease(let lease) = try machine.answer(.lease(id, client, secret)) else { break }
+            for (user, next) in zip(lease.users, lease.lists?.nextParts ?? []) where next > 0 {
+                let end = ReportedResult(screenName: user.screenName, verdict: .listed, list: ListPart(number: next))
+                _ = try apply(.report(id, client, secret, rows: [end], release: false))
+            }
+        default: break
+        }
+        return nil
+    }
+
+    private func damageTables(after entry: CommandEnvelope, _ outcome: Outcome) throws {
+        switch (fault, entry.command, outcome) {
+        case (.forgetKeys, .reserve, _): try tables().execute("DELETE FROM keys")
+        case (.forgetTombstone, .deleteUser, _): try tables().execute("DELETE FROM tombstones")
+        case (.forgetHistory, .recheck, _): try tables().execute("UPDATE tasks SET previous = NULL")
+        case (.omitLastSlot, _, _):
+            let select = try tables().prepare("SELECT value FROM state WHERE key = 'home'")
+            guard try select.next() else { break }
+            // The row begins with the last slot's number, as a varint.
+            let rest = select.blob(0).drop { $0 >= 0x80 }.dropFirst()
+            select.reset()
+            let update = try tables().prepare("UPDATE state SET value = ?1 WHERE key = 'home'")
+            update.bind(1, [0] + Array(rest))
+            try update.run()
+        case (.countReplays, .report(let id, _, _, _, _), .reported(let receipt)) where receipt.replayed > 0:
+            guard let lease = try lease(id) else { break }
+            let event = OutboxEvent.resultsAccepted(
+                client: lease.client, counts: [VerdictCount(verdict: .dm, count: receipt.replayed)], conclusive: 0,
+                agreeing: 0, judged: 0, at: entry.stamp)
+            try machine.channels.emit(event, to: lease.home)
+        default: break
+        }
+    }
+
+    private func change(_ outcome: Outcome, of command: Command) throws -> Outcome {
+        switch (fault, command, outcome) {
+        case (.grantTwice, .grant, .granted(var record)) where record.lists == nil:
+            guard let other = try lease(where: "state = 1 AND id != ?1", record.id),
+                case .lease(let held) = try machine.answer(.lease(other.id, other.client, other.secret)),
+                held.service == record.service
+            else { return outcome }
+            record.users += held.users
+            return .granted(record)
+        case (.acceptEnded, .report(let id, _, let secret, let rows, _), .refused(.leaseGone)):
+            return try lease(id)?.secret == secret ? .reported(.accepting(rows)) : outcome
+        default: return outcome
+        }
+    }
+
+    /// The row without its names, unless it is the last part of its list.
+    private func emptied(_ row: ReportedResult) -> ReportedResult {
+        guard let part = row.list, !part.isLast else { return row }
+        return ReportedResult(
+            screenName: row.screenName, verdict: row.verdict, list: ListPart(number: part.number, isLast: false))
+    }
+
+    private func change(_ event: OutboxEvent) -> OutboxEvent {
+        switch (fault, event) {
+        case (.deleteInOneShard, .graph(.names)): return .graph(.names([]))
+        case (.loseDiscoveries, .graph(.budgetGranted(let claim, _))) where machine.shard.index % 4 == 1:
+            return .graph(.budgetGranted(claim, allowed: 0))
+        case (.forgetDepth, .graph(.found(var findings))):
+            for index in findings.indices { findings[index].depth = 1 }
+            return .graph(.found(findings))
+        default: return event
+        }
+    }
+
+    // MARK: Queries
+
+    func answer(_ query: Query) throws -> QueryResult {
+        let query = try change(query)
+        return try change(machine.answer(query), to: query)
+    }
+
+    /// A report is previewed before it is proposed, so its faults apply here too.
+    private func change(_ query: Query) throws -> Query {
+        switch (fault, query) {
+        case (.acceptStrangers, .mayReport(let id, _, _, let rows, let release)):
+            guard let lease = try lease(id) else { return query }
+            return .mayReport(id, lease.client, lease.secret, rows: rows, release: release)
+        case (.loseEarlierParts, .mayReport(let lease, let client, let secret, let rows, let release)):
+            return .mayReport(lease, client, secret, rows: rows.map(emptied), release: release)
+        default: return query
+        }
+    }
+
+    private func change(_ result: QueryResult, to query: Query) throws -> QueryResult {
+        switch (fault, query, result) {
+        case (.countReplays, .mayReport(_, _, _, let rows, _), .mayReport(let preview)) where preview.isOver:
+            return .mayReport(ReportPreview(receipt: ReportReceipt(), rows: Array(rows.indices), isOver: false))
+        case (.acceptEnded, .mayReport(let id, _, let secret, let rows, _), .refused(.leaseGone)):
+            guard try lease(id)?.secret == secret else { return result }
+            return .mayReport(ReportPreview(receipt: ReportReceipt(), rows: Array(rows.indices), isOver: false))
+        case (.keepVerdicts, _, .user(var user)):
+            for index in user.verdicts.indices { user.verdicts[index].validTo = nil }
+            return .user(user)
+        case (.acceptPartsAgain, .mayReport(_, _, _, let rows, _), .mayReport(var preview))
+        where rows.first?.list != nil:
+            preview.receipt.accepted += preview.receipt.replayed
+            preview.receipt.replayed = 0
+            return .mayReport(preview)
+        case (.keepRelationsOpen, _, .relations(var page)):
+            for index in page.listing.items.indices { page.listing.items[index].validTo = nil }
+            return .relations(page)
+        case (.loseIncoming, .relations(let query), .relations(var page)):
+            if case .to(let name) = query.scope, case .refused = try machine.answer(.user(name, asOf: nil)) {
+                page.listing.items.removeAll { $0.validTo != nil }
+            }
+            return .relations(page)
+        default: return result
+        }
+    }
+
+    // MARK: Tables
+
+    private struct StoredLease {
+        let id: LeaseID
+        let client: ClientID
+        let secret: SecretHash
+        let home: ShardID
+    }
+
+    /// The shard's database, with all changes written to it.
+    private func tables() throws -> Connection {
+        try machine.flush()
+        return machine.file.connection
+    }
+
+    private func lease(where condition: String = "id = ?1", _ id: LeaseID) throws -> StoredLease? {
+        let row = try tables().prepare("SELECT id, client, secret, home FROM leases WHERE \(condition)")
+        defer { row.reset() }
+        // The table omits the first two bytes of an id, which name the shard.
+        row.bind(1, Array(id.bytes.dropFirst(2)))
+        guard try row.next(), let found = LeaseID(bytes: id.bytes.prefix(2) + row.blob(0)),
+            let secret = SecretHash(row.blob(2)), let home = ShardID(rawValue: UInt16(row.int(3)))
+        else { return nil }
+        return StoredLease(
+            id: found, client: ClientID(rawValue: UInt64(bitPattern: row.int(1))), secret: secret, home: home)
+    }
+}
+
+extension ReportReceipt {
+    static func accepting(_ rows: [ReportedResult]) -> ReportReceipt {
+        var receipt = ReportReceipt()
+        receipt.accepted = rows.count
+        receipt.state = .done
+        return receipt
+    }
+}
