@@ -50,6 +50,7 @@ let package = Package(
         // The system's libraries: nothing of them is compiled here.
         .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
+        .target(name: "API", swiftSettings: strict),
         .target(name: "Cryptography", dependencies: ["COpenSSL"], swiftSettings: strict),
         .target(
             name: "Membership",
@@ -92,7 +93,8 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership", "ShardStore",
+                "API", "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership",
+                "ShardStore",
                 "Wire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
@@ -116,7 +118,7 @@ let package = Package(
         .target(
             name: "CheckClient",
             dependencies: [
-                "Cryptography",
+                "API", "Cryptography",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -228,7 +230,8 @@ let package = Package(
         .testTarget(
             name: "NodeTests",
             dependencies: [
-                "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "Node", "SeededRandom", "ShardStore",
+                "API", "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "Node", "SeededRandom",
+                "ShardStore",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),

@@ -6,8 +6,6 @@ package enum Limits {
     package static let attemptSeconds = 15.0
     /// How long one streamed call may take: ten million rows at a tenth of the import's goal are 17 minutes.
     package static let streamSeconds = 3600.0
-    /// Extra time for a call that counts a client's work in all shards; the node's own limit.
-    package static let countingSeconds = 60
     /// How long a connection may take to be made; a node on the same continent needs less than one.
     package static let connectSeconds = 5.0
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
@@ -87,8 +85,6 @@ package enum Limits {
     /// Allowed multiples of the platform's rate limit. High values suit the demo checker, which needs no time.
     package static let speeds = 0.001...1_000_000
 
-    /// Users in one part of a list, and in one report of lists. With the longest names and ids that is 200 KiB.
-    package static let usersPerPart = 500
     /// The longest line that a checker of lists may write: about a million users. Longer lists need several lines.
     package static let listLineBytes = 64 << 20
     /// A checker's output is not read while this many listed users wait for the cluster.

@@ -93,7 +93,7 @@ struct HostileBody {
         case .boolean: []
         case .integer, .number: numbers.map { HostileBody(name: $0.name, text: $0.of(bytes)) }
         case .string: strings.map { HostileBody(name: $0.name, text: "\"\($0.of(bytes))\"") }
-        case .any(let shape): shape.schema.map { values(of: $0, bytes: bytes) } ?? []
+        case .unchecked(let schema): values(of: schema, bytes: bytes)
         case .oneOf(let alternatives): alternatives.flatMap { values(of: $0, bytes: bytes) }
         case .array(let element, _):
             values(of: element, bytes: bytes).map { HostileBody(name: $0.name, text: "[\($0.text)]") }
@@ -104,7 +104,7 @@ struct HostileBody {
         case .object(let properties):
             properties.flatMap { property in
                 // The value comes first, so that it is judged before a field that is missing or wrong.
-                let others = properties.filter { $0.isRequired && "\($0.name)" != "\(property.name)" }
+                let others = properties.filter { $0.isRequired && $0.name != property.name }
                     .map { ",\"\($0.name)\":\(sample(of: $0.schema))" }.joined()
                 return values(of: property.schema, bytes: bytes).map {
                     HostileBody(
@@ -122,7 +122,7 @@ struct HostileBody {
         case .number(let range): "\(range.lowerBound)"
         case .string(let rule):
             "\"\((rule.choices + ["7", "abc", repeated("s", 43)]).first(where: rule.accepts) ?? "")\""
-        case .any(let shape): shape.schema.map(sample) ?? "0"
+        case .unchecked(let schema): sample(of: schema)
         case .oneOf(let alternatives): alternatives.first.map(sample) ?? "0"
         case .array(let element, let count): count.lowerBound > 0 ? "[\(sample(of: element))]" : "[]"
         case .object(let properties):

@@ -12,30 +12,6 @@ import Synchronization
 /// or member list is accepted only if more than half of the pinned members confirm it. A removed node's disk holds the
 /// old authority's key, but only one member key.
 package struct AuthorityUpdate: Sendable {
-    /// What `GET /authority` answers.
-    package struct Answer: Codable, Hashable, Sendable {
-        /// PEM.
-        package var certificate: String
-        package var members: [Member]
-
-        package init(certificate: String, members: [Member]) {
-            self.certificate = certificate
-            self.members = members
-        }
-    }
-
-    package struct Member: Codable, Hashable, Sendable {
-        /// `HOST:PORT`.
-        package var http: String
-        /// SHA-256 of the public key, hex.
-        package var key: String
-
-        package init(http: String, key: String) {
-            self.http = http
-            self.key = key
-        }
-    }
-
     private let file: String
 
     /// - Parameter file: the authority's certificate, as it is given with `--ca`.
@@ -55,10 +31,10 @@ package struct AuthorityUpdate: Sendable {
     package func check(_ client: ClusterClient) async throws(ClientError) -> Bool {
         try client.reloadTrust()
         let known = remembered()
-        var believed: Answer?
+        var believed: Authority?
         var distrust: String?
         do {
-            believed = try await client.send(Call<Answer>(.GET, "authority"))
+            believed = try await client.send(.authority)
         } catch .untrusted(let reason) {
             distrust = reason
         } catch {
@@ -109,12 +85,12 @@ package struct AuthorityUpdate: Sendable {
     // MARK: Confirmation by pinned members
 
     /// The answer on which more than half of `members` agree.
-    private func confirmed(by members: [Member], proxies: ProxySettings) async -> Answer? {
+    private func confirmed(by members: [MemberKey], proxies: ProxySettings) async -> Authority? {
         guard !members.isEmpty else { return nil }
-        return await withTaskGroup(of: Answer?.self) { group in
+        return await withTaskGroup(of: Authority?.self) { group in
             for member in members { group.addTask { await ask(member, proxies: proxies) } }
             defer { group.cancelAll() }
-            var votes: [Answer: Int] = [:]
+            var votes: [Authority: Int] = [:]
             for await case let answer? in group {
                 votes[answer, default: 0] += 1
                 if votes[answer, default: 0] * 2 > members.count { return answer }
@@ -124,7 +100,7 @@ package struct AuthorityUpdate: Sendable {
     }
 
     /// The member's answer; `nil` if the call fails or the server's key does not match.
-    private func ask(_ member: Member, proxies: ProxySettings) async -> Answer? {
+    private func ask(_ member: MemberKey, proxies: ProxySettings) async -> Authority? {
         guard let node = try? NodeAddress("https://\(member.http)") else { return nil }
         if let answer = try? await Self.fetch(from: node, key: member.key, proxies: proxies) { return answer }
         // Under its own name the member may show a public certificate, which has another key.
@@ -137,7 +113,7 @@ package struct AuthorityUpdate: Sendable {
     /// - Parameter key: the key that the node must show. Without one, the answer may come from anybody.
     static func fetch(
         from node: NodeAddress, alias: NodeAlias? = nil, key: String? = nil, proxies: ProxySettings
-    ) async throws -> Answer {
+    ) async throws -> Authority {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.certificateVerification = .none
         var configuration = HTTPClient.Configuration(tlsConfiguration: tls, redirectConfiguration: .disallow)
@@ -167,10 +143,10 @@ package struct AuthorityUpdate: Sendable {
         }
     }
 
-    private static func read(_ request: HTTPClientRequest, _ http: HTTPClient) async throws -> Answer {
+    private static func read(_ request: HTTPClientRequest, _ http: HTTPClient) async throws -> Authority {
         let response = try await http.execute(request, timeout: .milliseconds(Int64(Limits.attemptSeconds * 1000)))
         let bytes = try await response.body.collect(upTo: Limits.answerBytes)
-        return try JSONCoding.decode(Answer.self, from: Array(buffer: bytes))
+        return try JSONCoding.decode(Authority.self, from: Array(buffer: bytes))
     }
 
     // MARK: Files
@@ -179,13 +155,13 @@ package struct AuthorityUpdate: Sendable {
         FileManager.default.contents(atPath: file).flatMap { Self.certificate(String(decoding: $0, as: UTF8.self)) }
     }
 
-    private func remembered() -> [Member] {
+    private func remembered() -> [MemberKey] {
         guard let contents = FileManager.default.contents(atPath: membersFile) else { return [] }
-        return (try? JSONCoding.decode([Member].self, from: contents)) ?? []
+        return (try? JSONCoding.decode([MemberKey].self, from: contents)) ?? []
     }
 
     /// Stores the pinned members. If that fails, an operator must distribute the next authority.
-    private func remember(_ members: [Member]) {
+    private func remember(_ members: [MemberKey]) {
         guard members != remembered(), let contents = try? JSONCoding.encode(members) else { return }
         try? Data(contents).write(to: URL(fileURLWithPath: membersFile), options: .atomic)
     }

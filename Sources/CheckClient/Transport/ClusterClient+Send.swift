@@ -1,3 +1,4 @@
+import API
 import AsyncHTTPClient
 import Foundation
 import NIOCore
@@ -22,7 +23,7 @@ extension ClusterClient {
 
     package func exchange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Reply<Answer> {
         var call = call
-        if call.method == .POST, call.path == "/v1/leases", call.idempotencyKey == nil {
+        if call.takesIdempotencyKey, call.idempotencyKey == nil {
             call.idempotencyKey = UUID().uuidString
         }
         let body = try encoded(call.body)

@@ -13,24 +13,6 @@ public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
     package var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
 }
 
-/// The format of an export.
-public enum ExportFormat: String, Hashable, Sendable, CaseIterable {
-    /// One JSON object a line.
-    case ndjson
-    /// Comma-separated values with a header.
-    case csv
-    /// A graph for Gephi or networkx; for relations only.
-    case graphml
-}
-
-/// What an export contains.
-public enum ExportContent: String, Hashable, Sendable, CaseIterable {
-    /// Every user with its verdict.
-    case users
-    /// Every relation as an edge with its times.
-    case relations
-}
-
 extension ClusterClient {
     /// Uploads a stream of users of any length, in bounded memory.
     ///
@@ -42,8 +24,7 @@ extension ClusterClient {
         _ pieces: Pieces, format: StreamFormat, mark: Mark?, replaceAccountIDs: Bool = false
     ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
         let node = try await readyNode()
-        let call = Call<ImportOutcome>(.POST, "v1", "users").asking("service", mark?.service)
-            .asking("priority", mark?.priority).asking("replaceAccountIDs", replaceAccountIDs ? "true" : nil)
+        let call = Call.importUsers(mark: mark, replaceAccountIDs: replaceAccountIDs)
         var request = request(call, at: node, body: nil)
         request.headers.add(name: "content-type", value: format.contentType)
         request.body = .stream(pieces.map { ByteBuffer(bytes: $0) }, length: .unknown)
@@ -66,8 +47,7 @@ extension ClusterClient {
     public func export(
         _ what: ExportContent? = nil, service: String? = nil, format: ExportFormat, asOf: String? = nil
     ) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error> & Sendable {
-        let call = Call<Done>(.GET, "v1", "export").asking("service", service).asking("format", format.rawValue)
-            .asking("what", what?.rawValue).asking("asOf", asOf)
+        let call = Call.export(what, service: service, format: format, asOf: asOf)
         let response = try await failingOver { (node) async throws(AttemptError) in
             let response: HTTPClientResponse
             do {
@@ -89,9 +69,33 @@ extension ClusterClient {
         return response.body.map { Array(buffer: $0) }
     }
 
+    /// Downloads the piece of a snapshot at `offset`. The node chooses its size.
+    ///
+    /// - Throws: ``ClientError``, with `not-found` if the snapshot is gone.
+    package func piece(
+        of snapshot: ShardSnapshot, ofShard shard: Int, at offset: Int
+    ) async throws(ClientError) -> [UInt8] {
+        let call = Call.piece(of: snapshot, ofShard: shard, at: offset)
+        return try await failingOver { (node) async throws(AttemptError) in
+            let route = self.route(to: node)
+            let response: HTTPClientResponse
+            let bytes: [UInt8]
+            do {
+                var request = self.request(call, at: node, body: nil)
+                request.headers.replaceOrAdd(name: "accept", value: "*/*")
+                response = try await route.http.execute(request, timeout: .seconds(Int64(Limits.attemptSeconds)))
+                bytes = Array(buffer: try await response.body.collect(upTo: Limits.answerBytes))
+            } catch {
+                throw AttemptError(error, at: node, by: route.proxy)
+            }
+            guard response.status == .ok else { throw AttemptError(response, bytes) }
+            return bytes
+        }
+    }
+
     /// Finds a responsive node. An upload cannot fail over, because its stream can be read only once.
     private func readyNode() async throws(ClientError) -> NodeAddress {
-        _ = try await exchange(Call<Done>(.GET, "healthz"))
+        _ = try await exchange(.health)
         return nodes[preferred.load(ordering: .relaxed) % nodes.count]
     }
 }

@@ -1,3 +1,4 @@
+@_exported import API
 import AsyncHTTPClient
 import NIOCore
 import NIOSSL

@@ -56,11 +56,13 @@ struct HeldLease: Sendable {
         id = lease.id
         service = lease.service
         listService = lease.maxConnections.map {
-            ListService(name: lease.service, direction: direction, maxConnections: $0)
+            ListService(name: lease.service, direction: direction, maxConnections: Int($0))
         }
-        lists = lease.nextParts.mapValues { ListProgress(nextPart: $0) }
+        lists = lease.users.reduce(into: [:]) { lists, user in
+            if let part = user.nextPart { lists[user.screenName] = ListProgress(nextPart: Int(part)) }
+        }
         length = max(0, lease.deadline.timeIntervalSince(lease.grantedAt))
-        waiting = lease.users[...]
+        waiting = lease.users.map(\.reference)[...]
         self.deadline = deadline
         renewAt = now
         extend(to: deadline, now: now)
@@ -111,7 +113,7 @@ struct HeldLease: Sendable {
         var size = 0
         return rows.prefix { row in
             size += row.result.size
-            return names.insert(row.result.screenName).inserted && size <= Limits.usersPerPart
+            return names.insert(row.result.screenName).inserted && size <= ListPart.maximumUsers
         }.count
     }
 

@@ -1,24 +1,3 @@
-/// A service that a client may take leases of.
-public struct OfferedService: Decodable, Hashable, Sendable {
-    /// The name to put into a lease request.
-    public let name: String
-    /// The kind of its results, such as `verdict`.
-    public let schema: String
-    /// Where its users are: `x` or `bluesky`.
-    public let platform: String
-
-    package init(name: String, schema: String = "verdict", platform: String) {
-        self.name = name
-        self.schema = schema
-        self.platform = platform
-    }
-}
-
-extension Call where Answer == Page<OfferedService> {
-    /// The services that a client may take leases of. A client may ask only for itself.
-    public static func services(offeredTo client: String) -> Call { Call(.GET, "v1", "clients", client, "services") }
-}
-
 /// The services that a volunteer works for. It asks them for leases in turn.
 struct ServiceRotation: Sendable {
     /// The first is asked next. Empty until the cluster has listed its services.

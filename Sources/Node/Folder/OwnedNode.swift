@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coordinator
 import ShardStore
@@ -88,7 +89,7 @@ package final class StoppedNode {
 
     /// The operators in this node's registry, as the body of `GET /v1/operators`.
     package func operators() throws -> [UInt8] {
-        Answer.listing(registry.operatorRecords, next: nil) { $1.write($0) }.bytes
+        Page(items: registry.operatorRecords.map(Operator.init)).jsonBytes
     }
 
     /// Queues the creation of an operator.
@@ -100,7 +101,7 @@ package final class StoppedNode {
         }
         let token = OperatorToken(for: name)
         try keep(.create(name: name, token.hash))
-        return token.answer(for: name).bytes
+        return API.OperatorToken(token, for: name).jsonBytes
     }
 
     /// Queues the revocation of an operator. A later operator with the same name is not affected.

@@ -57,8 +57,8 @@ package struct HTTPLimits: Sendable {
     package static let usersPerRequest = 18_000
     /// Rows of one report: no bucket is larger in practice, and more would not fit the body.
     package static let rowsPerReport = 18_000
-    /// Maximum size of a result's note.
-    package static let noteBytes = 200
+    /// Maximum size of a text field that declares no rule, in characters.
+    static let textWithoutRule = 200
     /// Rows per stored batch of a stream. It is half the limit of a JSON body, so that reading one batch while storing
     /// another needs no more memory than such a body.
     package static let importBatch = 9_000

@@ -48,6 +48,9 @@ package struct JSONValue: Sendable {
         return JSONMembers(document: document, position: index + 1, remaining: holds)
     }
 
+    /// The member with a key that is known only at run time.
+    package func member(_ name: String) -> JSONValue? { members.first { $0.key.equals(name) }?.value }
+
     /// The member with that key, in time linear in the number of members.
     package subscript(key: StaticString) -> JSONValue? {
         guard node.kind == .object else { return nil }
@@ -111,6 +114,9 @@ package struct JSONKey: Sendable {
     let index: Int
 
     package var text: String { JSONValue(document: document, index: index).string ?? "" }
+
+    /// An escape takes at most six bytes, so a longer key is not decoded.
+    func equals(_ name: String) -> Bool { document.nodes[index].length <= 6 * name.utf8.count && text.isExactly(name) }
 
     package static func == (key: JSONKey, text: StaticString) -> Bool {
         key.document.key(at: key.index, equals: text)

@@ -1,4 +1,5 @@
 import Checks
+import Foundation
 
 /// A time as the interface writes it: RFC 3339, UTC, milliseconds.
 extension Timestamp {
@@ -29,6 +30,16 @@ extension Timestamp {
         append(inDay / 1000 % 60, width: 2, then: ".")
         append(inDay % 1000, width: 3, then: "Z")
         return String(decoding: digits, as: UTF8.self)
+    }
+
+    /// The time for a model, limited to the same years.
+    var date: Date { Date(timeIntervalSince1970: Double(min(max(milliseconds, Self.first), Self.last)) / 1000) }
+
+    init(_ date: Date) { self.init(milliseconds: Int64((date.timeIntervalSince1970 * 1000).rounded())) }
+
+    /// Seconds since `moment`; 0 if it is `nil` or later.
+    func seconds(since moment: Timestamp?) -> Double {
+        Double(max(0, milliseconds - (moment ?? self).milliseconds)) / 1000
     }
 
     fileprivate static func divide(_ value: Int64, _ divisor: Int64) -> (quotient: Int64, remainder: Int64) {

@@ -1,108 +1,140 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
 
-/// Endpoints to register, show and unregister a client.
+/// Registering, showing and managing clients.
 extension Endpoints {
     var clients: [Route] {
         [
-            Route(
-                .put, "/v1/clients/{id}", "Register a client, or register it again", access: .registration,
-                body: .json(Self.registration, limit: HTTPLimits.smallBody),
-                replies: [
-                    .json(201, "Registered for the first time", .client), .json(200, "Registered again", .client),
-                ],
-                problems: [.invalidFields, .identityTaken, .inviteRequired, .rateLimited, .unavailable, .timeout],
-                perform: register),
-            Route(
-                .get, "/v1/clients/{id}", "A client's record and statistics; a client may read only its own",
-                access: .token(.either),
-                replies: [.json(200, "The client", .client)], problems: [.forbidden, .notFound]
-            ) { call in
-                guard case .client(let record) = try await perform(.client(call.caller, call.client())) else {
-                    throw Problem.notFound("No such client.")
-                }
+            Route(custom: RegisterClient.self, handler: register),
+            Route(ShowClient.self) { operation, call in
                 let isOwn = if case .client = call.caller { true } else { false }
-                return .json { $0.members(of: record, isOwn: isOwn) }
+                return Client(try await client(ClientID(path: operation.id), call), isOwn: isOwn)
             },
-            Route(
-                .get, "/v1/clients/{id}/services", "The services that a client may take leases of",
-                access: .token(.either), query: [.limit, .cursor],
-                replies: [.json(200, "A page of services", .page(of: .offeredService))],
-                problems: [.forbidden, .notFound], perform: offeredServices),
-            Route(
-                .delete, "/v1/clients/{id}", "Unregister a client and release its leases", access: .token(.either),
-                replies: [.empty("Unregistered")], problems: [.forbidden, .notFound]
-            ) { call in
-                _ = try await perform(.unregister(call.caller, call.client()))
-                return .noContent
+            Route(ListOfferedServices.self, handler: offeredServices),
+            Route(UnregisterClient.self) { operation, call in
+                _ = try await perform(.unregister(call.caller, ClientID(path: operation.id)))
+                return Done()
+            },
+            Route(ListClients.self) { _, call in
+                let response = try await perform(.clients(call.caller, call.page))
+                guard case .clients(let page) = response else { throw UnexpectedResponse(response: response) }
+                return Page(page) { Client($0, isOwn: false) }
+            },
+            Route(ListClientActivity.self) { operation, call in
+                let (from, to) = (Timestamp(field: operation.from), Timestamp(field: operation.to))
+                return try await events(
+                    .activity(call.caller, ClientID(path: operation.id), from: from, to: to, call.page))
+            },
+            Route(QuarantineClient.self) { operation, call in
+                try await administer(operation.id, call) {
+                    .command(call.caller, .quarantine($0, reason: operation.reason), to: .client($0))
+                }
+            },
+            Route(ReinstateClient.self) { operation, call in
+                try await administer(operation.id, call) { .command(call.caller, .reinstate($0), to: .client($0)) }
+            },
+            Route(ResetClient.self) { operation, call in
+                try await administer(operation.id, call) { .reset(call.caller, $0) }
             },
         ]
     }
 
-    private static let registration = JSONSchema.object([
-        .required("screenName", .string(.screenName)),
-        .required(
-            "secret",
-            .string(
-                JSONStringRule("43 to 128 of A-Z a-z 0-9 - _", pattern: "^[A-Za-z0-9_-]{43,128}$") {
-                    SecretHash(ofSecret: $0.utf8) != nil
-                }), "made by the client: at least 32 random bytes in base64url"),
-        .optional(
-            "capability",
-            .object([
-                .optional("usersPerWindow", .integer(1...1_000_000), "180 if not given"),
-                .optional("windowSeconds", .integer(1...31_536_000), "900 if not given"),
-                .optional("maxBuckets", .integer(1...1_000_000), "the service's maxOutstanding if not given"),
-                .optional("services", .array(of: .string(.serviceName), count: 0...64), "all if not given"),
-            ])),
-        .optional("invite", .string(.length(1...256)), "needed where enrollment is invite"),
-    ])
-
-    @Sendable
-    private func register(_ call: Call) async throws -> Answer {
-        guard let id = ClientID(call.parameters[0]) else {
+    private func register(_ operation: RegisterClient, _ call: Call) async throws -> Answer {
+        guard let id = ClientID(operation.id) else {
             throw Problem.invalidFields("id must be 1 to 19 decimal digits without a leading zero.", field: "id")
         }
-        let fields = try call.fields()
-        guard let secret = SecretHash(ofSecret: try fields.string("secret").utf8) else {
+        let given = operation.registration
+        guard let secret = SecretHash(ofSecret: given.secret.utf8) else {
             throw Problem.invalidFields("secret has an invalid format.", field: "secret")
         }
-        let registration = Registration(
-            screenName: try fields.string("screenName"), secret: secret,
-            capability: try fields.optionalObject("capability").map(Self.capability), invited: false)
-        let request = Request.register(id, registration, invite: try fields.optionalString("invite"))
-        let response = try await perform(request)
-        guard case .registered(let record, let created) = response else {
-            throw UnexpectedResponse(response: response)
-        }
-        return .json(created ? 201 : 200) { $0.members(of: record, isOwn: true) }
+        let registration = Checks.Registration(
+            screenName: given.screenName, secret: secret, capability: given.capability.map { Checks.Capability($0) },
+            invited: false)
+        let response = try await perform(.register(id, registration, invite: given.invite))
+        guard case .registered(let record, let isNew) = response else { throw UnexpectedResponse(response: response) }
+        return Answer(isNew ? 201 : 200, Client(record, isOwn: true))
     }
 
     /// Reads this node's copy of the registry, which may be a moment behind. Settings are for operators and left out.
-    @Sendable
-    private func offeredServices(_ call: Call) async throws -> Answer {
-        guard case .client(let client) = try await perform(.client(call.caller, call.client())) else {
-            throw Problem.notFound("No such client.")
-        }
+    private func offeredServices(_ operation: ListOfferedServices, _ call: Call) async throws
+        -> API.Page<OfferedService>
+    {
+        let client = try await client(ClientID(path: operation.id), call)
         let offered = (environment.registry()?.services ?? []).filter {
             $0.state != .revoked && client.capability.services?.contains($0.name) != false
         }
-        return try .listing(all: offered, call.page) { service, writer in
-            writer.object {
-                $0.field("name", service.name.text)
-                $0.field("schema", service.schema.rawValue)
-                $0.field("platform", service.platform.rawValue)
+        return try Page(call.page, of: offered) { service in
+            .with {
+                $0.name = service.name.text
+                $0.schema = service.schema.rawValue
+                $0.platform = service.platform.rawValue
             }
         }
     }
 
-    private static func capability(_ fields: JSONFields) throws(JSONFieldError) -> Capability {
-        var capability = Capability()
-        if let users = try fields.optionalInteger("usersPerWindow") { capability.usersPerWindow = users }
-        if let seconds = try fields.optionalInteger("windowSeconds") { capability.windowSeconds = seconds }
-        capability.maxBuckets = try fields.optionalInteger("maxBuckets")
-        capability.services = try fields.optionalStrings("services")?.compactMap { ServiceName($0) }
-        return capability
+    private func client(_ id: ClientID, _ call: Call) async throws -> ClientRecord {
+        guard case .client(let record) = try await perform(.client(call.caller, id)) else {
+            throw Problem.notFound("No such client.")
+        }
+        return record
+    }
+
+    /// Performs a request about a client, and answers with the updated client.
+    private func administer(_ id: String, _ call: Call, _ request: (ClientID) -> Request) async throws -> Client {
+        let id = try ClientID(path: id)
+        _ = try await perform(request(id))
+        return Client(try await client(id, call), isOwn: false)
+    }
+}
+
+extension Checks.Capability {
+    fileprivate init(_ given: API.Capability) {
+        self.init()
+        usersPerWindow = given.usersPerWindow ?? usersPerWindow
+        windowSeconds = given.windowSeconds ?? windowSeconds
+        maxBuckets = given.maxBuckets
+        services = given.services?.compactMap { ServiceName($0) }
+    }
+}
+
+extension Client {
+    /// A client's own record omits whatever would tell it when it was checked.
+    fileprivate init(_ record: ClientRecord, isOwn: Bool) {
+        self.init()
+        id = record.id.description
+        screenName = record.screenName
+        state = record.state.rawValue
+        reason = record.reason
+        firstRegisteredAt = record.firstRegisteredAt.date
+        lastRegisteredAt = record.lastRegisteredAt.date
+        lastAccessAt = record.lastAccessAt.date
+        capability.usersPerWindow = record.capability.usersPerWindow
+        capability.windowSeconds = record.capability.windowSeconds
+        capability.maxBuckets = record.capability.maxBuckets
+        capability.services = record.capability.services?.map(\.text)
+        statistics = API.ClientStatistics(record.statistics)
+        if isOwn, record.isAgreementSecret { statistics.agreementRate = nil }
+        guard !isOwn, let measured = record.reliability else { return }
+        invite = measured.invite?.description
+        if measured.agreement.compared > 0 || !measured.partners.isEmpty { reliability = API.Reliability(measured) }
+    }
+}
+
+extension API.ClientStatistics {
+    fileprivate init(_ record: Checks.ClientStatistics) {
+        self.init()
+        bucketsAssigned = record.bucketsAssigned
+        bucketsDone = record.bucketsDone
+        bucketsDead = record.bucketsDead
+        bucketsReleased = record.bucketsReleased
+        bucketsHeld = record.bucketsHeld
+        usersByVerdict = record.usersByVerdict.byName
+        faults = [
+            "unassignedUser": record.unassignedUser, "notOwnBucket": record.notOwnBucket,
+            "unknownBucket": record.unknownBucket, "malformed": record.malformed,
+        ]
+        usersInWindow = record.usersInWindow
+        agreementRate = Agreement(compared: record.judged, agreed: record.agreeing).share
     }
 }

@@ -1,55 +1,115 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
+import HashRing
 
-/// Endpoints for the cluster's status, statistics and limits.
+/// Membership and shard placement. Drain, remove and move continue in the background.
 extension Endpoints {
     var cluster: [Route] {
         [
-            Route(
-                .get, "/v1/cluster", "Members and shards", access: .token(.operator),
-                query: [QueryParameter("digest", .flag, "ask every replica for the digest of its contents")],
-                replies: [.json(200, "The cluster", .cluster)], problems: [.forbidden]
-            ) { call in
-                let response = try await perform(.cluster(call.caller, digest: call.query.flag("digest")))
+            Route(ShowCluster.self) { operation, call in
+                let response = try await perform(.cluster(call.caller, digest: operation.digest))
                 guard case .cluster(let view) = response else { throw UnexpectedResponse(response: response) }
-                return .json { $0.members(of: view) }
+                return Cluster(view)
             },
-            Route(
-                .get, "/v1/stats", "Totals and rates", access: .token(.operator),
-                replies: [.json(200, "The totals", .statistics)],
-                problems: [.forbidden]
-            ) { call in
-                let statistics = try await statistics(call.caller)
-                return .json { statistics.write(to: &$0) }
+            Route(DrainNode.self) { operation, call in
+                try await begin(.drainNode(call.caller, name: nodeName(operation.name)))
+                return .with { $0.name = operation.name }
             },
-            Route(
-                .get, "/v1/limits", "Limits and their reasons", access: .token(.operator),
-                query: [.limit, .cursor], replies: [.json(200, "A page of limits", .page(of: .limit))],
-                problems: [.forbidden]
-            ) { call in
-                _ = try await perform(.authenticate(call.caller, as: .operator))
-                return try .listing(all: AdvertisedLimit.all(environment.settings()), call.page) { limit, json in
-                    json.object {
-                        $0.field("name", limit.name)
-                        $0.field("value", limit.value)
-                        $0.field("unit", limit.unit)
-                        $0.field("source", limit.source)
-                    }
-                }
+            Route(RemoveNode.self) { operation, call in
+                let name = try nodeName(operation.name)
+                try await begin(.removeNode(call.caller, name: name, isCompromised: operation.compromised))
+                return .with { $0.name = name }
             },
+            Route(MoveShard.self) { operation, call in
+                let shard = try ShardID(path: operation.id)
+                try await begin(.moveShard(call.caller, shard, to: operation.to))
+                return .with { ($0.id, $0.to) = ("\(shard)", operation.to) }
+            },
+            Route(CreateJoinToken.self, handler: createJoinToken),
         ]
     }
 
-    /// The cluster's totals and recent rates.
-    func statistics(_ caller: Caller) async throws -> StatisticsReport {
-        let response = try await perform(.statistics(caller))
-        guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
-        let totals = statistics.totals
-        let rate = rates.rate(
-            grants: totals.leasesGranted, results: totals.resultsAccepted,
-            at: environment.monotonicMilliseconds())
-        return StatisticsReport(
-            statistics: statistics, rate: rate, store: environment.store(), now: environment.now())
+    private func begin(_ request: Request) async throws {
+        let response = try await perform(request)
+        guard case .done = response else { throw UnexpectedResponse(response: response) }
+    }
+
+    /// Checks the name in a path. An overlong name gives `404`.
+    private func nodeName(_ name: String) throws(MalformedCall) -> String {
+        let longest = Registry.Member.longestName
+        guard name.unicodeScalars.count <= longest else {
+            throw .invalidPath("a node's name has at most \(longest) characters")
+        }
+        return name
+    }
+
+    /// The coordinator generates and registers the secret. This adds the authority's fingerprint.
+    private func createJoinToken(_ operation: CreateJoinToken, _ call: Call) async throws -> API.JoinToken {
+        let response = try await perform(
+            .createJoinToken(call.caller, uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
+        guard case .joinToken(let secret, let expiresAt) = response,
+            let token = JoinToken(authorityFingerprint: environment.authorityFingerprint(), secret: secret)
+        else { throw UnexpectedResponse(response: response) }
+        return .with { ($0.token, $0.expiresAt) = (token.text, expiresAt.text) }
+    }
+
+}
+
+extension Cluster {
+    fileprivate init(_ view: ClusterView) {
+        self.init()
+        let names = Dictionary(view.members.map { ($0.id, $0.name) }) { first, _ in first }
+        id = view.id
+        version = Int(clamping: view.registryVersion)
+        stateVersion = view.stateVersion
+        members = view.members.map(Member.init)
+        shards = view.shards.map { Shard($0) { names[$0] ?? "\($0)" } }
+        ring = .with { $0.version = Int(clamping: view.ringVersion) }
+        balanced = view.balanced
+        healthy = view.healthy
+        underReplicated = view.underReplicated
+    }
+}
+
+extension Cluster.Member {
+    fileprivate init(_ member: ClusterView.Member) {
+        self.init()
+        name = member.name
+        id = "\(member.id)"
+        http = member.http
+        peer = member.peer
+        state = member.state.rawValue
+        health = member.health.rawValue
+        zone = member.zone
+        weight = member.weight
+        shards = member.shards
+        leaders = member.leaders
+        clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
+    }
+}
+
+extension Cluster.Shard {
+    fileprivate init(_ shard: ClusterView.Shard, name: (NodeID) -> String) {
+        self.init()
+        id = "\(shard.id)"
+        leader = shard.leader.map(name)
+        term = Int(clamping: shard.term)
+        replicas = shard.replicas.map { replica in
+            .with {
+                $0.node = name(replica.node)
+                $0.role = replica.role.rawValue
+                $0.applied = Int(clamping: replica.applied)
+                $0.digest = replica.digest?.hex
+            }
+        }
+        target = shard.target.map(name)
+        move = shard.move.map { move in
+            .with {
+                $0.to = move.to.map(name)
+                $0.stage = move.stage.rawValue
+                $0.percent = move.percent
+            }
+        }
     }
 }

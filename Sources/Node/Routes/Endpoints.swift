@@ -1,8 +1,10 @@
+import API
 import Checks
 import Coordinator
+import HashRing
 
-/// The API endpoints, grouped by topic in the files of this folder. A handler validates its input, sends a request to
-/// the coordinator and encodes the response. The coordinator makes all decisions.
+/// The handlers of the operations that the module `API` describes, in files of the same names. A handler gets a
+/// validated operation, sends a request to the coordinator and fills the answer. The coordinator makes all decisions.
 package struct Endpoints: Sendable {
     let environment: HTTPEnvironment
     let rates = RateMeter()
@@ -17,11 +19,12 @@ package struct Endpoints: Sendable {
 
     /// The table that feeds both the router and the OpenAPI document.
     package func table() -> RouteTable {
-        let calls =
-            clients + clientAdministration + leases + results + users + userRecords + marks + services + settings
-            + reverts + origins + operators + cluster + nodes + exports + backups + health + dashboard + publicPages
-            + trust
-        return RouteTable(calls + [OpenAPIDocument.route(describing: calls)])
+        let topics = [
+            clients, leases, results, imports, users, marks, services, settings, reverts, operators, cluster, figures,
+            exports, backups, health, dashboard, publicPages, trust,
+        ]
+        let routes = Array(topics.joined())
+        return RouteTable(routes + [OpenAPIDocument.route(describing: routes)])
     }
 
     func perform(_ request: Request) async throws -> Response {
@@ -38,7 +41,7 @@ package struct Endpoints: Sendable {
         return registry
     }
 
-    func service(_ name: ServiceName, for caller: Caller) async throws -> Service {
+    func service(_ name: ServiceName, for caller: Caller) async throws -> Checks.Service {
         guard let service = try await registry(for: caller).service(name) else { throw Refusal(.unknownService) }
         return service
     }
@@ -50,64 +53,87 @@ package struct Endpoints: Sendable {
     }
 }
 
-/// Parameters that several routes share.
+// MARK: Fields that several operations share
+
+/// A value that a path can name.
+protocol PathValue {
+    init?(_ text: String)
+    /// The expected format, for the error message.
+    static var pathFormat: String { get }
+}
+
+extension PathValue {
+    /// - Throws: `not-found` if the text is malformed.
+    init(path text: String) throws(MalformedCall) {
+        guard let value = Self(text) else { throw .invalidPath(Self.pathFormat) }
+        self = value
+    }
+}
+
+extension ClientID: PathValue { static let pathFormat = "a client's id is 1 to 19 digits without a leading zero" }
+extension ScreenName: PathValue {
+    static let pathFormat = "a screen name is 1 to 15 of A-Z a-z 0-9 _, or a Bluesky handle"
+}
+extension ServiceName: PathValue { static let pathFormat = "a service's name is 1 to 32 of a-z 0-9 -, a letter first" }
+extension RevertID: PathValue { static let pathFormat = "a revert's id is 16 hexadecimal digits" }
+extension ShardID: PathValue { static let pathFormat = "a shard's id is a number" }
+
+extension MalformedCall {
+    static func invalidPath(_ format: String) -> Self { Self(.notFound("The name in the path is invalid: \(format).")) }
+    static let tooManyUsers = Self(.tooLarge("One request may carry \(HTTPLimits.usersPerRequest) users."))
+}
+
+extension ServiceName {
+    /// The service that a validated field names; `dmcheck` if there is none.
+    init(field: String?) { self = field.flatMap { ServiceName($0) } ?? .dmcheck }
+}
+
+extension Timestamp {
+    /// The time in a validated field.
+    init?(field: String?) {
+        guard let field else { return nil }
+        self.init(field)
+    }
+}
+
+extension Marking {
+    init(service: String?, priority: String?) {
+        self.init(service: ServiceName(field: service), lane: priority.flatMap { Lane(name: $0) } ?? .normal)
+    }
+}
+
+extension [VerdictCount] {
+    var byName: [String: Int] { reduce(into: [:]) { $0[$1.verdict.name] = $1.count } }
+}
+
+// MARK: Pages
+
 extension Call {
     /// The requested page of a listing.
     var page: PageRequest {
-        PageRequest(cursor: query["cursor"].flatMap { Base64URL.decode($0) }, limit: query.integer("limit") ?? 100)
-    }
-
-    func client() throws(MalformedCall) -> ClientID {
-        try parameter(0, "a client's id is 1 to 19 digits without a leading zero") { ClientID($0) }
-    }
-    func screenName() throws(MalformedCall) -> ScreenName {
-        try parameter(0, "a screen name is 1 to 15 of A-Z a-z 0-9 _, or a Bluesky handle") { ScreenName($0) }
-    }
-    func serviceName() throws(MalformedCall) -> ServiceName {
-        try parameter(0, "a service's name is 1 to 32 of a-z 0-9 -, a letter first") { ServiceName($0) }
+        PageRequest(
+            cursor: query["cursor"].flatMap { Base64URL.decode($0) }, limit: query["limit"].flatMap { Int($0) } ?? 100)
     }
 }
 
-extension JSONFields {
-    /// The field `service`, which the schema has checked; `dmcheck` where it is not named.
-    func service() throws(JSONFieldError) -> ServiceName {
-        try optionalString("service").flatMap { ServiceName($0) } ?? .dmcheck
+extension API.Page {
+    /// A page that the coordinator has read.
+    init<Record>(_ listing: Listing<Record>, _ item: (Record) -> Item) {
+        self.init(items: listing.items.map(item), nextCursor: listing.next.map { Base64URL.encode($0) })
     }
 
-    /// The `service` and `priority` fields.
-    func marking() throws(JSONFieldError) -> Marking {
-        Marking(service: try service(), lane: try optionalString("priority").flatMap { Lane(name: $0) } ?? .normal)
-    }
-
-    /// Screen names, which the schema has checked.
-    func screenNames(_ name: StaticString) throws(JSONFieldError) -> [ScreenName] {
-        try (optionalStrings(name) ?? []).compactMap { ScreenName($0) }
-    }
-}
-
-extension Answer {
-    /// One page: `{"items": [...], "nextCursor": ...}`.
-    static func listing<Item>(
-        _ items: some Sequence<Item>, next: [UInt8]?, _ write: (Item, inout JSONWriter) -> Void
-    ) -> Answer {
-        .json {
-            $0.array("items") { for item in items { write(item, &$0) } }
-            $0.field("nextCursor", orNull: next.map { Base64URL.encode($0) })
-        }
-    }
-
-    /// One page of an in-memory list. The cursor is an offset.
-    static func listing<Item>(
-        all items: [Item], _ page: PageRequest, _ write: (Item, inout JSONWriter) -> Void
-    ) throws(Problem) -> Answer {
+    /// One page of a list in memory. The cursor is an offset.
+    init<Record>(_ page: PageRequest, of records: [Record], _ item: (Record) -> Item) throws(Problem) {
         var first = 0
         if let cursor = page.cursor {
             guard let text = String(validating: cursor, as: UTF8.self), let position = Int(text), position >= 0 else {
                 throw .invalidRequest("cursor must be a nextCursor of this listing.", field: "cursor")
             }
-            first = min(position, items.count)
+            first = min(position, records.count)
         }
-        let last = min(first + page.limit, items.count)
-        return .listing(items[first..<last], next: last < items.count ? Array(String(last).utf8) : nil, write)
+        let last = min(first + page.limit, records.count)
+        self.init(
+            items: records[first..<last].map(item),
+            nextCursor: last < records.count ? Base64URL.encode(String(last).utf8) : nil)
     }
 }

@@ -1,64 +1,46 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
 import HummingbirdCore
 import NIOCore
 
 /// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
 extension Endpoints {
-    var exports: [Route] {
-        [
-            Route(
-                .get, "/v1/export", "Every user or every relation, streamed", access: .token(.operator),
-                query: [
-                    QueryParameter(
-                        "service", .text(.serviceName), "if not given: dmcheck for users, all for relations"),
-                    QueryParameter("format", .text(.oneOf(["ndjson", "csv", "graphml"])), "ndjson if not given"),
-                    QueryParameter(
-                        "what", .text(.oneOf(["users", "relations"])), "users, unless the format is graphml"),
-                    .relationsAsOf,
-                ],
-                replies: [
-                    .text(
-                        "application/x-ndjson",
-                        "A line for each user, or {from, to, service, validFrom, validTo} for each relation",
-                        lines: .exportedUser),
-                    .text("text/csv", "With a header"),
-                    .text("application/graphml+xml", "Relations as a directed graph"),
-                ],
-                problems: [.forbidden, .notFound, .conflict], perform: export)
-        ]
-    }
+    var exports: [Route] { [Route(custom: Export.self, handler: export)] }
 
-    @Sendable
-    private func export(_ call: Call) async throws -> Answer {
-        switch (call.query["what"], call.query["format"]) {
+    private func export(_ operation: Export, _ call: Call) async throws -> Answer {
+        switch (operation.what, operation.format) {
         case ("users", "graphml"):
             throw MalformedCall(.invalidRequest("graphml is a format for relations.", field: "format"))
-        case (_, "graphml"): try await exportRelations(call, as: GraphML())
-        case ("relations", "csv"): try await exportRelations(call, as: CSVExport.relations)
-        case ("relations", _): try await exportRelations(call, as: NDJSONExport { $1.write(edge: $0) })
-        case (_, "csv"): try await exportUsers(call, as: CSVExport.users)
-        default: try await exportUsers(call, as: NDJSONExport<ExportRow> { $1.write($0) })
+        case (_, "graphml"): try await exportRelations(operation, call, as: GraphML())
+        case ("relations", "csv"): try await exportRelations(operation, call, as: CSVExport.relations)
+        case ("relations", _): try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
+        case (_, "csv"): try await exportUsers(operation, call, as: CSVExport.users)
+        default: try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
         }
     }
 
-    private func exportUsers(_ call: Call, as format: some ExportFormat<ExportRow>) async throws -> Answer {
-        guard call.query["asOf"] == nil else {
+    private func exportUsers(_ operation: Export, _ call: Call, as format: some FileFormat<ExportRow>) async throws
+        -> Answer
+    {
+        guard operation.asOf == nil else {
             throw MalformedCall(.invalidRequest("asOf belongs to an export of relations.", field: "asOf"))
         }
         return try await stream(format) { page in
-            let response = try await perform(.export(call.caller, call.query.service, page))
+            let response = try await perform(.export(call.caller, ServiceName(field: operation.service), page))
             guard case .export(let users) = response else { throw UnexpectedResponse(response: response) }
             return users
         }
     }
 
-    private func exportRelations(_ call: Call, as format: some ExportFormat<Relation>) async throws -> Answer {
-        try await stream(format) { try await relations(.exportRelations(call.caller, call.query.relationFilter, $0)) }
+    private func exportRelations(_ operation: Export, _ call: Call, as format: some FileFormat<Checks.Relation>)
+        async throws -> Answer
+    {
+        let filter = RelationFilter(service: operation.service, time: operation.asOf)
+        return try await stream(format) { try await relations(.exportRelations(call.caller, filter, $0)) }
     }
 
-    private func stream<Format: ExportFormat>(
+    private func stream<Format: FileFormat>(
         _ format: Format, read: @escaping @Sendable (PageRequest) async throws -> Listing<Format.Item>
     ) async throws -> Answer {
         // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
@@ -80,7 +62,7 @@ extension Endpoints {
 }
 
 /// A file format. No value needs escaping: there are only names, ids, words and times.
-private protocol ExportFormat<Item>: Sendable {
+private protocol FileFormat<Item>: Sendable {
     associatedtype Item: Hashable & Sendable
     var contentType: String { get }
     var header: String? { get }
@@ -88,12 +70,12 @@ private protocol ExportFormat<Item>: Sendable {
     mutating func encode(_ items: [Item]) -> [UInt8]
 }
 
-extension ExportFormat {
+extension FileFormat {
     var header: String? { nil }
     var footer: String? { nil }
 }
 
-private struct NDJSONExport<Item: Hashable & Sendable>: ExportFormat {
+private struct NDJSONExport<Item: Hashable & Sendable>: FileFormat {
     let contentType = "application/x-ndjson"
     let write: @Sendable (Item, inout JSONWriter) -> Void
 
@@ -107,7 +89,7 @@ private struct NDJSONExport<Item: Hashable & Sendable>: ExportFormat {
     }
 }
 
-private struct CSVExport<Item: Hashable & Sendable>: ExportFormat {
+private struct CSVExport<Item: Hashable & Sendable>: FileFormat {
     let contentType = "text/csv; charset=utf-8"
     let header: String?
     let fields: @Sendable (Item) -> [String]
@@ -126,7 +108,7 @@ extension CSVExport<ExportRow> {
     }
 }
 
-extension CSVExport<Relation> {
+extension CSVExport<Checks.Relation> {
     static let relations = CSVExport(header: "from,to,service,validFrom,validTo\r\n") {
         [$0.from.folded, $0.to.folded, $0.service.text, $0.validFrom.text, $0.validTo?.text ?? ""]
     }
@@ -134,7 +116,7 @@ extension CSVExport<Relation> {
 
 /// Declares each node before its first edge. In a graph of more than ``HTTPLimits/exportedNodes`` users, some nodes are
 /// declared again.
-private struct GraphML: ExportFormat {
+private struct GraphML: FileFormat {
     let contentType = "application/graphml+xml"
     let header: String? = """
         <?xml version="1.0" encoding="UTF-8"?>
@@ -148,7 +130,7 @@ private struct GraphML: ExportFormat {
     let footer: String? = "</graph>\n</graphml>\n"
     private var declared: Set<ScreenName> = []
 
-    mutating func encode(_ relations: [Relation]) -> [UInt8] {
+    mutating func encode(_ relations: [Checks.Relation]) -> [UInt8] {
         if declared.count > HTTPLimits.exportedNodes { declared.removeAll(keepingCapacity: true) }
         var text = ""
         for relation in relations {
@@ -162,5 +144,29 @@ private struct GraphML: ExportFormat {
             text += "</edge>\n"
         }
         return Array(text.utf8)
+    }
+}
+
+/// Lines are written without a model, because an export has millions. A test compares them with `ExportedUser`.
+extension JSONWriter {
+    fileprivate mutating func write(_ row: ExportRow) {
+        object {
+            $0.members(of: row.user)
+            $0.field("state", row.state.rawValue)
+            $0.field("verdict", orNull: row.verdict?.name)
+            $0.field("conditional", row.conditional)
+            $0.field("validFrom", orNull: row.validFrom?.text)
+            $0.strings("clients", row.clients.lazy.map(\.description))
+        }
+    }
+
+    fileprivate mutating func write(edge relation: Checks.Relation) {
+        object {
+            $0.field("from", relation.from.folded)
+            $0.field("to", relation.to.folded)
+            $0.field("service", relation.service.text)
+            $0.field("validFrom", time: relation.validFrom)
+            $0.field("validTo", orNull: relation.validTo?.text)
+        }
     }
 }

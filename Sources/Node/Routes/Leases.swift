@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coordinator
 import HTTPTypes
@@ -6,83 +7,55 @@ import HTTPTypes
 extension Endpoints {
     var leases: [Route] {
         [
-            Route(
-                .post, "/v1/leases", "Ask for buckets of users to check", access: .token(.client),
-                body: .json(Self.leaseOrder, limit: HTTPLimits.smallBody), headers: ["Idempotency-Key"],
-                replies: [.json(200, "The granted leases; the list may be empty", .grant)],
-                problems: [.invalidFields, .forbidden, .quarantined, .notFound, .conflict, .idempotencyMismatch],
-                perform: lease),
-            Route(
-                .get, "/v1/leases", "The caller's live leases with their remaining users", access: .token(.client),
-                query: [.limit, .cursor], replies: [.json(200, "A page of leases", .page(of: .lease))],
-                problems: [.forbidden]
-            ) { call in
+            Route(custom: RequestLeases.self) { try await grant($0.request, $1) },
+            Route(custom: ListLeases.self) { _, call in
                 let response = try await perform(.leases(call.caller))
                 guard case .leases(let leases) = response else { throw UnexpectedResponse(response: response) }
-                let now = environment.now()
-                return try .listing(all: leases, call.page) { $1.write($0, now: now) }
+                let page = try Page(call.page, of: Array(leases.indices), \.self)
+                return .json {
+                    $0.write("items", page.items.map { leases[$0] }, now: environment.now())
+                    $0.field("nextCursor", orNull: page.nextCursor)
+                }
             },
-            Route(
-                .get, "/v1/leases/{lease}", "One lease", access: .token(.client),
-                replies: [.json(200, "The lease", .lease)],
-                problems: [.leaseNotYours, .leaseGone]
-            ) { call in
-                let response = try await perform(.showLease(call.caller, lease(of: call)))
+            Route(custom: ShowLease.self) { operation, call in
+                let response = try await perform(.showLease(call.caller, leaseID(operation.lease, call)))
                 guard case .lease(let lease) = response else { throw UnexpectedResponse(response: response) }
-                let now = environment.now()
-                return .json { $0.members(of: lease, now: now) }
+                return .json { $0.members(of: lease, now: environment.now()) }
             },
-            Route(
-                .post, "/v1/leases/{lease}/renew", "Move the deadline", access: .token(.client),
-                replies: [.json(200, "The new deadline", .renewal)], problems: [.leaseNotYours, .conflict, .leaseGone]
-            ) { call in
-                let response = try await perform(.renew(call.caller, lease(of: call)))
+            Route(RenewLease.self) { operation, call in
+                let response = try await perform(.renew(call.caller, leaseID(operation.lease, call)))
                 guard case .renewed(let deadline) = response else { throw UnexpectedResponse(response: response) }
-                return .json { $0.field("deadline", time: deadline) }
+                return .with { $0.deadline = deadline.date }
             },
-            Route(
-                .delete, "/v1/leases/{lease}", "Give a lease back", access: .token(.client),
-                replies: [.empty("Given back, also when repeated")], problems: [.leaseNotYours, .leaseGone]
-            ) { call in
-                _ = try await perform(.giveBack(call.caller, lease(of: call)))
-                return .noContent
+            Route(GiveBackLease.self) { operation, call in
+                _ = try await perform(.giveBack(call.caller, leaseID(operation.lease, call)))
+                return Done()
             },
         ]
     }
 
-    private static let leaseOrder = JSONSchema.object([
-        .optional("service", .string(.serviceName), "dmcheck if not given"),
-        .optional("count", .integer(1...Int(Int32.max)), "1 if not given; limited by the cap"),
-        .optional(
-            "waitSeconds", .integer(0...Limits.longestWaitSeconds),
-            "how long to wait for the first bucket, 0 if not given"),
-    ])
-
     /// Parses the lease id in the path. For a malformed id, the coordinator still authenticates the caller and counts
     /// the fault.
-    func lease(of call: Call) async throws -> LeaseID {
-        if let lease = LeaseID(call.parameters[0]) { return lease }
+    func leaseID(_ text: String, _ call: Call) async throws -> LeaseID {
+        if let lease = LeaseID(text) { return lease }
         _ = try await perform(.unknownLease(call.caller))
         throw Problem.leaseGone
     }
 
-    @Sendable
-    private func lease(_ call: Call) async throws -> Answer {
-        let fields = try call.fields()
+    private func grant(_ request: LeaseRequest, _ call: Call) async throws -> Answer {
         let order = LeaseOrder(
-            service: try fields.service(), count: try fields.optionalInteger("count") ?? 1,
-            waitSeconds: try fields.optionalInteger("waitSeconds") ?? 0, key: try idempotencyKey(call, fields),
+            service: ServiceName(field: request.service), count: request.count ?? 1,
+            waitSeconds: request.waitSeconds ?? 0, key: try idempotencyKey(call),
             source: call.peer.source)
         let response =
             try await order.waitSeconds > 0 ? longPoll(call, order) : perform(.lease(call.caller, order))
         guard case .leased(let grant) = response else { throw UnexpectedResponse(response: response) }
-        let now = environment.now()
         let answer = Answer.json {
             $0.field("requested", grant.requested)
             $0.field("granted", grant.leases.count)
             $0.field("cap", grant.cap)
             $0.field("outstanding", grant.outstanding)
-            $0.array("leases") { for lease in grant.leases { $0.write(lease, now: now) } }
+            $0.write("leases", grant.leases, now: environment.now())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
         }
         guard let seconds = grant.retryAfterSeconds else { return answer }
@@ -110,13 +83,50 @@ extension Endpoints {
     }
 
     /// Parses the key: 1 to 64 visible ASCII characters. An invalid key is reported only after authentication.
-    private func idempotencyKey(_ call: Call, _ fields: JSONFields) throws -> Reservation.Key? {
-        guard let key = call.headers[.idempotencyKey] else { return nil }
+    private func idempotencyKey(_ call: Call) throws -> Reservation.Key? {
+        guard let key = call.headers[.idempotencyKey], let body = call.json else { return nil }
         guard (1...64).contains(key.utf8.count), key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw MalformedCall(
                 .invalidRequest(
                     "Idempotency-Key must be 1 to 64 visible ASCII characters.", field: "Idempotency-Key"))
         }
-        return Reservation.Key(key: key, body: fields.value.canonicalDigest)
+        return Reservation.Key(key: key, body: body.canonicalDigest)
+    }
+
+}
+
+/// Leases are written without their model, because every user passes through here. A test compares the two.
+extension JSONWriter {
+    fileprivate mutating func write(_ name: StaticString, _ leases: [LeaseRecord], now: Timestamp) {
+        array(name) { for lease in leases { $0.object { $0.members(of: lease, now: now) } } }
+    }
+
+    /// - Parameter now: decides whether the lease is dead or slow.
+    fileprivate mutating func members(of lease: LeaseRecord, now: Timestamp) {
+        let half = (lease.grantedAt.milliseconds + lease.deadline.milliseconds) / 2
+        field("id", lease.id.description)
+        field("service", lease.service.text)
+        field("grantedAt", time: lease.grantedAt)
+        field("deadline", time: lease.deadline)
+        field("state", now > lease.deadline ? "dead" : "open")
+        field("slow", !lease.reported && now.milliseconds > half)
+        field("attempt", lease.attempt)
+        field("schema", lease.schema.rawValue)
+        field("maxConnections", ifPresent: lease.lists?.maxConnections)
+        var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
+        array("users") {
+            for user in lease.users {
+                $0.object {
+                    $0.members(of: user)
+                    if let part = nextParts.next(), part > 0 { $0.field("nextPart", part) }
+                }
+            }
+        }
+        field("remaining", lease.users.count)
+    }
+
+    mutating func members(of user: Checks.UserReference) {
+        field("screenName", user.screenName.folded)
+        field("accountID", ifPresent: user.accountID?.text)
     }
 }

@@ -1,108 +1,84 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
 
 /// Marking users for a service, rechecking them, and counting.
 extension Endpoints {
     var marks: [Route] {
         [
-            Route(
-                .post, "/v1/marks", "Mark users for a service", access: .token(.operator),
-                body: .json(Self.markOrder, limit: HTTPLimits.usersBody),
-                replies: [.json(200, "How many were marked", .marking)],
-                problems: [.invalidFields, .forbidden, .notFound, .conflict],
-                perform: mark),
-            Route(
-                .post, "/v1/rechecks", "Check users again", access: .token(.operator),
-                body: .json(Self.recheckOrder, limit: HTTPLimits.usersBody),
-                replies: [.json(200, "How many were queued again", .recheck)],
-                problems: [.invalidFields, .forbidden, .notFound, .conflict],
-                perform: recheck),
-            Route(
-                .get, "/v1/counts", "Tasks of a service by state", access: .token(.operator), query: [.service],
-                replies: [.json(200, "Counts", .counts)], problems: [.forbidden, .notFound]
-            ) { call in
-                let response = try await perform(.counts(call.caller, call.query.service))
+            Route(MarkUsers.self, handler: mark),
+            Route(RecheckUsers.self, handler: recheck),
+            Route(CountTasks.self) { operation, call in
+                let response = try await perform(.counts(call.caller, ServiceName(field: operation.service)))
                 guard case .counts(let counts) = response else { throw UnexpectedResponse(response: response) }
-                let now = environment.now()
-                return .json { $0.members(of: counts, now: now) }
+                return Counts(counts, now: environment.now())
             },
         ]
     }
 
-    private static let names = JSONSchema.array(of: .string(.screenName), count: 0...Int.max)
-
-    private static let markOrder = JSONSchema.object([
-        .optional("service", .string(.serviceName), "dmcheck if not given"),
-        .optional("priority", .string(.lane), "normal if not given"),
-        .required("users", .oneOf([names, .string(.oneOf(["unmarked"]))])),
-    ])
-
-    private static let recheckOrder = JSONSchema.object([
-        .optional("service", .string(.serviceName), "dmcheck if not given"),
-        .optional("priority", .string(.lane), "normal if not given"),
-        .optional("users", names, "these, or"),
-        .optional("olderThanSeconds", .integer(0...Int(Int32.max)), "recheck users whose verdict is older than this"),
-    ])
-
-    @Sendable
-    private func mark(_ call: Call) async throws -> Answer {
-        let fields = try call.fields()
-        let marking = try fields.marking()
-        let request: Request
-        if fields.value["users"]?.kind == .string {
-            request = .markUnmarked(call.caller, marking)
-        } else {
-            request = .mark(call.caller, try names(call, fields), marking)
-        }
+    private func mark(_ operation: MarkUsers, _ call: Call) async throws -> MarkOutcome {
+        let marking = Marking(service: operation.service, priority: operation.priority)
+        let request: Request =
+            switch operation.users {
+            case .names(let users): .mark(call.caller, try names(users), marking)
+            case .unmarked: .markUnmarked(call.caller, marking)
+            }
         let response = try await perform(request)
-        let tally: MarkTally
-        switch response {
-        case .marked(let counted): tally = counted
-        case .done: tally = MarkTally()
-        default: throw UnexpectedResponse(response: response)
-        }
-        return .json {
-            $0.field("marked", tally.marked)
-            $0.field("already", tally.already)
-            $0.strings("unknown", tally.unknown.lazy.map(\.folded))
-            $0.strings("unsuitable", tally.unsuitable.lazy.map(\.folded))
+        if case .done = response { return .with { $0.unsuitable = [] } }
+        guard case .marked(let tally) = response else { throw UnexpectedResponse(response: response) }
+        return .with {
+            $0.marked = tally.marked
+            $0.already = tally.already
+            $0.unknown = tally.unknown.map(\.folded)
+            $0.unsuitable = tally.unsuitable.map(\.folded)
         }
     }
 
-    @Sendable
-    private func recheck(_ call: Call) async throws -> Answer {
-        let fields = try call.fields()
-        let marking = try fields.marking()
-        let age = try fields.optionalInteger("olderThanSeconds")
-        let request: Request
-        switch (fields.value["users"], age) {
-        case (.some, nil): request = .recheck(call.caller, try names(call, fields), marking)
-        case (nil, .some(let seconds)): request = .recheckOlder(call.caller, thanSeconds: seconds, marking)
-        default:
-            throw MalformedCall(
-                .invalidFields("Either users or olderThanSeconds must be given.", field: "users"))
-        }
+    private func recheck(_ operation: RecheckUsers, _ call: Call) async throws -> RecheckOutcome {
+        let marking = Marking(service: operation.service, priority: operation.priority)
+        let request: Request =
+            switch (operation.users, operation.olderThanSeconds) {
+            case (let users?, nil): .recheck(call.caller, try names(users), marking)
+            case (nil, let seconds?): .recheckOlder(call.caller, thanSeconds: seconds, marking)
+            case (nil, nil), (_?, _?):
+                throw MalformedCall(.invalidFields("Either users or olderThanSeconds must be given.", field: "users"))
+            }
         let response = try await perform(request)
-        let tally: RecheckTally
-        switch response {
-        case .rechecked(let counted): tally = counted
-        case .done: tally = RecheckTally()
-        default: throw UnexpectedResponse(response: response)
-        }
-        return .json {
-            $0.field("requeued", tally.requeued)
-            $0.field("running", tally.running)
-            $0.strings("unknown", tally.unknown.lazy.map(\.folded))
-            $0.strings("unsuitable", tally.unsuitable.lazy.map(\.folded))
+        if case .done = response { return .with { $0.unsuitable = [] } }
+        guard case .rechecked(let tally) = response else { throw UnexpectedResponse(response: response) }
+        return .with {
+            $0.requeued = tally.requeued
+            $0.running = tally.running
+            $0.unknown = tally.unknown.map(\.folded)
+            $0.unsuitable = tally.unsuitable.map(\.folded)
         }
     }
 
-    private func names(_ call: Call, _ fields: JSONFields) throws -> [ScreenName] {
-        guard let users = fields.value["users"], users.count <= HTTPLimits.usersPerRequest else {
-            throw MalformedCall(
-                .tooLarge("One request may carry \(HTTPLimits.usersPerRequest) users."))
+    private func names(_ users: [String]) throws(MalformedCall) -> [ScreenName] {
+        guard users.count <= HTTPLimits.usersPerRequest else { throw .tooManyUsers }
+        return users.compactMap { ScreenName($0) }
+    }
+}
+
+extension Counts {
+    fileprivate init(_ counts: ShardCounts, now: Timestamp) {
+        self.init()
+        unmarked = counts.unmarked
+        pending = counts.pending
+        bucketed = counts.bucketed
+        leased = counts.leased
+        done = counts.done
+        failed = counts.failed
+        deleted = counts.deleted
+        possiblyRenamed = counts.possiblyRenamed
+        byVerdict = counts.byVerdict.byName
+        oldestWaitingSeconds = now.seconds(since: counts.oldestWaiting)
+        discovery = counts.discovery.map { found in
+            .with {
+                $0.underWay = found.underWay
+                $0.discovered = found.discovered
+                $0.leftOut = DiscoveryStop.allCases.reduce(into: [:]) { $0[$1.name] = found[$1] }
+            }
         }
-        return try fields.screenNames("users")
     }
 }

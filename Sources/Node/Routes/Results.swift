@@ -1,61 +1,31 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
 
-/// The endpoint for reporting results.
+/// Reporting results.
 extension Endpoints {
-    var results: [Route] {
-        [
-            Route(
-                .post, "/v1/leases/{lease}/results", "Report results; rows are judged one by one",
-                access: .token(.client),
-                body: .json(Self.report, limit: HTTPLimits.resultsBody, wrongType: .invalidFields),
-                replies: [.json(200, "The outcome of each row", .receipt)],
-                problems: [.invalidFields, .leaseNotYours, .leaseGone],
-                whenMalformed: { .malformedReport($0) }, perform: report)
-        ]
-    }
+    var results: [Route] { [Route(ReportResults.self, whenMalformed: { .malformedReport($0) }, handler: report)] }
 
-    private static let report = JSONSchema.object([
-        .required("results", .array(of: .any(described: .described(as: ReportRow.schema)), count: 0...Int.max)),
-        .optional("release", .boolean, "give back what is not reported; false if not given"),
-    ])
-
-    @Sendable
-    private func report(_ call: Call) async throws -> Answer {
-        let fields = try call.fields()
-        guard let given = fields.value["results"] else {
-            throw Problem.invalidFields("results is missing.", field: "results")
+    private func report(_ operation: ReportResults, _ call: Call) async throws -> Receipt {
+        guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {
+            throw MalformedCall(.tooLarge("One report may carry \(HTTPLimits.rowsPerReport) rows."))
         }
-        let count = given.count
-        guard count <= HTTPLimits.rowsPerReport else {
-            throw MalformedCall(
-                .tooLarge("One report may carry \(HTTPLimits.rowsPerReport) rows."))
-        }
-        var report = ReportRows(capacity: count)
+        var report = ReportRows(capacity: given.count)
         for row in given.elements { report.judge(row) }
-        let receipt = try await submit(&report, release: try fields.optionalBoolean("release") ?? false, call)
-        let rejected = report.rejected(with: receipt)
-        return .json {
-            $0.field("accepted", receipt.accepted)
-            $0.field("replayed", receipt.replayed)
-            $0.field("discarded", receipt.discarded)
-            $0.array("rejected") {
-                for row in rejected {
-                    $0.object {
-                        $0.field("index", row.index)
-                        $0.field("screenName", row.screenName)
-                        $0.field("reason", row.reason.rawValue)
-                        $0.field("field", ifPresent: row.field)
-                    }
-                }
-            }
-            $0.field("remaining", receipt.remaining)
-            $0.field("state", receipt.state.rawValue)
+        let receipt = try await submit(&report, operation, call)
+        return .with {
+            $0.accepted = receipt.accepted
+            $0.replayed = receipt.replayed
+            $0.discarded = receipt.discarded
+            $0.rejected = report.rejected(with: receipt)
+            $0.remaining = receipt.remaining
+            $0.state = receipt.state.rawValue
         }
     }
 
-    private func submit(_ report: inout ReportRows, release: Bool, _ call: Call) async throws -> ReportReceipt {
+    private func submit(_ report: inout ReportRows, _ operation: ReportResults, _ call: Call) async throws
+        -> ReportReceipt
+    {
         if report.isMalformed {
             let first = report.firstFault.map { " The first error is \($0)." } ?? ""
             throw MalformedCall(.invalidFields("None of the rows is well-formed." + first, field: "results"))
@@ -63,14 +33,238 @@ extension Endpoints {
         do {
             let response = try await perform(
                 .report(
-                    call.caller, try await lease(of: call), rows: report.rows, release: release, from: call.peer.source)
+                    call.caller, leaseID(operation.lease, call), rows: report.rows, release: operation.report.release,
+                    from: call.peer.source)
             )
             guard case .reported(let receipt) = response else { throw UnexpectedResponse(response: response) }
             return receipt
         } catch let refusal as Refusal where refusal == .wrongSchema && !report.rows.isEmpty {
             // Only the lease's shard knows which schema the rows must have.
             report.rejectForOtherSchema()
-            return try await submit(&report, release: release, call)
+            return try await submit(&report, operation, call)
         }
+    }
+}
+
+// MARK: Showing a result
+
+extension VerdictPeriod {
+    init(_ record: VerdictRecord) {
+        self.init()
+        service = record.service.text
+        verdict = record.verdict.name
+        conditional = record.conditional
+        validFrom = record.validFrom.date
+        validTo = record.validTo?.date
+        clients = record.clients.map(\.description)
+        leases = record.leases.map(\.description)
+    }
+}
+
+extension ClientObservation {
+    init(_ item: ObservationItem) {
+        self.init()
+        client = item.client.description
+        lease = item.lease.description
+        at = item.at.date
+        screenName = item.result.screenName.folded
+        service = item.service.text
+        verdict = item.result.verdict.name
+        followsChecker = item.result.followsChecker
+        note = item.result.note
+        status = item.status.name
+    }
+}
+
+// MARK: Reading a result
+
+/// Validates the format of a report's rows. Valid rows go to the shard; the others are rejected here.
+private struct ReportRows {
+    typealias Rejected = Receipt.Rejected
+
+    private(set) var rows: [ReportedResult] = []
+    /// Rows that are objects with the fields and types of a result, whatever their values.
+    private var wellFormed = 0
+    /// The original index of each valid row.
+    private var positions: [Int] = []
+    private var rejectedHere: [Rejected] = []
+    private var count = 0
+
+    private static let verdicts = Checks.Service.Schema.verdict.verdicts
+    private static let outcomes = Checks.Service.Schema.users.verdicts
+
+    init(capacity: Int) {
+        rows.reserveCapacity(capacity)
+        positions.reserveCapacity(capacity)
+    }
+
+    mutating func judge(_ value: JSONValue) {
+        defer { count += 1 }
+        var fault: String?
+        guard let row = ReportRow(value, fault: &fault) else {
+            return reject(value["screenName"]?.string, .malformedRow, field: fault)
+        }
+        let name = ScreenName(row.screenName)
+        if let name, let account = row.accountID, account.platform != name.platform {
+            return reject(row.screenName, .malformedRow, field: "accountID")
+        }
+        wellFormed += 1
+        guard let name else { return reject(row.screenName, .invalidScreenName) }
+        guard let verdict = Checks.Verdict(name: row.verdict),
+            (row.list == nil ? Self.verdicts : Self.outcomes).contains(verdict)
+        else {
+            return reject(row.screenName, .invalidVerdict)
+        }
+        if let index = row.list?.firstInvalidName(on: name.platform) {
+            return reject(row.screenName, .invalidScreenName, field: "related[\(index)].screenName")
+        }
+        rows.append(
+            ReportedResult(
+                screenName: name, accountID: row.accountID, verdict: verdict, followsChecker: row.followsChecker,
+                checkedAt: row.checkedAt, note: row.note, list: row.list?.part))
+        positions.append(count)
+    }
+
+    /// Whether there are rows and none is well-formed.
+    var isMalformed: Bool { count > 0 && wellFormed == 0 }
+
+    /// Rejects all valid rows, because the lease's service has the other schema.
+    mutating func rejectForOtherSchema() {
+        var receipt = ReportReceipt()
+        receipt.rejected = rows.indices.map { ReportReceipt.Rejected(row: $0, reason: .malformedRow) }
+        rejectedHere = rejected(with: receipt)
+        wellFormed -= rows.count
+        (rows, positions) = ([], [])
+    }
+
+    /// The path of the first malformed field.
+    var firstFault: String? {
+        rejectedHere.first { $0.field != nil }.flatMap { row in row.field.map { "results[\(row.index)].\($0)" } }
+    }
+
+    private mutating func reject(_ screenName: String?, _ reason: RowRejection, field: String? = nil) {
+        let shown = ImportLimits.shown(screenName ?? "")
+        rejectedHere.append(Rejected(index: count, screenName: shown, reason: reason.rawValue, field: field))
+    }
+
+    /// The rows rejected here or by the shard, in their original order.
+    ///
+    /// The shard calls a row malformed if it is of the other schema: `verdict` is then missing, or must not be there.
+    func rejected(with receipt: ReportReceipt) -> [Rejected] {
+        let later = receipt.rejected.compactMap { rejected in
+            positions.indices.contains(rejected.row)
+                ? Rejected(
+                    index: positions[rejected.row], screenName: rows[rejected.row].screenName.folded,
+                    reason: rejected.reason.rawValue, field: rejected.reason == .malformedRow ? "verdict" : nil) : nil
+        }
+        return (rejectedHere + later).sorted { $0.index < $1.index }
+    }
+}
+
+/// One row as it was sent: an object with known fields of the right types.
+///
+/// It is read without the model `CheckResult`, because every user passes through here. A test compares the two.
+private struct ReportRow {
+    var screenName: String
+    var verdict: String
+    var accountID: AccountID?
+    var followsChecker = false
+    var checkedAt: Timestamp?
+    var note: String?
+
+    /// The fields of schema `users`. A row without `verdict` is of that schema.
+    var list: ListFields?
+
+    /// Parses a row in one pass. Returns `nil` if it is malformed, and sets `fault` if a known field is the cause.
+    init?(_ value: JSONValue, fault: inout String?) {
+        guard value.kind == .object else { return nil }
+        var screenName: String?
+        var verdict: String?
+        for (key, member) in value.members {
+            if key == "screenName" {
+                screenName = member.string
+            } else if key == "verdict" {
+                verdict = member.string
+                if verdict == nil { fault = "verdict" }
+            } else if key == "accountID" {
+                accountID = member.string.flatMap { AccountID($0) }
+                if accountID == nil { fault = "accountID" }
+            } else if key == "followsChecker" {
+                if let flag = member.boolean { followsChecker = flag } else { fault = "followsChecker" }
+            } else if key == "checkedAt" {
+                checkedAt = member.string.flatMap { Timestamp($0) }
+                if checkedAt == nil { fault = "checkedAt" }
+            } else if key == "note" {
+                note = member.string
+                if (note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
+            } else {
+                if list == nil { list = ListFields() }
+                guard list?.read(key, member, fault: &fault) == true else { return nil }
+            }
+            if fault != nil { return nil }
+        }
+        if verdict == nil, list == nil { list = ListFields() }
+        if let list { fault = verdict != nil || value["followsChecker"] != nil ? "verdict" : list.contradiction }
+        guard fault == nil, let screenName, let verdict = verdict ?? list?.outcome else {
+            if screenName == nil { fault = "screenName" }
+            return nil
+        }
+        self.screenName = screenName
+        self.verdict = verdict
+    }
+}
+
+/// The fields that only a row of schema `users` has.
+private struct ListFields {
+    private(set) var outcome = Checks.Verdict.listed.name
+    /// `nil` stands for an invalid name.
+    private var related: [Checks.UserReference?] = []
+    private var number = 0
+    private var isComplete = true
+
+    var part: Checks.ListPart {
+        Checks.ListPart(related: related.compactMap { $0 }, number: number, isLast: isComplete)
+    }
+
+    /// The field that announces names although the outcome says that there is no list.
+    var contradiction: String? {
+        guard let verdict = Checks.Verdict(name: outcome), verdict != .listed else { return nil }
+        return !related.isEmpty ? "related" : isComplete ? nil : "complete"
+    }
+
+    func firstInvalidName(on platform: Platform) -> Int? { related.firstIndex { $0?.screenName.platform != platform } }
+
+    /// Returns `false` for an unknown field, and sets `fault` for a malformed one.
+    mutating func read(_ key: JSONKey, _ value: JSONValue, fault: inout String?) -> Bool {
+        if key == "related" {
+            fault = value.kind == .array ? readUsers(value) : "related"
+        } else if key == "outcome" {
+            if let text = value.string { outcome = text } else { fault = "outcome" }
+        } else if key == "part" {
+            if let part = value.number?.integer, API.ListPart.numbers.contains(part) {
+                number = part
+            } else {
+                fault = "part"
+            }
+        } else if key == "complete" {
+            if let flag = value.boolean { isComplete = flag } else { fault = "complete" }
+        } else {
+            return false
+        }
+        return true
+    }
+
+    /// Returns the path of the first malformed entry.
+    private mutating func readUsers(_ entries: JSONValue) -> String? {
+        for (index, entry) in entries.elements.enumerated() {
+            let account = entry.count > 1 ? entry["accountID"]?.string.flatMap { AccountID($0) } : nil
+            guard let text = entry["screenName"]?.string, entry.count == (account == nil ? 1 : 2) else {
+                return "related[\(index)]"
+            }
+            let name = ScreenName(text)
+            if let name, let account, account.platform != name.platform { return "related[\(index)].accountID" }
+            related.append(name.map { Checks.UserReference(screenName: $0, accountID: account) })
+        }
+        return nil
     }
 }

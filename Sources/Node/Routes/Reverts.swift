@@ -1,132 +1,120 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
 
-/// Endpoints that take a client's work back.
+/// From a verdict to the clients behind it, from a client to all that it said, and taking a client's work back.
 extension Endpoints {
     var reverts: [Route] {
         [
-            Route(
-                .post, "/v1/clients/{id}/revert", "Take a client's work back", access: .token(.operator),
-                body: .json(
-                    .object([
-                        .optional("from", .string(.time), "inclusive; from the beginning if not given"),
-                        .optional("to", .string(.time), "exclusive; until now if not given or in the future"),
-                        .optional("dryRun", .boolean, "only count"),
-                    ]), limit: HTTPLimits.smallBody),
-                replies: [.json(202, "The revert", .revert), .json(200, "What a revert would take back", .dryRun)],
-                problems: [.invalidFields, .forbidden, .notFound, .conflict]
-            ) { call in
-                let work = try call.workToRevert()
-                guard try call.fields().optionalBoolean("dryRun") == true else {
-                    return try await revertAnswer(
-                        202, to: .command(call.caller, .revert(work), to: .client(work.client)))
-                }
-                let counts = try await count(work, for: call.caller)
-                return .json {
-                    $0.field("client", work.client.description)
-                    $0.field("dryRun", true)
-                    $0.members(of: counts)
-                }
-            },
-            Route(
-                .get, "/v1/clients/{id}/reverts", "The reverts of a client, oldest first", access: .token(.operator),
-                query: [.limit, .cursor], replies: [.json(200, "A page of reverts", .page(of: .revert))],
-                problems: [.forbidden, .notFound, .conflict]
-            ) { call in
-                let response = try await perform(.reverts(call.caller, call.client(), call.page))
+            Route(custom: RevertClient.self, handler: revertClient),
+            Route(ListReverts.self) { operation, call in
+                let response = try await perform(.reverts(call.caller, ClientID(path: operation.id), call.page))
                 guard case .reverts(let page) = response else { throw UnexpectedResponse(response: response) }
-                return .listing(page.items, next: page.next) { record, json in json.object { $0.members(of: record) } }
+                return Page(page, Revert.init)
             },
-            Route(
-                .get, "/v1/reverts/{revert}", "A revert and its progress", access: .token(.operator),
-                replies: [.json(200, "The revert", .revert)], problems: [.forbidden, .notFound, .conflict]
-            ) { call in
-                try await revertAnswer(
-                    200, to: .query(call.caller, .audit(.revert(call.revert())), of: .revert(call.revert())))
+            Route(ShowRevert.self) { operation, call in
+                let id = try RevertID(path: operation.revert)
+                return try await revert(.query(call.caller, .audit(.revert(id)), of: .revert(id)))
             },
-            Route(
-                .post, "/v1/reverts/{revert}/undo", "Let reverted work count again", access: .token(.operator),
-                replies: [.json(202, "The revert, running until it is undone", .revert)],
-                problems: [.forbidden, .notFound, .conflict]
-            ) { call in
-                try await revertAnswer(
-                    202, to: .command(call.caller, .undoRevert(call.revert()), to: .revert(call.revert())))
+            Route(UndoRevert.self) { operation, call in
+                let id = try RevertID(path: operation.revert)
+                return try await revert(.command(call.caller, .undoRevert(id), to: .revert(id)))
+            },
+            Route(ShowOrigin.self, handler: origin),
+            Route(ListObservations.self) { operation, call in
+                let work = ClientWork(
+                    client: try ClientID(path: operation.id), from: Timestamp(field: operation.from),
+                    to: Timestamp(field: operation.to), lease: operation.lease.flatMap { LeaseID($0) })
+                let response = try await perform(.observations(call.caller, work, call.page))
+                guard case .observations(let page) = response else { throw UnexpectedResponse(response: response) }
+                return Page(page, ClientObservation.init)
             },
         ]
     }
 
-    func count(_ work: ClientWork, for caller: Caller) async throws -> WorkCounts {
-        let response = try await perform(.countWork(caller, work))
-        guard case .workCounts(let counts) = response else { throw UnexpectedResponse(response: response) }
-        return counts
-    }
-
-    private func revertAnswer(_ status: Int, to request: Request) async throws -> Answer {
-        let response = try await perform(request)
-        switch response {
-        case .outcome(.revert(let record)), .found(.audit(.revert(let record))):
-            return .json(status) { $0.members(of: record) }
-        default: throw UnexpectedResponse(response: response)
-        }
-    }
-}
-
-extension Call {
-    fileprivate func revert() throws(MalformedCall) -> RevertID {
-        try parameter(0, "a revert's id is 16 hexadecimal digits") { RevertID($0) }
-    }
-
-    fileprivate func workToRevert() throws -> ClientWork {
-        let from = try fields().optionalString("from").flatMap { Timestamp($0) }
-        let to = try fields().optionalString("to").flatMap { Timestamp($0) }
+    private func revertClient(_ operation: RevertClient, _ call: Call) async throws -> Answer {
+        let (from, to) = (Timestamp(field: operation.from), Timestamp(field: operation.to))
         if let from, let to, to < from {
             throw MalformedCall(.invalidFields("to must not be before from.", field: "to"))
         }
-        return ClientWork(client: try client(), from: from, to: to)
+        let work = ClientWork(client: try ClientID(path: operation.id), from: from, to: to)
+        guard operation.dryRun else {
+            return Answer(202, try await revert(.command(call.caller, .revert(work), to: .client(work.client))))
+        }
+        let counts = try await count(work, for: call.caller)
+        let dryRun = RevertDryRun.with {
+            $0.client = work.client.description
+            $0.dryRun = true
+            $0.observations = counts.observations
+            $0.users = counts.users
+            $0.verdicts = counts.verdicts
+            $0.unconfirmed = counts.unconfirmed
+        }
+        return Answer(200, dryRun)
+    }
+
+    private func revert(_ request: Request) async throws -> Revert {
+        switch try await perform(request) {
+        case .outcome(.revert(let record)), .found(.audit(.revert(let record))): Revert(record)
+        case let response: throw UnexpectedResponse(response: response)
+        }
+    }
+
+    func count(_ work: ClientWork, for caller: Caller) async throws -> API.WorkCounts {
+        let response = try await perform(.countWork(caller, work))
+        guard case .workCounts(let counts) = response else { throw UnexpectedResponse(response: response) }
+        return .with {
+            $0.observations = counts.observations
+            $0.users = counts.users
+            $0.verdicts = counts.verdicts
+            $0.unconfirmed = counts.unconfirmed
+        }
+    }
+
+    private func origin(_ operation: ShowOrigin, _ call: Call) async throws -> API.VerdictOrigin {
+        let (name, service) = (try ScreenName(path: operation.screenName), ServiceName(field: operation.service))
+        let response = try await perform(
+            .query(call.caller, .audit(.origin(name, service, asOf: Timestamp(field: operation.asOf))), of: .user(name))
+        )
+        guard case .found(.audit(.origin(let origin))) = response else { throw UnexpectedResponse(response: response) }
+        var sources: [API.VerdictOrigin.Source] = []
+        for said in origin.observations where origin.verdict?.leases.contains(said.lease) == true {
+            var source = API.VerdictOrigin.Source()
+            source.client = said.client.description
+            source.lease = said.lease.description
+            source.at = said.at.date
+            source.sameLease = try await count(ClientWork(client: said.client, lease: said.lease), for: call.caller)
+            source.sameClient = try await count(ClientWork(client: said.client), for: call.caller)
+            sources.append(source)
+        }
+        return .with {
+            $0.screenName = name.folded
+            $0.service = service.text
+            $0.verdict = origin.verdict?.verdict.name
+            $0.conditional = origin.verdict?.conditional ?? false
+            $0.validFrom = origin.verdict?.validFrom.date
+            $0.validTo = origin.verdict?.validTo?.date
+            $0.sources = sources
+            $0.observations = origin.observations.map(ClientObservation.init)
+        }
     }
 }
 
-extension JSONStringRule {
-    fileprivate static let time = JSONStringRule("a time as in RFC 3339") { Timestamp($0) != nil }
-}
-
-extension JSONWriter {
-    mutating func members(of counts: WorkCounts) {
-        field("observations", counts.observations)
-        field("users", counts.users)
-        field("verdicts", counts.verdicts)
-        field("unconfirmed", counts.unconfirmed)
+extension Revert {
+    fileprivate init(_ record: RevertRecord) {
+        self.init()
+        id = record.order.id.description
+        client = record.order.work.client.description
+        state = record.isDone ? "done" : "running"
+        from = record.order.work.from?.date
+        to = record.order.work.to?.date
+        startedAt = record.order.startedAt.date
+        undoneAt = record.order.undoneAt?.date
+        shards = record.shards
+        shardsDone = record.shardsDone
+        observations = record.counts.observations
+        users = record.counts.users
+        verdicts = record.counts.verdicts
+        unconfirmed = record.counts.unconfirmed
     }
-
-    fileprivate mutating func members(of record: RevertRecord) {
-        field("id", record.order.id.description)
-        field("client", record.order.work.client.description)
-        field("state", record.isDone ? "done" : "running")
-        field("from", orNull: record.order.work.from?.text)
-        field("to", orNull: record.order.work.to?.text)
-        field("startedAt", time: record.order.startedAt)
-        field("undoneAt", orNull: record.order.undoneAt?.text)
-        field("shards", record.shards)
-        field("shardsDone", record.shardsDone)
-        members(of: record.counts)
-    }
-}
-
-extension AnswerShape {
-    static let workCounts = AnswerShape(
-        "WorkCounts",
-        note: "verdicts: current ones that rest on the observations; unconfirmed: those that rest on no other client",
-        ["observations", "users", "verdicts", "unconfirmed"].map { .always($0, .count) })
-
-    fileprivate static let dryRun = AnswerShape(
-        "RevertDryRun", note: workCounts.note, [.always("client", .text), .always("dryRun", .flag)] + workCounts.fields)
-
-    fileprivate static let revert = AnswerShape(
-        "Revert", note: "once undoneAt is set, state and shardsDone describe the undo",
-        [
-            .always("id", .text), .always("client", .text), .always("state", .words(["running", "done"])),
-            .always("from", .orNull(.time)), .always("to", .orNull(.time)), .always("startedAt", .time),
-            .always("undoneAt", .orNull(.time)), .always("shards", .count), .always("shardsDone", .count),
-        ] + workCounts.fields)
 }

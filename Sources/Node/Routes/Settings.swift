@@ -1,91 +1,102 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
+import Synchronization
 
 /// The cluster's settings and invites.
 extension Endpoints {
     var settings: [Route] {
         [
-            Route(
-                .get, "/v1/settings", "The cluster's settings", access: .token(.operator),
-                replies: [.json(200, "The settings", .settings)], problems: [.forbidden]
-            ) { call in
-                let settings = try await registry(for: call.caller).settings
-                return .json { $0.members(of: settings) }
-            },
-            Route(
-                .patch, "/v1/settings", "Change the settings named", access: .token(.operator),
-                body: .json(Self.changeSchema, limit: HTTPLimits.smallBody),
-                replies: [.json(200, "The settings", .settings)],
-                problems: [.invalidFields, .forbidden]
-            ) { call in
+            Route(ShowSettings.self) { _, call in Settings(try await registry(for: call.caller).settings) },
+            Route(ChangeSettings.self) { operation, call in
                 let response = try await perform(
-                    .changeRegistry(call.caller, .patchSettings(Self.change(call.fields()))))
+                    .changeRegistry(call.caller, .patchSettings(SettingsChange(operation.changes))))
                 guard case .settings(let settings) = response else { throw UnexpectedResponse(response: response) }
-                return .json { $0.members(of: settings) }
+                return Settings(settings)
             },
-            Route(
-                .post, "/v1/invites", "Make an invite to register", access: .token(.operator),
-                body: .json(
-                    .object([
-                        .required("uses", .integer(1...1_000_000)),
-                        .required("expiresInSeconds", .integer(1...31_536_000)),
-                    ]), limit: HTTPLimits.smallBody),
-                replies: [.json(201, "The invite", .invite)], problems: [.invalidFields, .forbidden]
-            ) { call in
-                let fields = try call.fields()
-                let response = try await perform(
-                    .createInvite(
-                        call.caller, uses: fields.integer("uses"), expiresInSeconds: fields.integer("expiresInSeconds"))
-                )
-                guard case .invite(let invite, let expiresAt) = response else {
-                    throw UnexpectedResponse(response: response)
-                }
-                let members = environment.registry()?.members.filter { $0.state == .active } ?? []
-                let link = environment.inviteLinks.link(
-                    invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
-                return .json(201) {
-                    $0.field("id", InviteID(digest: Digests.sha256(Array(invite.utf8))).description)
-                    $0.field("invite", invite)
-                    $0.field("link", link)
-                    $0.field("expiresAt", time: expiresAt)
-                }
-            },
+            Route(CreateInvite.self, handler: createInvite),
         ]
     }
 
-    private static let changeSchema = JSONSchema.object([
-        .optional("enrollment", .string(.oneOf(["open", "invite"]))),
-        .optional("registrationsPerMinutePerSource", .integer(1...1_000_000)),
-        .optional(
-            "unreportedUsersPerSource", .integer(1...1_000_000_000),
-            "users that one network may be shown within an hour without reporting them, besides twice what it reports"),
-        .optional("publicPage", .boolean, "whether the page for volunteers and its figures are open to anyone"),
-        .optional("requestsPerSecondPerClient", .integer(1...1_000_000)),
-        .optional("replaceAfterSeconds", .integer(1...Int(Int32.max))),
-        .optional(
-            "malfunction",
-            .object([
-                .optional("enabled", .boolean), .optional("deadShare", .number(0...1)),
-                .optional("minimumBuckets", .integer(1...Int(Int32.max))),
-                .optional("windowFactor", .integer(1...Int(Int32.max))),
-            ])),
-    ])
+    private func createInvite(_ operation: CreateInvite, _ call: Call) async throws -> Invite {
+        let response = try await perform(
+            .createInvite(call.caller, uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
+        guard case .invite(let invite, let expiry) = response else { throw UnexpectedResponse(response: response) }
+        let members = environment.registry()?.members.filter { $0.state == .active } ?? []
+        return .with {
+            $0.id = InviteID(digest: Digests.sha256(Array(invite.utf8))).description
+            $0.invite = invite
+            $0.link = environment.inviteLinks.link(
+                invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
+            $0.expiresAt = expiry.text
+        }
+    }
+}
 
-    /// Collects only the given fields. The registry merges them, so concurrent changes do not overwrite each other.
-    private static func change(_ fields: JSONFields) throws(JSONFieldError) -> SettingsChange {
-        var change = SettingsChange()
-        change.enrollment = try fields.optionalString("enrollment").flatMap { ClusterSettings.Enrollment(rawValue: $0) }
-        change.registrationsPerMinutePerSource = try fields.optionalInteger("registrationsPerMinutePerSource")
-        change.unreportedUsersPerSource = try fields.optionalInteger("unreportedUsersPerSource")
-        change.publicPage = try fields.optionalBoolean("publicPage")
-        change.requestsPerSecondPerClient = try fields.optionalInteger("requestsPerSecondPerClient")
-        change.replaceAfterSeconds = try fields.optionalInteger("replaceAfterSeconds")
-        guard let malfunction = try fields.optionalObject("malfunction") else { return change }
-        change.malfunctionEnabled = try malfunction.optionalBoolean("enabled")
-        change.deadShareThousandths = try malfunction.optionalDouble("deadShare").map { Int(($0 * 1000).rounded()) }
-        change.minimumBuckets = try malfunction.optionalInteger("minimumBuckets")
-        change.windowFactor = try malfunction.optionalInteger("windowFactor")
-        return change
+extension Settings {
+    fileprivate init(_ settings: ClusterSettings) {
+        self.init()
+        enrollment = settings.enrollment.rawValue
+        registrationsPerMinutePerSource = settings.registrationsPerMinutePerSource
+        unreportedUsersPerSource = settings.unreportedUsersPerSource
+        publicPage = settings.publicPage
+        requestsPerSecondPerClient = settings.requestsPerSecondPerClient
+        replaceAfterSeconds = settings.replaceAfterSeconds
+        malfunction = .with {
+            $0.enabled = settings.malfunction.enabled
+            $0.deadShare = Double(settings.malfunction.deadShareThousandths) / 1000
+            $0.minimumBuckets = settings.malfunction.minimumBuckets
+            $0.windowFactor = settings.malfunction.windowFactor
+        }
+    }
+}
+
+extension SettingsChange {
+    /// Has only the given fields. The registry merges them, so concurrent changes do not overwrite each other.
+    fileprivate init(_ given: Settings) {
+        self.init()
+        enrollment = given.enrollment.flatMap { ClusterSettings.Enrollment(rawValue: $0) }
+        registrationsPerMinutePerSource = given.registrationsPerMinutePerSource
+        unreportedUsersPerSource = given.unreportedUsersPerSource
+        publicPage = given.publicPage
+        requestsPerSecondPerClient = given.requestsPerSecondPerClient
+        replaceAfterSeconds = given.replaceAfterSeconds
+        malfunctionEnabled = given.malfunction?.enabled
+        deadShareThousandths = given.malfunction?.deadShare.map { Int(($0 * 1000).rounded()) }
+        minimumBuckets = given.malfunction?.minimumBuckets
+        windowFactor = given.malfunction?.windowFactor
+    }
+}
+
+/// Writes invite links: `https://HOST:PORT/volunteer#invite=CODE,ca=FINGERPRINT,node=HOST:PORT,...`.
+///
+/// The fields are in the fragment, which browsers do not send. Commas separate them, because `&` would end a shell command.
+package final class InviteLinks: Sendable {
+    /// Enough to find the cluster. A volunteer learns the other members from any of them.
+    private static let otherNodes = 4
+
+    private let own = Mutex<(address: HostPort, certificate: ServedCertificate?)>(
+        (HostPort(host: "127.0.0.1", port: 0), nil))
+
+    package init() {}
+
+    /// Sets this node's advertised address, once its port is known. No certificate means plain HTTP.
+    package func setAddress(_ address: HostPort, certificate: ServedCertificate?) {
+        own.withLock { $0 = (address, certificate) }
+    }
+
+    /// - Parameter members: the members' HTTP addresses, as `HOST:PORT`.
+    package func link(invite: String, fingerprint: [UInt8], members: [String]) -> String {
+        let (address, certificate) = own.withLock { $0 }
+        var page = address
+        page.host = certificate?.publicCertificate?.name(preferring: address.host) ?? address.host
+        // A member that lets the system choose its port has port 0 in the registry.
+        let others = members.compactMap { HostPort($0) }.filter { $0 != address && $0.port != 0 }
+        var fields = ["invite=\(invite)"]
+        if certificate != nil { fields.append("ca=\(fingerprint.hex)") }
+        for node in ([address] + others).filter({ $0 != page }).prefix(Self.otherNodes) {
+            fields.append("node=" + node.description.replacing("[", with: "%5B").replacing("]", with: "%5D"))
+        }
+        return "\(certificate == nil ? "http" : "https")://\(page)/volunteer#\(fields.joined(separator: ","))"
     }
 }

@@ -1,174 +1,138 @@
+import API
 import Checks
 import Coordinator
-import HTTPTypes
-import HummingbirdCore
-import NIOCore
 
-/// Adding users, as JSON or as a stream of any length.
+/// Listing users; and the record, events, relations and deletion of one.
 extension Endpoints {
     var users: [Route] {
         [
-            Route(
-                .post, "/v1/users", "Add users, and mark them if asked", access: .token(.operator),
-                query: [
-                    .service, QueryParameter("priority", .text(.lane), "for a stream: mark its users with this"),
-                    QueryParameter("replaceAccountIDs", .flag, "account ids that differ replace the stored ones"),
-                ],
-                body: .jsonOrRows(Self.addition, limit: HTTPLimits.usersBody),
-                replies: [.json(200, "Counts, and the first rows that were not stored", .addition)],
-                problems: [.invalidFields, .forbidden, .notFound, .conflict], perform: add),
-            Route(
-                .get, "/v1/users", "Users by state", access: .token(.operator),
-                query: [
-                    .service, QueryParameter("state", .text(.oneOf(TaskState.allCases.map(\.rawValue)))),
-                    QueryParameter("priority", .text(.lane)), QueryParameter("prefix", .text(.namePrefix)),
-                    QueryParameter(
-                        "possiblyRenamed", .flag, "true: only users for whom a client reported another account id"),
-                    .limit, .cursor,
-                ],
-                replies: [.json(200, "A page of users", .page(of: .listedUser))], problems: [.forbidden, .notFound]
-            ) { call in
+            Route(ListUsers.self) { operation, call in
                 let filter = UserFilter(
-                    service: call.query.service, state: call.query["state"].flatMap { TaskState(rawValue: $0) },
-                    lane: call.query.lane, prefix: call.query["prefix"]?.lowercased(),
-                    possiblyRenamed: call.query["possiblyRenamed"] == "true")
+                    service: ServiceName(field: operation.service),
+                    state: operation.state.flatMap { TaskState(rawValue: $0) },
+                    lane: operation.priority.flatMap { Lane(name: $0) }, prefix: operation.prefix?.lowercased(),
+                    possiblyRenamed: operation.possiblyRenamed)
                 let response = try await perform(.users(call.caller, filter, call.page))
                 guard case .users(let page) = response else { throw UnexpectedResponse(response: response) }
-                return .listing(page.items, next: page.next) { $1.write($0) }
+                return Page(page, UserRow.init)
+            },
+            Route(ShowUser.self) { operation, call in
+                let name = try ScreenName(path: operation.screenName)
+                let response = try await perform(.user(call.caller, name, asOf: Timestamp(field: operation.asOf)))
+                guard case .user(let record) = response else { throw UnexpectedResponse(response: response) }
+                return API.UserRecord(record)
+            },
+            Route(ListUserEvents.self) { operation, call in
+                try await events(.userEvents(call.caller, ScreenName(path: operation.screenName), call.page))
+            },
+            Route(ListRelations.self) { operation, call in
+                let name = try ScreenName(path: operation.screenName)
+                let direction = operation.direction.flatMap { RelationDirection(rawValue: $0) }
+                let filter = RelationFilter(service: operation.service, time: operation.asOf)
+                let page = try await relations(.relations(call.caller, name, direction, filter, call.page))
+                return Page(page) { API.Relation($0, of: name) }
+            },
+            Route(DeleteUser.self) { operation, call in
+                let name = try ScreenName(path: operation.screenName)
+                _ = try await perform(.deleteUser(call.caller, name, block: operation.block))
+                return Done()
+            },
+            Route(UnblockUser.self) { operation, call in
+                let name = try ScreenName(path: operation.screenName)
+                _ = try await perform(.command(call.caller, .graph(.block(name, false)), to: .user(name)))
+                return Done()
             },
         ]
     }
 
-    private static let addition = JSONSchema.object([
-        .required(
-            "users", .array(of: .any(described: .described(as: userRow)), count: 0...Int.max),
-            "at most \(HTTPLimits.usersPerRequest); a row that is wrong is an invalid row"),
-        .optional(
-            "mark",
-            .object([.required("service", .string(.serviceName)), .optional("priority", .string(.lane))])),
-    ])
-
-    private static let userRow = JSONSchema.object([
-        .required("screenName", .string(.screenName)), .optional("accountID", .string(.accountID)),
-    ])
-
-    @Sendable
-    private func add(_ call: Call) async throws -> Answer {
-        if let stream = call.rows { return try await addStream(stream, call) }
-        guard call.query["service"] == nil, call.query["priority"] == nil else {
-            throw MalformedCall(
-                .invalidRequest(
-                    "The parameters service and priority are for streams. In a JSON body, use mark.",
-                    field: call.query["service"] == nil ? "priority" : "service"))
-        }
-        let fields = try call.fields()
-        let users = fields.value["users"]
-        guard let users, users.count <= HTTPLimits.usersPerRequest else {
-            throw MalformedCall(
-                .tooLarge(
-                    "One request may carry \(HTTPLimits.usersPerRequest) users; a stream may carry any number."))
-        }
-        var batch = ImportBatch()
-        for (index, row) in users.elements.enumerated() { batch.judge(row, line: index + 1) }
-        var tally = ImportTally()
-        let marking = try fields.optionalObject("mark")?.marking()
-        tally.add(batch, try await store(batch, call, marking))
-        return tally.answer
+    func relations(_ request: Request) async throws -> Listing<Checks.Relation> {
+        let response = try await perform(request)
+        guard case .relations(let page) = response else { throw UnexpectedResponse(response: response) }
+        return page
     }
 
-    /// Reads a stream in batches: while one is stored the next is read, and no more than that is read ahead.
-    private func addStream(_ stream: RowStream, _ call: Call) async throws -> Answer {
-        var isPartlyStored = false
-        do {
-            _ = try await perform(.authenticate(call.caller, as: .operator))
-            let isMarked = call.query["service"] != nil || call.query["priority"] != nil
-            let marking = isMarked ? Marking(service: call.query.service, lane: call.query.lane ?? .normal) : nil
-            return try await withThrowingTaskGroup(of: (ImportBatch, UserTally).self) { storing in
-                var decoder = ImportDecoder(stream.format)
-                var tally = ImportTally()
-                var batch = ImportBatch()
-                for try await chunk in stream.chunks {
-                    var chunk = chunk
-                    // A chunk can be large. Decode it in pieces to keep each batch within the request limit.
-                    while let piece = chunk.readBytes(length: min(chunk.readableBytes, HTTPLimits.importPiece)),
-                        !piece.isEmpty
-                    {
-                        try decoder.push(piece, into: &batch)
-                        guard batch.rows.count + batch.invalid.count >= HTTPLimits.importBatch else { continue }
-                        while let (stored, counts) = try await storing.next() { tally.add(stored, counts) }
-                        storing.addTask { [batch] in (batch, try await store(batch, call, marking)) }
-                        batch = ImportBatch()
-                        isPartlyStored = true
-                    }
-                }
-                while let (stored, counts) = try await storing.next() { tally.add(stored, counts) }
-                try decoder.finish(into: &batch)
-                tally.add(batch, try await store(batch, call, marking))
-                return tally.answer
-            }
-        } catch let error as ImportError {
-            throw Problem.invalidFields("The list cannot be read: \(error.reason).", field: "screenName").closing()
-        } catch let refusal as Refusal {
-            var problem = Problem(refusal, trace: call.trace.traceID).closing()
-            if isPartlyStored, problem.outcome != nil { problem.outcome = .unknown }
-            throw problem
-        }
-    }
-
-    /// Stores a batch. An empty one is sent too, to check the caller's permission and that the service exists.
-    private func store(_ batch: ImportBatch, _ call: Call, _ marking: Marking?) async throws -> UserTally {
-        let response = try await perform(
-            .addUsers(
-                call.caller, batch.rows.map(\.user), mark: marking,
-                replacingAccounts: call.query["replaceAccountIDs"] == "true"))
-        guard case .added(let counts) = response else { throw UnexpectedResponse(response: response) }
-        return counts
+    func events(_ request: Request) async throws -> API.Page<API.Event> {
+        let response = try await perform(request)
+        guard case .events(let page) = response else { throw UnexpectedResponse(response: response) }
+        return Page(page, API.Event.init)
     }
 }
 
-/// The running totals of an import.
-struct ImportTally {
-    private var counts = UserTally()
-    private var invalidCount = 0
-    private var invalid: [InvalidRow] = []
+extension RelationFilter {
+    init(service: String?, time: String?) {
+        self.init(service: service.flatMap { ServiceName($0) }, asOf: Timestamp(field: time))
+    }
+}
 
-    mutating func add(_ batch: ImportBatch, _ stored: UserTally) {
-        counts.added += stored.added
-        counts.existing += stored.existing
-        counts.marked += stored.marked
-        counts.unsuitable += stored.unsuitable
-        func rows(_ positions: [Int], _ reason: InvalidRow.Reason) -> [InvalidRow] {
-            positions.filter(batch.rows.indices.contains).map { position in
-                let row = batch.rows[position]
-                return InvalidRow(line: row.line, value: row.user.screenName.folded, reason: reason)
+extension UserRow {
+    fileprivate init(_ item: UserListItem) {
+        self.init()
+        screenName = item.user.screenName.folded
+        accountID = item.user.accountID?.text
+        state = item.state.rawValue
+        priority = (item.lane ?? .normal).name
+        attempt = item.attempt
+        reason = item.failure?.name
+    }
+}
+
+extension API.UserRecord {
+    fileprivate init(_ record: Checks.UserRecord) {
+        self.init()
+        screenName = record.user.screenName.folded
+        accountID = record.user.accountID?.text
+        addedAt = record.addedAt.date
+        possiblyRenamed = record.possiblyRenamed
+        accountMismatches = record.accountMismatches.map { mismatch in
+            .with {
+                $0.accountID = mismatch.account.text
+                $0.client = mismatch.client.description
+                $0.lease = mismatch.lease.description
+                $0.at = mismatch.at.date
             }
         }
-        let refused = rows(stored.accountMismatches, .accountMismatch) + rows(stored.blocked, .blocked)
-        invalidCount += batch.invalid.count + refused.count
-        guard invalid.count < HTTPLimits.invalidRowsShown else { return }
-        let merged = (batch.invalid + refused).sorted { $0.line < $1.line }
-        invalid += merged.prefix(HTTPLimits.invalidRowsShown - invalid.count)
-    }
-
-    var answer: Answer {
-        .json {
-            $0.field("added", counts.added)
-            $0.field("existing", counts.existing)
-            $0.field("marked", counts.marked)
-            $0.field("unsuitableCount", counts.unsuitable)
-            writeInvalidRows(to: &$0)
+        tasks = record.tasks.map { task in
+            .with {
+                $0.service = task.service.text
+                $0.state = task.state.rawValue
+                $0.priority = task.lane.name
+                $0.attempt = task.attempt
+                $0.reason = task.failure?.name
+            }
         }
+        verdicts = record.verdicts.map(VerdictPeriod.init)
+        relations = record.relations.map { API.Relation($0, of: record.user.screenName) }
+        depth = record.depth
     }
+}
 
-    func writeInvalidRows(to json: inout JSONWriter) {
-        json.field("invalidCount", invalidCount)
-        json.array("invalid") {
-            for row in invalid {
-                $0.object {
-                    $0.field("line", row.line)
-                    $0.field("value", row.value)
-                    $0.field("reason", row.reason.rawValue)
-                }
+extension API.Relation {
+    /// A relation as seen from one of its ends.
+    fileprivate init(_ relation: Checks.Relation, of user: ScreenName) {
+        self.init()
+        service = relation.service.text
+        screenName = (relation.from == user ? relation.to : relation.from).folded
+        direction = (relation.from == user ? RelationDirection.out : .in).rawValue
+        validFrom = relation.validFrom.date
+        validTo = relation.validTo?.date
+        client = relation.client.description
+        lease = relation.lease.description
+    }
+}
+
+extension API.Event {
+    fileprivate init(_ event: EventRecord) {
+        self.init()
+        at = event.at.date
+        kind = event.kind
+        fields["service"] = event.service.map { .string($0.text) }
+        fields["client"] = event.client.map { .string($0.description) }
+        fields["lease"] = event.lease.map { .string($0.description) }
+        for detail in event.details {
+            switch detail.value {
+            case .text(let text): fields[detail.name] = .string(text)
+            case .number(let number): fields[detail.name] = .integer(Int64(number))
+            case .flag(let flag): fields[detail.name] = .bool(flag)
             }
         }
     }

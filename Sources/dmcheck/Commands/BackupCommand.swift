@@ -21,7 +21,7 @@ struct BackupCommand: AsyncParsableCommand {
     func run() async throws {
         do {
             try await cluster.connected { client in
-                let manifest = try await client.send(CheckClient.Call<BackupManifest>(.GET, "v1", "backup"))
+                let manifest = try await client.send(CheckClient.Call<Backup>.backup.answering(BackupManifest.self))
                 let writer = try BackupWriter(path: out, manifest: manifest)
                 let source = ShardSource(client: client)
                 for shard in 1...max(1, manifest.shards) {

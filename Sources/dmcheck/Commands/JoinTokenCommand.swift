@@ -27,8 +27,7 @@ struct JoinTokenCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let request = JoinTokenRequest(uses: uses, expiresInSeconds: expires.seconds)
-            try await cluster.show(.createJoinToken(request)) { $0.token }
+            try await cluster.show(.createJoinToken(uses: uses, expiresInSeconds: expires.seconds)) { $0.token }
         }
     }
 }

@@ -59,8 +59,9 @@ struct InviteCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let request = InviteRequest(uses: uses, expiresInSeconds: expires.seconds)
-            try await cluster.show(.createInvite(request)) { $0.link ?? $0.invite }
+            try await cluster.show(.createInvite(uses: uses, expiresInSeconds: expires.seconds)) {
+                $0.link ?? $0.invite
+            }
         }
     }
 }

@@ -38,9 +38,8 @@ struct UsersCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let marking = Marking(
-                service: lane.service, priority: lane.priority, selection: unmarked ? .unmarked : .names(names))
-            try await cluster.show(.mark(marking)) { outcome in
+            let call = Call.mark(unmarked ? .unmarked : .names(names), service: lane.service, priority: lane.priority)
+            try await cluster.show(call) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
                     [("marked", "\(outcome.marked)"), ("already marked", "\(outcome.already)")]
@@ -68,9 +67,10 @@ struct UsersCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let selection = olderThan.map { UserSelection.olderThan(seconds: $0.seconds) } ?? .names(names)
-            let marking = Marking(service: lane.service, priority: lane.priority, selection: selection)
-            try await cluster.show(.recheck(marking)) { outcome in
+            let call = Call.recheck(
+                names.isEmpty ? nil : names, olderThanSeconds: olderThan?.seconds, service: lane.service,
+                priority: lane.priority)
+            try await cluster.show(call) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
                     [("queued again", "\(outcome.requeued)"), ("waiting already", "\(outcome.running)")]

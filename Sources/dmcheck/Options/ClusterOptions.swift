@@ -67,10 +67,9 @@ struct ClusterOptions: ParsableArguments {
         Terminal.output(json ? try answer.json.line : render(answer.value))
     }
 
-    /// Makes a call that answers nothing, and says what was done.
-    func perform(_ call: Call<Done>, at socket: String? = nil, _ done: String) async throws {
-        let answer = try await connected(at: socket) { try await $0.send(call.verbatim) }
-        Terminal.output(json ? try answer.json.line : done)
+    /// Makes a call and says what was done.
+    func perform<Answer>(_ call: Call<Answer>, at socket: String? = nil, _ done: String) async throws {
+        try await show(call.answering(Done.self), at: socket) { _ in done }
     }
 
     /// Shows a listing: a table in parts of a page each, or one JSON object with all items.

@@ -27,14 +27,26 @@ struct CodingTests {
         #expect(String(decoding: body, as: UTF8.self) == #"{"screenName":"a","verdict":"non_dm"}"#)
     }
 
-    @Test(
-        "a marking says whom it is about in one of three ways",
-        arguments: [
-            (UserSelection.names(["a", "b"]), #"{"users":["a","b"]}"#), (.unmarked, #"{"users":"unmarked"}"#),
-            (.olderThan(seconds: 60), #"{"olderThanSeconds":60}"#),
-        ])
-    func marking(selection: UserSelection, text: String) throws {
-        #expect(String(decoding: try JSONCoding.encode(Marking(selection: selection)), as: UTF8.self) == text)
+    @Test("a marking says whom it is about in one of three ways")
+    func marking() throws {
+        #expect(try body(.mark(.names(["a", "b"]))) == #"{"users":["a","b"]}"#)
+        #expect(try body(.mark(.unmarked)) == #"{"users":"unmarked"}"#)
+        #expect(try body(.recheck(olderThanSeconds: 60)) == #"{"olderThanSeconds":60}"#)
+    }
+
+    @Test("each field of an operation goes into the path, the query or the body")
+    func places() throws {
+        let call = Call.addUsers([UserReference(screenName: "a")], replaceAccountIDs: true)
+        #expect(call.target == "/v1/users?replaceAccountIDs=true")
+        #expect(try body(call) == #"{"users":[{"screenName":"a"}]}"#)
+        #expect(Call.deleteUser("a").target == "/v1/users/a")
+        #expect(Call.relations(of: "a", asOf: "1+2").target == "/v1/users/a/relations?asOf=1%2B2")
+        #expect(try body(.revert(client: "7")) == "{}")
+        #expect(try body(.reinstate("7")) == nil)
+    }
+
+    private func body<Answer>(_ call: Call<Answer>) throws -> String? {
+        try call.body.map { String(decoding: try JSONCoding.encode($0), as: UTF8.self) }
     }
 
     @Test("an answer printed again has every field, known or not")

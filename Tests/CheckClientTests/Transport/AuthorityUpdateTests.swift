@@ -5,11 +5,11 @@ import Testing
 
 @Suite("A client takes the cluster's next authority by itself", .timeLimit(.minutes(1)))
 struct AuthorityUpdateTests {
-    private typealias Member = AuthorityUpdate.Member
+    private typealias Member = MemberKey
 
     /// What a node says whose authority has this certificate.
     private static func answer(_ certificate: String, _ members: [Member] = []) throws -> StubAnswer {
-        let answer = AuthorityUpdate.Answer(certificate: certificate, members: members)
+        let answer = Authority.with { ($0.certificate, $0.members) = (certificate, members) }
         return .json(200, String(decoding: try JSONCoding.encode(answer), as: UTF8.self))
     }
 

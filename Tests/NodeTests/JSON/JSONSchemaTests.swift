@@ -1,6 +1,8 @@
 import Node
 import Testing
 
+import enum API.ProblemKind
+
 @Suite("A body of the wrong shape is refused with 400 or 422, and the field is named")
 struct JSONSchemaTests {
     static let schema = JSONSchema.object([

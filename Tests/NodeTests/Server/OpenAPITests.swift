@@ -1,6 +1,8 @@
 import Node
 import Testing
 
+import enum API.ProblemKind
+
 @Suite("The OpenAPI document is the interface", .timeLimit(.minutes(1)))
 struct OpenAPITests {
     private static func document(of server: TestServer) async throws -> DocumentedAnswers {

@@ -84,8 +84,3 @@ struct DocumentedAnswers {
         }
     }
 }
-
-extension JSONValue {
-    /// The member with a key that is known only at run time.
-    func member(_ name: String) -> JSONValue? { members.first { $0.key.text == name }?.value }
-}

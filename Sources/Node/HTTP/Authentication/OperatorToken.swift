@@ -18,14 +18,6 @@ struct OperatorToken: Sendable {
         self.hash = hash
     }
 
-    /// The response of `POST /v1/operators`.
-    func answer(for name: String) -> Answer {
-        .json(201) {
-            $0.field("name", name)
-            $0.field("token", text)
-        }
-    }
-
     /// The contents of a token file.
     var line: [UInt8] { Array((text + "\n").utf8) }
 }

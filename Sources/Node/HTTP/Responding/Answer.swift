@@ -1,3 +1,4 @@
+import API
 import HummingbirdCore
 import NIOCore
 
@@ -44,6 +45,10 @@ package struct Answer: Sendable {
     package init(status: Int, body: Body) {
         self.status = status
         self.body = body
+    }
+
+    init(_ status: Int, _ model: some Shaped) {
+        self.init(status: status, body: .bytes(contentType: "application/json", model.jsonBytes))
     }
 
     package init(_ problem: Problem) {

@@ -34,28 +34,6 @@ package struct Call: Sendable {
         self.logger = logger
     }
 
-    /// Parses a path parameter.
-    ///
-    /// - Parameter shape: the expected format, for the error message.
-    /// - Throws: `not-found` if the parameter is malformed.
-    package func parameter<Value>(
-        _ position: Int, _ shape: String, as make: (String) -> Value?
-    ) throws(MalformedCall) -> Value {
-        guard position < parameters.count, let value = make(parameters[position]) else {
-            throw MalformedCall(.notFound("The name in the path is invalid: \(shape)."))
-        }
-        return value
-    }
-
-    /// The members of the body.
-    package func fields() throws(Problem) -> JSONFields {
-        guard let json else { throw .invalidRequest("The body must be a JSON object.") }
-        do throws(JSONFieldError) {
-            return try JSONFields(json)
-        } catch {
-            throw Problem(error)
-        }
-    }
 }
 
 /// A validation error found by a route. It is reported only after authentication, so that `401` takes precedence under

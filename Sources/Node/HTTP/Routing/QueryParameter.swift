@@ -30,8 +30,6 @@ package struct QueryParameter: Sendable {
                 Base64URL.decode($0) != nil && $0.utf8.count <= 1024
             }), "nextCursor of the page before")
     package static let service = QueryParameter("service", .text(.serviceName), "dmcheck if not given")
-    static let relationsAsOf = QueryParameter(
-        "asOf", .time, "relations valid then; all, also closed ones, if not given")
 
     func accepts(_ value: String) -> Bool {
         switch form {
@@ -50,28 +48,6 @@ package struct QueryParameter: Sendable {
         case .flag: "true or false"
         }
     }
-}
-
-extension JSONStringRule {
-    package static let serviceName = JSONStringRule("the name of a service", pattern: "^[a-z][a-z0-9-]{0,31}$") {
-        ServiceName($0) != nil
-    }
-    package static let screenName = JSONStringRule(
-        "1 to 15 of A-Z a-z 0-9 _, or a Bluesky handle (a domain name of at most 253 characters)",
-        pattern: "^([A-Za-z0-9_]{1,15}|[A-Za-z0-9-]{1,63}([.][A-Za-z0-9-]{1,63})+)$"
-    ) {
-        ScreenName($0) != nil
-    }
-    static let namePrefix = JSONStringRule("1 to 253 of A-Z a-z 0-9 _ . -", pattern: "^[A-Za-z0-9_.-]{1,253}$") {
-        ScreenName.isPrefix($0)
-    }
-    package static let accountID = JSONStringRule(
-        "1 to 19 decimal digits, or for a handle a DID of at most 128 characters",
-        pattern: "^([0-9]{1,19}|did:[a-z]+:[A-Za-z0-9._:%-]*[A-Za-z0-9._-])$"
-    ) {
-        AccountID($0) != nil
-    }
-    package static let lane = JSONStringRule.oneOf(Lane.allCases.map(\.name))
 }
 
 /// The query of a call, validated against its route's parameters.
@@ -93,13 +69,6 @@ package struct QueryValues: Sendable {
 
     package subscript(name: String) -> String? { values.first { $0.name == name }?.value }
 
-    package func integer(_ name: String) -> Int? { self[name].flatMap { Int($0) } }
-    package func time(_ name: String) -> Timestamp? { self[name].flatMap { Timestamp($0) } }
-    package func flag(_ name: String) -> Bool { self[name] == "true" }
     package var service: ServiceName { self["service"].flatMap { ServiceName($0) } ?? .dmcheck }
-    package var lane: Lane? { self["priority"].flatMap { Lane(name: $0) } }
 
-    var relationFilter: RelationFilter {
-        RelationFilter(service: self["service"].flatMap { ServiceName($0) }, asOf: time("asOf"))
-    }
 }

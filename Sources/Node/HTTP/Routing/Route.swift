@@ -1,7 +1,8 @@
+import API
 import Coordinator
 import HTTPTypes
 
-/// One API endpoint: its input, access rule and handler. The router and the OpenAPI document are both built from
+/// An operation or a page, with its handler. The router and the OpenAPI document are both built from
 /// routes, so they always agree.
 package struct Route: Sendable {
     /// Whose token is needed.
@@ -18,30 +19,9 @@ package struct Route: Sendable {
         /// No body. An empty JSON object is accepted too.
         case none
         /// - Parameter wrongType: the problem to answer for a field of the wrong type.
-        case json(JSONSchema, limit: Int, wrongType: Problem.Slug = .invalidRequest)
+        case json(JSONSchema, limit: Int, wrongType: ProblemKind = .invalidRequest)
         /// JSON, or a stream of rows that the route reads itself.
         case jsonOrRows(JSONSchema, limit: Int)
-    }
-
-    /// What an answer looks like, for the OpenAPI document.
-    package struct Reply: Sendable {
-        package var status: Int
-        var meaning: String
-        package var contentType: String?
-        /// The shape of the body, or of each line of a stream.
-        var shape: AnswerShape?
-
-        package static func json(_ status: Int = 200, _ meaning: String, _ shape: AnswerShape? = nil) -> Reply {
-            Reply(status: status, meaning: meaning, contentType: "application/json", shape: shape)
-        }
-
-        package static func empty(_ meaning: String) -> Reply { Reply(status: 204, meaning: meaning) }
-
-        package static func text(
-            _ contentType: String, _ meaning: String, lines shape: AnswerShape? = nil
-        ) -> Reply {
-            Reply(status: 200, meaning: meaning, contentType: contentType, shape: shape)
-        }
     }
 
     package var method: HTTPRequest.Method
@@ -52,9 +32,9 @@ package struct Route: Sendable {
     package var body: Body = .none
     /// Header fields that the call reads, beyond those of every call.
     package var headers: [String] = []
-    package var replies: [Reply]
+    package var replies: [Success]
     /// Possible problems, besides those common to all routes of this kind.
-    package var problems: [Problem.Slug] = []
+    package var problems: [ProblemKind] = []
     /// The coordinator request that authenticates the caller of a malformed call and records the fault.
     package var whenMalformed: (@Sendable (Caller) -> Request)?
     package var perform: @Sendable (Call) async throws -> Answer
@@ -69,8 +49,8 @@ package struct Route: Sendable {
 
     package init(
         _ method: HTTPRequest.Method, _ path: RoutePath, _ summary: String, access: Access,
-        query: [QueryParameter] = [], body: Body = .none, headers: [String] = [], replies: [Reply],
-        problems: [Problem.Slug] = [], whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        query: [QueryParameter] = [], body: Body = .none, headers: [String] = [], replies: [Success],
+        problems: [ProblemKind] = [], whenMalformed: (@Sendable (Caller) -> Request)? = nil,
         perform: @escaping @Sendable (Call) async throws -> Answer
     ) {
         self.method = method
@@ -85,5 +65,69 @@ package struct Route: Sendable {
         self.whenMalformed = whenMalformed
         self.perform = perform
         if mayReadStale { self.query.append(.consistency) }
+    }
+}
+
+extension Route {
+    /// Serves an operation. The handler's answer is sent with the operation's usual status.
+    init<Operation: APIOperation>(
+        _: Operation.Type, whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        handler: @escaping @Sendable (Operation, Call) async throws -> Operation.Answer
+    ) {
+        let usual = Operation.endpoint.answers[0]
+        self.init(custom: Operation.self, whenMalformed: whenMalformed) { operation, call in
+            let answer = try await handler(operation, call)
+            return usual.contentType == nil ? .noContent : Answer(usual.status, answer)
+        }
+    }
+
+    /// Serves an operation whose handler chooses the status or the headers, or writes the body itself.
+    init<Operation: APIOperation>(
+        custom _: Operation.Type, whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        handler: @escaping @Sendable (Operation, Call) async throws -> Answer
+    ) {
+        let endpoint = Operation.endpoint
+        let path = RoutePath(stringLiteral: endpoint.path)
+        let pathNames = endpoint.fields.filter { $0.role == Roles.Path.self }.map(\.name)
+        guard pathNames == path.parameters, let method = HTTPRequest.Method(endpoint.method.rawValue) else {
+            preconditionFailure("\(Operation.self) needs a @Path property for each parameter of its path, in order")
+        }
+        let query = endpoint.fields.filter { $0.role == Roles.Query.self }.map(QueryParameter.init)
+        self.init(
+            method, path, endpoint.summary, access: Access(endpoint.access),
+            query: Operation.Answer.self is any Paged.Type ? query + [.limit, .cursor] : query,
+            body: Body(endpoint.body, endpoint.fields),
+            headers: endpoint.takesIdempotencyKey ? ["Idempotency-Key"] : [],
+            replies: endpoint.answers, problems: endpoint.problems, whenMalformed: whenMalformed
+        ) { call in
+            try await handler(OperationDecoder.decode(call, pathNames: pathNames), call)
+        }
+    }
+}
+
+extension Route.Access {
+    fileprivate init(_ audience: Audience) {
+        switch audience {
+        case .anyone: self = .anyone
+        case .registration: self = .registration
+        case .client: self = .token(.client)
+        case .operator: self = .token(.operator)
+        case .clientOrOperator: self = .token(.either)
+        case .operatorUnlessLoopback: self = .operatorUnlessLoopback
+        }
+    }
+}
+
+extension Route.Body {
+    fileprivate init(_ kind: BodyKind, _ fields: [FieldDescription]) {
+        let members =
+            fields.first { $0.role == Roles.Body.self }?.shape.fields ?? fields.filter { $0.role == Roles.Field.self }
+        let schema = JSONSchema(.object(members))
+        switch kind {
+        case .small: self = members.isEmpty ? .none : .json(schema, limit: HTTPLimits.smallBody)
+        case .results: self = .json(schema, limit: HTTPLimits.resultsBody, wrongType: .invalidFields)
+        case .users: self = .json(schema, limit: HTTPLimits.usersBody)
+        case .usersOrStream: self = .jsonOrRows(schema, limit: HTTPLimits.usersBody)
+        }
     }
 }

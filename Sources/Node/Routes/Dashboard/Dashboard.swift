@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coordinator
 import HTTPTypes
@@ -15,7 +16,7 @@ extension Endpoints {
                 "/dashboard/users/{screenName}", "A user's verdicts, relations and events",
                 cursors: ["out", "in", "events"]
             ) {
-                try await UserPages(visit: $0).user($0.call.screenName())
+                try await UserPages(visit: $0).user(ScreenName(path: $0.call.parameters[0]))
             },
             page("/dashboard/clients", "Clients, their reliability and suspicious groups", cursors: ["clients"]) {
                 try await ClientPages(visit: $0).all()
@@ -24,7 +25,7 @@ extension Endpoints {
                 "/dashboard/clients/{id}", "A client's reliability and work",
                 cursors: ["reverts", "results", "activity"]
             ) {
-                try await ClientPages(visit: $0).client($0.call.client())
+                try await ClientPages(visit: $0).client(ClientID(path: $0.call.parameters[0]))
             },
         ]
     }

@@ -82,7 +82,7 @@ struct WorkOverview {
 
     private var figures: HTML {
         let totals = statistics.statistics.totals
-        let waiting = JSONWriter.seconds(since: counts.oldestWaiting, now: now)
+        let waiting = now.seconds(since: counts.oldestWaiting)
         return .tiles([
             ("results a second", HTML.rate(statistics.rate.resultsPerSecond)),
             ("leases a second", HTML.rate(statistics.rate.grantsPerSecond)),

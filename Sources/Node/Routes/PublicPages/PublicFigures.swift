@@ -1,3 +1,4 @@
+import API
 import Checks
 
 /// What anyone may know about the work: totals, their history, and the names that volunteers chose.
@@ -35,7 +36,7 @@ struct PublicFigures: Sendable {
     private var hasAllClients = false
     private(set) var clientPages = 0
 
-    init(_ statistics: ShardStatistics, services: [Service], now: Timestamp) {
+    init(_ statistics: ShardStatistics, services: [Checks.Service], now: Timestamp) {
         self.now = now
         isBlurred = !statistics.trust.services.isEmpty
         history = statistics.history
@@ -85,51 +86,31 @@ struct PublicFigures: Sendable {
         return (count + step - 1) / step * step
     }
 
-    func write(to json: inout JSONWriter) {
+    var progress: PublicProgress {
         let rate = history.resultsPerSecond(window: Self.rateWindowSeconds, now: now)
-        json.field("at", time: now)
-        json.field("finished", shown(finished))
-        json.field("remaining", shown(remaining))
-        json.field("remainingForBrowsers", shown(remainingForBrowsers))
-        json.field("resultsPerSecond", rate)
-        if remaining > 0, rate > 0 { json.field("timeLeftSeconds", (resultsNeeded / rate).rounded(.up)) }
-        json.array("curve") { json in
-            for time in curveTimes {
-                json.object {
-                    $0.field("at", time: time)
-                    $0.field("results", shown(history.total(before: time)))
+        let ranking = volunteers.values.sorted { ($1.results, $0.name) < ($0.results, $1.name) }
+        return .with {
+            $0.at = now.date
+            $0.finished = shown(finished)
+            $0.remaining = shown(remaining)
+            $0.remainingForBrowsers = shown(remainingForBrowsers)
+            $0.resultsPerSecond = rate
+            $0.timeLeftSeconds = remaining > 0 && rate > 0 ? (resultsNeeded / rate).rounded(.up) : nil
+            $0.curve = curveTimes.map { time in
+                .with {
+                    $0.at = time.date
+                    $0.results = shown(history.total(before: time))
                 }
             }
-        }
-        json.field("volunteerCount", volunteers.count)
-        json.field("allVolunteersCounted", hasAllClients)
-        let ranking = volunteers.values.sorted { ($1.results, $0.name) < ($0.results, $1.name) }
-        json.array("volunteers") { json in
-            for volunteer in ranking.prefix(Self.volunteersShown) {
-                json.object {
-                    $0.field("name", volunteer.name.shown())
-                    $0.field("results", shown(volunteer.results))
-                    $0.field("active", volunteer.isActive)
+            $0.volunteerCount = volunteers.count
+            $0.allVolunteersCounted = hasAllClients
+            $0.volunteers = ranking.prefix(Self.volunteersShown).map { volunteer in
+                .with {
+                    $0.name = volunteer.name.shown()
+                    $0.results = shown(volunteer.results)
+                    $0.active = volunteer.isActive
                 }
             }
         }
     }
-
-    static let shape = AnswerShape(
-        "PublicFigures", note: "finished, remaining: tasks of all services; volunteers: the first \(volunteersShown)",
-        [
-            .always("at", .time), .always("finished", .count), .always("remaining", .count),
-            .always("remainingForBrowsers", .count), .always("resultsPerSecond", .number),
-            .sometimes("timeLeftSeconds", .number), .always("curve", .list(.shape(pointShape))),
-            .always("volunteerCount", .count), .always("allVolunteersCounted", .flag),
-            .always("volunteers", .list(.shape(volunteerShape))),
-        ])
-
-    private static let pointShape = AnswerShape(
-        "CurvePoint", note: "results: all that were accepted until then",
-        [.always("at", .time), .always("results", .count)])
-
-    private static let volunteerShape = AnswerShape(
-        "Volunteer", note: "all clients with this screen name",
-        [.always("name", .text), .always("results", .count), .always("active", .flag)])
 }

@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coordinator
 import HTTPTypes
@@ -18,10 +19,7 @@ extension Endpoints {
             publicRoute("/thanks", "Progress and volunteers", [.text("text/html", "A page")]) { _ in
                 .text(200, "text/html; charset=utf-8", PackageResources.thanks_html)
             },
-            publicRoute(
-                "/volunteer/figures", "The figures of the public pages",
-                [.json(200, "The figures", PublicFigures.shape)], problems: [.unavailable]
-            ) { _ in await cache.answer() },
+            Route(custom: ShowPublicProgress.self) { _, _ in try await publicAnswer { await cache.answer() } },
             publicRoute(
                 "/volunteer/assets/{name}", "A file of the public pages",
                 [.text("*/*", "A script, a style sheet or an image")]
@@ -46,26 +44,27 @@ extension Endpoints {
     }()
 
     private func publicRoute(
-        _ path: RoutePath, _ summary: String, _ replies: [Route.Reply], problems: [Problem.Slug] = [],
-        answer: @escaping @Sendable (Call) async throws -> Answer
+        _ path: RoutePath, _ summary: String, _ replies: [Success], answer: @escaping @Sendable (Call) throws -> Answer
     ) -> Route {
+        let summary = "\(summary); only while publicPage is on"
+        return Route(.get, path, summary, access: .anyone, replies: replies, problems: [.notFound]) { call in
+            try await publicAnswer { try answer(call) }
+        }
+    }
+
+    private func publicAnswer(_ answer: () async throws -> Answer) async throws -> Answer {
+        guard environment.settings().publicPage else {
+            throw Problem.notFound(
+                "The public pages are off. An operator turns them on with the setting publicPage.")
+        }
         let policy = """
             default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
             connect-src 'self' \(environment.bluesky.origin); base-uri 'none'; form-action 'none'; frame-ancestors 'none'
             """
-        return Route(
-            .get, path, "\(summary); only while publicPage is on", access: .anyone, replies: replies,
-            problems: [.notFound] + problems
-        ) { call in
-            guard environment.settings().publicPage else {
-                throw Problem.notFound(
-                    "The public pages are off. An operator turns them on with the setting publicPage.")
-            }
-            return try await answer(call)
-                .with("Content-Security-Policy", policy)
-                .with("X-Content-Type-Options", "nosniff")
-                .with("Referrer-Policy", "no-referrer")
-        }
+        return try await answer()
+            .with("Content-Security-Policy", policy)
+            .with("X-Content-Type-Options", "nosniff")
+            .with("Referrer-Policy", "no-referrer")
     }
 
     /// Reads the figures with the node's own authority. Any replica may answer, so the leaders have no extra work.
@@ -134,7 +133,7 @@ private actor PublicFiguresCache {
                     outcome: .notApplied))
         }
         let shown = figures.isBlurred ? delay(figures) : figures
-        return .json { shown.write(to: &$0) }
+        return Answer(200, shown.progress)
     }
 
     /// Withholds the figures and returns those of the refresh before. If there are no recent ones, the new ones are

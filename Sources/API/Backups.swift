@@ -1,0 +1,62 @@
+package struct BeginBackup: APIOperation {
+    package static let endpoint = Endpoint<Backup>(
+        Self(), .GET, "/v1/backup", "A backup's manifest, including the registry", access: .operator,
+        answers: .json(200, "The manifest"))
+}
+
+package struct TakeSnapshot: APIOperation {
+    package static let endpoint = Endpoint<ShardSnapshot>(
+        Self(), .POST, "/v1/backup/shards/{id}", "Take a snapshot of a shard, to be read within a minute",
+        access: .operator, answers: .json(201, "The snapshot"), problems: [.notFound])
+    @Path package var id = ""
+}
+
+package struct ReadSnapshot: APIOperation {
+    package static let contentType = "application/vnd.sqlite3"
+    package static let endpoint = Endpoint<Done>(
+        Self(), .GET, "/v1/backup/shards/{id}/{snapshot}",
+        "A piece of a snapshot; the snapshot is deleted after its last piece or a change of leader", access: .operator,
+        answers: .text(contentType, "Some bytes of the shard's file"), problems: [.notFound])
+    @Path package var id = ""
+    @Path package var snapshot = ""
+    @Query(.range(0...Int.max), note: "where the piece begins, 0 if not given") package var offset: Int? = nil
+}
+
+extension Call {
+    /// The manifest of a new backup.
+    package static var backup: Call<Backup> { .init(BeginBackup()) }
+
+    /// Takes a snapshot of a shard. The answer comes once the shard is copied, which may take an hour.
+    package static func takeSnapshot(ofShard shard: Int) -> Self where Answer == ShardSnapshot {
+        Self(TakeSnapshot(id: String(shard)), waitSeconds: 3600)
+    }
+
+    /// The piece of a snapshot at `offset`. The node chooses its size.
+    package static func piece(of snapshot: ShardSnapshot, ofShard shard: Int, at offset: Int) -> Self
+    where Answer == Done { Self(ReadSnapshot(id: String(shard), snapshot: snapshot.snapshot, offset: offset)) }
+}
+
+/// The first part of a backup, which describes the rest.
+package struct Backup: Model {
+    package var format = 0
+    package var cluster = ""
+    @Field(.valid(.time)) package var takenAt = ""
+    package var shards = 0
+    package var registry = ""
+
+    package static let schemaNote = "registry: its image, base64url; keep it private"
+    package init() {}
+}
+
+/// A shard snapshot that is ready for download.
+package struct ShardSnapshot: Model {
+    /// The snapshot's name.
+    package var snapshot = ""
+    package var bytes = 0
+    /// SHA-256 of the whole snapshot, in hex.
+    package var sha256 = ""
+
+    package static let schemaName = "Snapshot"
+    package static let schemaNote = "sha256: of the whole file, hex"
+    package init() {}
+}

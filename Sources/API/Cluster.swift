@@ -1,0 +1,202 @@
+package struct ShowCluster: APIOperation {
+    package static let endpoint = Endpoint<Cluster>(
+        Self(), .GET, "/v1/cluster", "Members and shards", access: .operator, answers: .json(200, "The cluster"))
+    @Query(note: "ask every replica for the digest of its contents") package var digest = false
+}
+
+package struct DrainNode: APIOperation {
+    package static let endpoint = Endpoint<NodeOrder>(
+        Self(), .POST, "/v1/nodes/{name}/drain", "Move all replicas off a node", access: .operator,
+        answers: .json(202, "Accepted; /v1/cluster shows the progress"), problems: [.notFound, .conflict])
+    @Path package var name = ""
+}
+
+package struct RemoveNode: APIOperation {
+    package static let endpoint = Endpoint<NodeOrder>(
+        Self(), .DELETE, "/v1/nodes/{name}", "Drain a node and remove it from the cluster", access: .operator,
+        answers: .json(202, "Accepted; /v1/cluster shows the progress"), problems: [.notFound, .conflict])
+    @Path package var name = ""
+    @Query(note: "the node's keys may be stolen: clients stop trusting the current authority at once")
+    package var compromised = false
+}
+
+package struct MoveShard: APIOperation {
+    package static let endpoint = Endpoint<ShardOrder>(
+        Self(), .POST, "/v1/shards/{id}/move",
+        "Make a node the leader of a shard; it first gets a replica if it has none", access: .operator,
+        answers: .json(202, "Accepted; /v1/cluster shows the progress"), problems: [.notFound, .conflict])
+    @Path package var id = ""
+    @Field(.valid(.nodeName), note: "a node's name") package var to = ""
+}
+
+package struct CreateJoinToken: APIOperation {
+    package static let endpoint = Endpoint<JoinToken>(
+        Self(), .POST, "/v1/join-tokens", "Create a join token for new nodes", access: .operator,
+        answers: .json(201, "The token, which is not shown again"), problems: [.conflict])
+    @Field(.range(1...1000), note: "nodes that may use it") package var uses = 0
+    @Field(.range(1...31_536_000)) package var expiresInSeconds = 0
+}
+
+extension Call {
+    /// The status of members and shards.
+    public static func cluster(digest: Bool = false) -> Self where Answer == Cluster {
+        Self(ShowCluster(digest: digest))
+    }
+
+    /// Moves everything away from a node; it stays a member.
+    public static func drainNode(_ name: String) -> Self where Answer == Done {
+        Call<NodeOrder>(DrainNode(name: name)).answering(Done.self)
+    }
+
+    /// Drains a node and removes it from the cluster.
+    ///
+    /// - Parameter isCompromised: Whether others may have its disk. If so, clients need the new authority at once
+    ///   instead of after a day.
+    public static func removeNode(_ name: String, isCompromised: Bool = false) -> Self where Answer == Done {
+        Call<NodeOrder>(RemoveNode(name: name, compromised: isCompromised)).answering(Done.self)
+    }
+
+    /// Moves a shard's leadership to a node, first adding a replica there if needed.
+    public static func moveShard(_ id: String, to node: String) -> Self where Answer == Done {
+        Call<ShardOrder>(MoveShard(id: id, to: node)).answering(Done.self)
+    }
+
+    /// Creates a join token for `uses` nodes.
+    public static func createJoinToken(uses: Int, expiresInSeconds: Int) -> Self where Answer == JoinToken {
+        Self(CreateJoinToken(uses: uses, expiresInSeconds: expiresInSeconds))
+    }
+}
+
+/// The cluster as the answering node sees it.
+public struct Cluster: Model {
+    /// A node of the cluster.
+    public struct Member: Model {
+        /// Its name.
+        public var name = ""
+        /// Its identity.
+        public var id = ""
+        /// Where clients reach it, `HOST:PORT`.
+        public var http = ""
+        /// Where other nodes reach it, `HOST:PORT`.
+        public var peer = ""
+        /// `joining`, `active`, `draining` or `lost`.
+        @Field(.oneOf(["joining", "active", "draining", "lost"])) public var state = ""
+        /// `alive`, `suspect` or `dead`.
+        @Field(.oneOf(["alive", "suspect", "dead"])) public var health = ""
+        /// Its failure zone.
+        public var zone = ""
+        /// Its share of the shards, relative to others.
+        public var weight = 0
+        /// Replicas that it holds.
+        public var shards = 0
+        /// Shards that it leads.
+        public var leaders = 0
+        /// Its clock's offset from the median of the other nodes.
+        @Always public var clockOffsetSeconds: Double? = nil
+
+        package init() {}
+    }
+
+    /// A running or waiting change of a shard's replicas or leader.
+    public struct Move: Model {
+        /// The destination node; `nil` if a replica is only being removed.
+        public var to: String?
+        /// `adding`, `copying`, `joint`, `leading`, `removing`, or `waiting` for a node that is not alive.
+        @Field(.oneOf(["adding", "copying", "joint", "leading", "removing", "waiting"])) public var stage = ""
+        /// 0 to 100 while copying.
+        public var percent: Int?
+
+        package static let schemaNote = "percent: while copying"
+        package init() {}
+    }
+
+    /// A replica of a shard.
+    public struct Replica: Model {
+        /// The name of the node that holds it.
+        public var node = ""
+        /// `voter` or `learner`.
+        @Field(.oneOf(["voter", "learner"])) public var role = ""
+        /// The last log index that it applied.
+        public var applied = 0
+        /// The digest of its contents, if requested.
+        public var digest: String?
+
+        package static let schemaNote =
+            "applied: index of the last entry applied; digest: of its contents, if requested"
+        package init() {}
+    }
+
+    /// The hash ring, which assigns shards to nodes.
+    public struct Ring: Model {
+        /// The version of the assignment.
+        public var version = 0
+
+        package init() {}
+    }
+
+    /// A shard.
+    public struct Shard: Model {
+        /// Its number, as text like every id.
+        public var id = ""
+        /// The node that leads it; `nil` while none does.
+        @Nullable public var leader: String? = nil
+        /// The term of its leader.
+        public var term = 0
+        /// Its current replicas.
+        public var replicas: [Replica] = []
+        /// The nodes that the hash ring assigns it to.
+        public var target: [String] = []
+        /// The current move, if any.
+        public var move: Move?
+
+        package static let schemaNote = "target: the nodes that the ring assigns it to"
+        package init() {}
+    }
+
+    /// The cluster's id.
+    public var id = ""
+    /// The version of the registry.
+    public var version = 0
+    /// The version of the commands in use.
+    public var stateVersion = 0
+    /// The nodes.
+    public var members: [Member] = []
+    /// The shards.
+    public var shards: [Shard] = []
+    /// The hash ring.
+    public var ring = Ring()
+    /// Whether every shard is on its target nodes.
+    public var balanced = false
+    /// Every shard is served.
+    public var healthy = false
+    /// Shards with fewer live replicas than they should have.
+    public var underReplicated = 0
+
+    package static let schemaNote = "underReplicated: shards with an unreachable voter"
+    package init() {}
+}
+
+/// An accepted order to drain or remove a node.
+package struct NodeOrder: Model {
+    package var name = ""
+
+    package init() {}
+}
+
+/// An accepted order to move a shard.
+package struct ShardOrder: Model {
+    package var id = ""
+    package var to = ""
+
+    package init() {}
+}
+
+/// A token that lets a new node join. It contains the authority's fingerprint and a secret.
+public struct JoinToken: Model {
+    /// The text that `dmcheck start --join-token-file` reads; it is not shown again.
+    public var token = ""
+    /// The expiry time, in RFC 3339 format.
+    @Field(.valid(.time)) public var expiresAt = ""
+
+    package init() {}
+}

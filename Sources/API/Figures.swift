@@ -1,0 +1,112 @@
+import Foundation
+
+package struct ShowStats: APIOperation {
+    package static let endpoint = Endpoint<Stats>(
+        Self(), .GET, "/v1/stats", "Totals and rates", access: .operator, answers: .json(200, "The totals"))
+}
+
+package struct ListLimits: APIOperation {
+    package static let endpoint = Endpoint<Page<AdvertisedLimit>>(
+        Self(), .GET, "/v1/limits", "Limits and their reasons", access: .operator,
+        answers: .json(200, "A page of limits"))
+}
+
+package struct ShowMetrics: APIOperation {
+    package static let endpoint = Endpoint<Done>(
+        Self(), .GET, "/metrics", "Prometheus text", access: .operatorUnlessLoopback,
+        answers: .text("text/plain", "All metrics"), problems: [.unauthenticated, .forbidden])
+}
+
+package struct ShowPublicProgress: APIOperation {
+    package static let endpoint = Endpoint<PublicProgress>(
+        Self(), .GET, "/volunteer/figures", "The figures of the public pages; only while publicPage is on",
+        access: .anyone, answers: .json(200, "The figures"), problems: [.notFound, .unavailable])
+}
+
+extension Call {
+    /// The cluster's statistics.
+    public static var stats: Call<Stats> { .init(ShowStats()) }
+
+    /// The limits that the cluster advertises.
+    public static var limits: Call<Page<AdvertisedLimit>> { .init(ListLimits()) }
+}
+
+/// The cluster's statistics.
+public struct Stats: Model {
+    /// Users known.
+    public var users = 0
+    /// Tasks by state.
+    @Field(.oneOf(["unmarked", "pending", "bucketed", "leased", "done", "failed", "deleted"]))
+    public var tasksByState: [String: Int] = [:]
+    /// Clients by state.
+    @Field(.valid(.clientState)) public var clientsByState: [String: Int] = [:]
+    /// Live leases.
+    public var leasesLive = 0
+    /// The recent rate of granted leases.
+    public var grantsPerSecond = 0.0
+    /// The recent rate of accepted results.
+    public var resultsPerSecond = 0.0
+    /// Database statements for each user checked.
+    @Always public var databaseStatementsPerUser: Double? = nil
+    /// Bytes written to disk for each user checked.
+    @Always public var databaseBytesPerUser: Double? = nil
+    /// Flushes to disk for each user checked.
+    @Always public var fsyncsPerUser: Double? = nil
+    /// The age of the oldest waiting task; 0 or `nil` if there is none.
+    @Always public var oldestWaitingSeconds: Double? = nil
+
+    package static let schemaName = "Statistics"
+    package static let schemaNote = "the figures per user: since this node started"
+    package init() {}
+}
+
+/// A limit that the cluster advertises.
+public struct AdvertisedLimit: Model {
+    /// The limit's name.
+    public var name = ""
+    /// The limit.
+    public var value = 0.0
+    /// The unit of `value`.
+    public var unit = ""
+    /// Where the number comes from.
+    public var source = ""
+
+    package static let schemaName = "Limit"
+    package static let schemaNote = "source: where the number comes from"
+    package init() {}
+}
+
+/// What anyone may know about the work.
+package struct PublicProgress: Model {
+    package struct CurvePoint: Model {
+        package var at = Date.distantPast
+        package var results = 0
+
+        package static let schemaNote = "results: all that were accepted until then"
+        package init() {}
+    }
+
+    package struct Volunteer: Model {
+        package var name = ""
+        package var results = 0
+        package var active = false
+
+        package static let schemaNote = "all clients with this screen name"
+        package init() {}
+    }
+
+    package var at = Date.distantPast
+    package var finished = 0
+    package var remaining = 0
+    package var remainingForBrowsers = 0
+    package var resultsPerSecond = 0.0
+    package var timeLeftSeconds: Double?
+    package var curve: [CurvePoint] = []
+    package var volunteerCount = 0
+    package var allVolunteersCounted = false
+    package var volunteers: [Volunteer] = []
+
+    package static let schemaName = "PublicFigures"
+    package static let schemaNote = "finished, remaining: tasks of all services; volunteers: the first 100"
+    package init() {}
+}

@@ -1,0 +1,95 @@
+package struct AddUsers: APIOperation {
+    package static let endpoint = Endpoint<ImportOutcome>(
+        Self(), .POST, "/v1/users", "Add users, and mark them if asked", access: .operator, body: .usersOrStream,
+        answers: .json(200, "Counts, and the first rows that were not stored"), problems: [.notFound, .conflict])
+    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Query(.valid(.priority), note: "for a stream: mark its users with this") package var priority: String? = nil
+    @Query(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false
+    @Field(.rows, note: "at most 18000; a row that is wrong is an invalid row")
+    package var users: [UserReference] = []
+    package var mark: Mark?
+}
+
+extension Call {
+    /// Adds up to 18,000 users. For more, use `ClusterClient.importUsers`.
+    ///
+    /// - Parameter replaceAccountIDs: Whether a different account id replaces the stored one. Otherwise its row is
+    ///   invalid.
+    public static func addUsers(
+        _ users: [UserReference], mark: Mark? = nil, replaceAccountIDs: Bool = false
+    ) -> Self where Answer == ImportOutcome {
+        Self(AddUsers(replaceAccountIDs: replaceAccountIDs, users: users, mark: mark))
+    }
+
+    /// The head of an import, whose body is a stream.
+    package static func importUsers(mark: Mark?, replaceAccountIDs: Bool) -> Self where Answer == ImportOutcome {
+        Self(AddUsers(service: mark?.service, priority: mark?.priority, replaceAccountIDs: replaceAccountIDs))
+    }
+}
+
+/// Identifies a user. The account id is a string, because JSON numbers can lose digits of 64-bit ids.
+public struct UserReference: Model {
+    /// An X screen name, or a Bluesky handle. Only a handle has a dot.
+    @Field(.valid(.screenName)) public var screenName = ""
+    /// The account's id, 1-19 digits (X) or a DID (Bluesky), where it is known.
+    @Field(.valid(.accountID)) public var accountID: String? = nil
+
+    package init() {}
+
+    /// Creates a reference to a user.
+    public init(screenName: String, accountID: String? = nil) {
+        self.screenName = screenName
+        self.accountID = accountID
+    }
+}
+
+/// How to mark users while adding them.
+public struct Mark: Model {
+    /// The service to check them for.
+    @Field(.valid(.serviceName)) public var service = ""
+    /// `normal` (when left out) or `urgent`.
+    @Field(.valid(.priority)) public var priority: String? = nil
+
+    package init() {}
+
+    /// Creates a mark.
+    public init(service: String, priority: String? = nil) {
+        self.service = service
+        self.priority = priority
+    }
+}
+
+/// The result of adding users.
+public struct ImportOutcome: Model {
+    /// A rejected row.
+    public struct InvalidRow: Model {
+        /// The row's line, from 1; a CSV's header is line 1.
+        public var line = 0
+        /// The rejected value, possibly shortened.
+        @Always public var value: String? = nil
+        /// Why the row was rejected.
+        @Field(.valid(.invalidRowReason)) public var reason = ""
+
+        package static let schemaNote = "line: from 1; a CSV's header is line 1, in JSON it is the index + 1"
+        package init() {}
+    }
+
+    /// New users.
+    public var added = 0
+    /// Users that already existed.
+    public var existing = 0
+    /// New tasks.
+    public var marked = 0
+    /// Users of another platform than the service's: stored, but not marked. `nil` from a node that knows only X.
+    @Always public var unsuitableCount: Int? = nil
+    /// Rows that were not taken.
+    public var invalidCount = 0
+    /// The first 100 rejected rows.
+    public var invalid: [InvalidRow] = []
+
+    package static let schemaName = "Addition"
+    package static let schemaNote =
+        "invalid: the first 100 rows that were not stored; "
+        + "unsuitableCount: users of another platform than the service's, stored but not marked"
+    package init() {}
+}

@@ -1,0 +1,149 @@
+import Foundation
+
+package struct RequestLeases: APIOperation {
+    package static let endpoint = Endpoint<Grant>(
+        Self(), .POST, "/v1/leases", "Ask for buckets of users to check", access: .client, takesIdempotencyKey: true,
+        answers: .json(200, "The granted leases; the list may be empty"),
+        problems: [.forbidden, .quarantined, .notFound, .conflict, .idempotencyMismatch])
+    @Body package var request = LeaseRequest()
+}
+
+package struct ListLeases: APIOperation {
+    package static let endpoint = Endpoint<Page<Lease>>(
+        Self(), .GET, "/v1/leases", "The caller's live leases with their remaining users", access: .client,
+        answers: .json(200, "A page of leases"), problems: [.forbidden])
+}
+
+package struct ShowLease: APIOperation {
+    package static let endpoint = Endpoint<Lease>(
+        Self(), .GET, "/v1/leases/{lease}", "One lease", access: .client, answers: .json(200, "The lease"),
+        problems: [.leaseNotYours, .leaseGone])
+    @Path package var lease = ""
+}
+
+package struct RenewLease: APIOperation {
+    package static let endpoint = Endpoint<Renewal>(
+        Self(), .POST, "/v1/leases/{lease}/renew", "Move the deadline", access: .client,
+        answers: .json(200, "The new deadline"), problems: [.leaseNotYours, .conflict, .leaseGone])
+    @Path package var lease = ""
+}
+
+package struct GiveBackLease: APIOperation {
+    package static let endpoint = Endpoint<Done>(
+        Self(), .DELETE, "/v1/leases/{lease}", "Give a lease back", access: .client,
+        answers: .empty("Given back, also when repeated"), problems: [.leaseNotYours, .leaseGone])
+    @Path package var lease = ""
+}
+
+extension Call {
+    /// Requests leases. Repeating a granted request with the same `key` returns the same leases.
+    public static func lease(_ request: LeaseRequest, key: String? = nil) -> Self where Answer == Grant {
+        Self(RequestLeases(request: request), idempotencyKey: key, waitSeconds: request.waitSeconds ?? 0)
+    }
+
+    /// The caller's own live leases, each with the users that remain.
+    public static var leases: Call<Page<Lease>> { .init(ListLeases()) }
+
+    /// One of the caller's own leases.
+    public static func lease(_ id: String) -> Self where Answer == Lease { Self(ShowLease(lease: id)) }
+
+    /// Moves a lease's deadline.
+    public static func renew(_ lease: String) -> Self where Answer == Renewal { Self(RenewLease(lease: lease)) }
+
+    /// Gives a lease back.
+    public static func giveBack(_ lease: String) -> Self where Answer == Done { Self(GiveBackLease(lease: lease)) }
+}
+
+/// The body of a lease request.
+public struct LeaseRequest: Model {
+    /// The service to work for; left out: `dmcheck`.
+    @Field(.valid(.serviceName), note: "dmcheck if not given") public var service: String? = nil
+    /// Leases wanted.
+    @Field(.range(1...Int(Int32.max)), note: "1 if not given; limited by the cap") public var count: Int? = nil
+    /// How long the node may wait for work, 0-30.
+    @Field(.range(0...30), note: "how long to wait for the first bucket, 0 if not given")
+    public var waitSeconds: Int? = nil
+
+    package init() { self.init(count: 1) }
+
+    /// Creates a request.
+    public init(service: String? = nil, count: Int = 1, waitSeconds: Int = 0) {
+        self.service = service
+        self.count = count
+        self.waitSeconds = waitSeconds
+    }
+}
+
+/// The answer to a lease request.
+public struct Grant: Model {
+    /// Leases asked for.
+    public var requested = 0
+    /// Leases given.
+    public var granted = 0
+    /// Leases that this client may hold at once.
+    public var cap = 0
+    /// Leases of this service that the client held before the request.
+    public var outstanding = 0
+    /// The leases given.
+    public var leases: [Lease] = []
+    /// When to ask again, if nothing was given.
+    @Field(.whole) public var retryAfterSeconds: Double? = nil
+
+    package static let schemaNote = "retryAfterSeconds: when nothing was granted"
+    package init() {}
+}
+
+/// An exclusive, time-limited right to report on the users of a bucket.
+public struct Lease: Model {
+    /// A user that is still to be reported.
+    public struct User: Model {
+        /// An X screen name, or a Bluesky handle. Only a handle has a dot.
+        public var screenName = ""
+        /// The account's id, 1-19 digits (X) or a DID (Bluesky), where it is known.
+        public var accountID: String?
+        /// The number of the next part, if the user's list is partly reported.
+        public var nextPart: UInt32?
+
+        package static let schemaName = "UserReference"
+        package init() {}
+
+        /// The user, as a checker takes it.
+        public var reference: UserReference { UserReference(screenName: screenName, accountID: accountID) }
+    }
+
+    /// Unguessable, compared as an exact string.
+    public var id = ""
+    /// The service that the users are checked for.
+    public var service = ""
+    /// When it was granted, by the node's clock.
+    public var grantedAt = Date.distantPast
+    /// Until when it lasts unless renewed, by the node's clock.
+    public var deadline = Date.distantPast
+    /// `open`, or `dead`: past its deadline, results still taken until the grace period ends.
+    @Field(.oneOf(["open", "dead"])) public var state = ""
+    /// Half of its time has passed without a report.
+    @Always public var slow: Bool? = nil
+    /// The attempt number for these users, from 1.
+    @Always public var attempt: Int? = nil
+    /// The users still to be reported.
+    public var users: [User] = []
+    /// The number of users still to be reported.
+    public var remaining = 0
+    /// The kind of result that the service expects.
+    @Always(.valid(.schema)) public var schema: String? = nil
+    /// Set if the service has the schema `users`. Longer lists end as `skipped`, so they need not be read.
+    public var maxConnections: UInt32?
+
+    package static let schemaNote =
+        "users: those still to be reported; dead: past its deadline, still reportable for a while; "
+        + "slow: half of its time has passed without a report; nextPart: where an incomplete list goes on"
+    package init() {}
+}
+
+/// The answer to a renewal.
+public struct Renewal: Model {
+    /// The new deadline, by the node's clock.
+    public var deadline = Date.distantPast
+
+    package init() {}
+}

@@ -1,0 +1,151 @@
+package struct MarkUsers: APIOperation {
+    package static let endpoint = Endpoint<MarkOutcome>(
+        Self(), .POST, "/v1/marks", "Mark users for a service", access: .operator, body: .users,
+        answers: .json(200, "How many were marked"), problems: [.notFound, .conflict])
+    @Field(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
+    package var users = UserSelection.unmarked
+}
+
+package struct RecheckUsers: APIOperation {
+    package static let endpoint = Endpoint<RecheckOutcome>(
+        Self(), .POST, "/v1/rechecks", "Check users again", access: .operator, body: .users,
+        answers: .json(200, "How many were queued again"), problems: [.notFound, .conflict])
+    @Field(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
+    @Field(.each(.valid(.screenName)), note: "these, or") package var users: [String]? = nil
+    @Field(.range(0...Int(Int32.max)), note: "recheck users whose verdict is older than this")
+    package var olderThanSeconds: Int? = nil
+}
+
+package struct CountTasks: APIOperation {
+    package static let endpoint = Endpoint<Counts>(
+        Self(), .GET, "/v1/counts", "Tasks of a service by state", access: .operator, answers: .json(200, "Counts"),
+        problems: [.notFound])
+    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+}
+
+extension Call {
+    /// Marks users to be checked.
+    public static func mark(_ users: UserSelection, service: String? = nil, priority: String? = nil) -> Self
+    where Answer == MarkOutcome { Self(MarkUsers(service: service, priority: priority, users: users)) }
+
+    /// Queues users to be checked again: either those named, or all whose verdict is older than an age.
+    public static func recheck(
+        _ users: [String]? = nil, olderThanSeconds: Int? = nil, service: String? = nil, priority: String? = nil
+    ) -> Self where Answer == RecheckOutcome {
+        Self(RecheckUsers(service: service, priority: priority, users: users, olderThanSeconds: olderThanSeconds))
+    }
+
+    /// A service's task counts by state.
+    public static func counts(service: String? = nil) -> Self where Answer == Counts {
+        Self(CountTasks(service: service))
+    }
+}
+
+/// The users to mark.
+public enum UserSelection: Codable, Hashable, Sendable, Shaped {
+    /// These users.
+    case names([String])
+    /// Every user that was never marked for the service.
+    case unmarked
+
+    package static let shape = Shape.either([(.list(.text), .each(.valid(.screenName))), (.text, .oneOf(["unmarked"]))])
+
+    /// Reads a list of names or the word `unmarked`.
+    public init(from decoder: any Decoder) throws {
+        self = (try? String(from: decoder)) == "unmarked" ? .unmarked : .names(try [String](from: decoder))
+    }
+
+    /// Writes a list of names or the word `unmarked`.
+    public func encode(to encoder: any Encoder) throws {
+        switch self {
+        case .names(let names): try names.encode(to: encoder)
+        case .unmarked: try "unmarked".encode(to: encoder)
+        }
+    }
+}
+
+/// The result of marking users.
+public struct MarkOutcome: Model {
+    /// New tasks.
+    public var marked = 0
+    /// Users marked before, those raised to urgent included.
+    public var already = 0
+    /// Names that were never added.
+    public var unknown: [String] = []
+    /// Users of another platform than the service's; `nil` from a node that knows only X.
+    @Always public var unsuitable: [String]? = nil
+
+    package static let schemaName = "Marking"
+    package static let schemaNote =
+        "marked: new tasks; unknown: names that were never added; unsuitable: users of another platform"
+    package init() {}
+}
+
+/// The result of a recheck request.
+public struct RecheckOutcome: Model {
+    /// Tasks that start again.
+    public var requeued = 0
+    /// Tasks that were waiting or running.
+    public var running = 0
+    /// Names that were never added.
+    public var unknown: [String] = []
+    /// Users of another platform than the service's; `nil` from a node that knows only X.
+    @Always public var unsuitable: [String]? = nil
+
+    package static let schemaName = "Recheck"
+    package static let schemaNote =
+        "running: tasks that were already waiting; unknown: names that were never added; "
+        + "unsuitable: users of another platform"
+    package init() {}
+}
+
+/// A service's task counts by state.
+public struct Counts: Model {
+    /// Users that were never marked for the service.
+    public var unmarked = 0
+    /// Tasks that wait for a bucket.
+    public var pending = 0
+    /// Tasks in a bucket that is not leased yet.
+    public var bucketed = 0
+    /// Tasks leased to a client.
+    public var leased = 0
+    /// Tasks with a verdict.
+    public var done = 0
+    /// Tasks given up after too many attempts.
+    public var failed = 0
+    /// Tasks whose user was deleted.
+    public var deleted = 0
+    /// Users under whose name a client found another account; `nil` from older nodes.
+    @Always public var possiblyRenamed: Int? = nil
+    /// Current verdicts.
+    @Field(.valid(.verdict)) public var byVerdict: [String: Int] = [:]
+    /// The age of the oldest waiting task; 0 or `nil` if there is none.
+    @Always public var oldestWaitingSeconds: Double? = nil
+    /// What discovery has added and left out, if lists are in use.
+    public var discovery: DiscoveryCounts?
+
+    package static let schemaNote =
+        "byVerdict: users by their current verdict, conditional ones left out; "
+        + "possiblyRenamed: users under whose name a client found another account"
+    package init() {}
+
+    /// Tasks that are neither done nor failed.
+    public var unfinished: Int { pending + bucketed + leased }
+}
+
+/// What became of the names in a service's lists.
+public struct DiscoveryCounts: Model {
+    /// Names that are not processed yet.
+    public var underWay = 0
+    /// Users that discovery has added or marked.
+    public var discovered = 0
+    /// Names that were not marked, by reason.
+    @Field(.valid(.discoveryStop)) public var leftOut: [String: Int] = [:]
+
+    package static let schemaName = "Discovery"
+    package static let schemaNote =
+        "underWay: unfinished lists and names of all services; leftOut: entries of this service's lists"
+    package init() {}
+}

@@ -1,0 +1,293 @@
+import Foundation
+
+package struct ReportResults: APIOperation {
+    package static let endpoint = Endpoint<Receipt>(
+        Self(), .POST, "/v1/leases/{lease}/results", "Report results; rows are judged one by one", access: .client,
+        body: .results, answers: .json(200, "The outcome of each row"), problems: [.leaseNotYours, .leaseGone])
+    @Path package var lease = ""
+    @Body package var report = Report()
+}
+
+extension Call {
+    /// Reports on users of a lease.
+    public static func report(_ lease: String, _ report: Report) -> Self where Answer == Receipt {
+        Self(ReportResults(lease: lease, report: report))
+    }
+}
+
+/// The body of a report.
+public struct Report: Model {
+    /// The rows.
+    @Field(.rows) public var results: [CheckResult] = []
+    /// Whether to give back the users that are not reported.
+    @Field(note: "give back what is not reported; false if not given") public var release = false
+
+    package init() {}
+
+    /// Creates a report.
+    public init(results: [CheckResult], release: Bool = false) {
+        self.results = results
+        self.release = release
+    }
+}
+
+/// One row of a report.
+public struct CheckResult: Hashable, Sendable {
+    /// The user that was checked.
+    @Field(.valid(.screenName)) public var screenName = ""
+    /// The account that was found under the name.
+    @Field(.valid(.accountID)) public var accountID: String? = nil
+    /// What was found: the row's `verdict`, or its `outcome` for the schema `users`.
+    @Field(.valid(.verdictOf(schema: "verdict"))) public var verdict = Verdict.unknown
+    /// Whether the user follows the checking account. If so, a `dm` verdict may not hold for other senders.
+    public var followsChecker: Bool?
+    /// When it was looked up.
+    @Field(.length(1...64), note: "RFC 3339") public var checkedAt: Date? = nil
+    /// A remark.
+    @Field(.length(0...CheckResult.noteBytes)) public var note: String? = nil
+    /// Set for the schema `users`. It has users only if the outcome is ``Verdict/listed``.
+    public var list: ListPart?
+
+    /// The maximum size of a note.
+    package static let noteBytes = 200
+
+    /// Creates a row of the schema `users`.
+    public init(screenName: String, accountID: String? = nil, outcome: Verdict, list: ListPart = ListPart()) {
+        self.init(screenName: screenName, accountID: accountID, verdict: outcome)
+        self.list = outcome == .listed ? list : ListPart()
+    }
+
+    /// Creates a row of the schema `verdict`.
+    public init(
+        screenName: String, accountID: String? = nil, verdict: Verdict, followsChecker: Bool? = nil,
+        checkedAt: Date? = nil, note: String? = nil
+    ) {
+        self.screenName = screenName
+        self.accountID = accountID
+        self.verdict = verdict
+        self.followsChecker = followsChecker
+        self.checkedAt = checkedAt
+        self.note = note
+    }
+
+    /// Whether no further row follows for this user.
+    package var isFinal: Bool { list?.isLast ?? true }
+
+    /// The row's size, counted in users.
+    package var size: Int { max(1, list?.related.count ?? 0) }
+}
+
+extension CheckResult: Codable {
+    private enum CodingKeys: String, CodingKey {
+        case screenName, accountID, verdict, followsChecker, checkedAt, note, outcome, related, part, complete
+    }
+
+    /// Reads a row of either schema. A bare name is an error, because an empty list would close all its relations.
+    public init(from decoder: any Decoder) throws {
+        let row = try decoder.container(keyedBy: CodingKeys.self)
+        let name = try row.decode(String.self, forKey: .screenName)
+        let id = try row.decodeIfPresent(String.self, forKey: .accountID)
+        if !row.contains(.verdict), [CodingKeys.outcome, .related, .complete, .part].contains(where: row.contains) {
+            let list = try ListPart(
+                row.contains(.related) ? row.decode([UserReference].self, forKey: .related) : [],
+                number: row.decodeIfPresent(Int.self, forKey: .part),
+                isLast: row.decodeIfPresent(Bool.self, forKey: .complete) ?? true)
+            let outcome = try row.decodeIfPresent(Verdict.self, forKey: .outcome) ?? .listed
+            self.init(screenName: name, accountID: id, outcome: outcome, list: list)
+        } else {
+            try self.init(
+                screenName: name, accountID: id, verdict: row.decode(Verdict.self, forKey: .verdict),
+                followsChecker: row.decodeIfPresent(Bool.self, forKey: .followsChecker),
+                checkedAt: row.decodeIfPresent(Date.self, forKey: .checkedAt),
+                note: row.decodeIfPresent(String.self, forKey: .note))
+        }
+    }
+
+    /// Writes the fields of the row's schema.
+    public func encode(to encoder: any Encoder) throws {
+        var row = encoder.container(keyedBy: CodingKeys.self)
+        try row.encode(screenName, forKey: .screenName)
+        try row.encodeIfPresent(accountID, forKey: .accountID)
+        if let list {
+            try row.encode(verdict, forKey: .outcome)
+            guard verdict == .listed else { return }
+            try row.encode(list.related, forKey: .related)
+            try row.encodeIfPresent(list.number, forKey: .part)
+            try row.encode(list.isLast, forKey: .complete)
+        } else {
+            try row.encode(verdict, forKey: .verdict)
+            try row.encodeIfPresent(followsChecker, forKey: .followsChecker)
+            try row.encodeIfPresent(checkedAt, forKey: .checkedAt)
+            try row.encodeIfPresent(note, forKey: .note)
+        }
+    }
+}
+
+extension CheckResult: Shaped {
+    /// One form for each schema. Both have all properties that are not named here.
+    package static var shape: Shape {
+        let fields = FieldDescription.all(of: CheckResult(screenName: "", verdict: .unknown), except: "list")
+        let shared = fields.filter { $0.name != "verdict" && $0.name != "followsChecker" }
+        return .either([(.object(fields), nil), (.object(shared + ListPart.fields), nil)])
+    }
+}
+
+/// What a look-up found.
+public enum Verdict: String, Codable, Hashable, Sendable, CaseIterable {
+    /// Anyone may send the account direct messages.
+    case dm
+    /// The account restricts who may send it direct messages.
+    case nonDM = "non_dm"
+    /// No conclusion; it ends the task like any other verdict.
+    case unknown
+    /// There is no such account.
+    case nonexistent
+    /// The account's posts are protected.
+    case protected
+    /// The account is suspended.
+    case suspended
+    /// Schema `users` only: the account's list was read.
+    case listed
+    /// Schema `users` only: the list is longer than the service's `maxConnections`.
+    case skipped
+}
+
+extension Verdict: Shaped { package static var shape: Shape { .text } }
+
+/// A list of users, or a part of one.
+public struct ListPart: Hashable, Sendable {
+    /// The users in this part.
+    public var related: [UserReference]
+    /// The part's number, from 0. A list in one piece needs none.
+    public var number: Int?
+    /// Whether this is the last part.
+    public var isLast: Bool
+
+    /// Users in one part of a list, and in one report of lists. With the longest names and ids that is 200 KiB.
+    package static let maximumUsers = 500
+    package static let numbers = 0...Int(Int32.max)
+
+    /// How a row spells a part.
+    fileprivate static let fields = [
+        FieldDescription("outcome", .optional(.text), .valid(.verdictOf(schema: "users")), note: "listed if not given"),
+        FieldDescription("related", .optional(.list(UserReference.shape))),
+        FieldDescription("part", .optional(.integer), .range(numbers), note: "0 if not given; parts come in order"),
+        FieldDescription("complete", .flag, note: "true if not given; false in every part but the last"),
+    ]
+
+    /// Creates a part; by default a whole list.
+    public init(_ related: [UserReference] = [], number: Int? = nil, isLast: Bool = true) {
+        self.related = related
+        self.number = number
+        self.isLast = isLast
+    }
+
+    /// Splits the users into parts that each fit into a report, numbered from `first`. Send them in order.
+    public func split(from first: Int = 0) -> [ListPart] {
+        guard !related.isEmpty else { return isLast ? [ListPart(number: first)] : [] }
+        return stride(from: 0, to: related.count, by: Self.maximumUsers).enumerated().map { index, start in
+            let end = min(start + Self.maximumUsers, related.count)
+            return ListPart(Array(related[start..<end]), number: first + index, isLast: isLast && end == related.count)
+        }
+    }
+}
+
+/// The answer to a report; the four counts add up to the rows sent.
+public struct Receipt: Model {
+    /// A row that was refused.
+    public struct Rejected: Model {
+        /// The row's index in the report, from 0.
+        public var index = 0
+        /// The row's screen name, if it could be read.
+        @Always public var screenName: String? = nil
+        /// Why: `notInBucket`, `accountMismatch`, `conflictsWithEarlier`, ...
+        @Field(
+            .oneOf([
+                "notInBucket", "invalidVerdict", "invalidScreenName", "accountMismatch", "malformedRow",
+                "conflictsWithEarlier",
+            ]))
+        public var reason = ""
+        /// The malformed field, if any.
+        public var field: String?
+
+        package static let schemaName = "RejectedRow"
+        package init() {}
+
+        package init(index: Int, screenName: String?, reason: String, field: String? = nil) {
+            self.index = index
+            self.screenName = screenName
+            self.reason = reason
+            self.field = field
+        }
+
+        /// The reason with its field.
+        package var explanation: String { field.map { "\(reason) (\($0))" } ?? reason }
+    }
+
+    /// Rows stored.
+    public var accepted = 0
+    /// Rows that were known already.
+    public var replayed = 0
+    /// Rows about users that were deleted meanwhile.
+    public var discarded = 0
+    /// Rows refused.
+    public var rejected: [Rejected] = []
+    /// Users still to be reported.
+    public var remaining = 0
+    /// `open`, `done` or `released`.
+    @Field(.oneOf(["open", "done", "released"])) public var state = ""
+
+    package static let schemaNote =
+        "accepted, replayed, discarded and rejected are disjoint and add up to the rows sent"
+    package init() {}
+}
+
+/// A verdict with its period of validity and its sources.
+public struct VerdictPeriod: Model {
+    /// The service.
+    public var service = ""
+    /// The verdict.
+    @Field(.valid(.verdict)) public var verdict = ""
+    /// Whether the user follows the checking account, so that the verdict may not hold for other senders.
+    public var conditional = false
+    /// The start of the period.
+    public var validFrom = Date.distantPast
+    /// The end of the period; `nil` if the verdict is still valid.
+    @Nullable public var validTo: Date? = nil
+    /// The clients that reported the verdict.
+    public var clients: [String] = []
+    /// The leases under which it was reported.
+    public var leases: [String] = []
+
+    package static let schemaName = "Verdict"
+    package static let schemaNote =
+        "the verdict from validFrom until validTo, which is null while it is current; "
+        + "clients and leases: its sources"
+    package init() {}
+}
+
+/// What one client said about one user.
+public struct ClientObservation: Model {
+    /// The client's id.
+    public var client = ""
+    /// The lease's id.
+    public var lease = ""
+    /// When it was reported.
+    public var at = Date.distantPast
+    /// The user.
+    public var screenName = ""
+    /// The service.
+    public var service = ""
+    /// The verdict or outcome.
+    @Field(.valid(.verdict)) public var verdict = ""
+    /// Whether the user follows the checking account.
+    public var followsChecker = false
+    /// The client's remark.
+    public var note: String?
+    /// `current` if the current verdict rests on it; else `unused` or `reverted`.
+    @Field(.valid(.observationStatus)) public var status = ""
+
+    package static let schemaName = "Observation"
+    package static let schemaNote = "status: current if the user's verdict rests on it"
+    package init() {}
+}

@@ -1,0 +1,222 @@
+import Foundation
+
+package struct ListUsers: APIOperation {
+    package static let endpoint = Endpoint<Page<UserRow>>(
+        Self(), .GET, "/v1/users", "Users by state", access: .operator, answers: .json(200, "A page of users"),
+        problems: [.notFound])
+    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Query(.valid(.taskState)) package var state: String? = nil
+    @Query(.valid(.priority)) package var priority: String? = nil
+    @Query(.valid(.namePrefix)) package var prefix: String? = nil
+    @Query(note: "true: only users for whom a client reported another account id") package var possiblyRenamed = false
+}
+
+package struct ShowUser: APIOperation {
+    package static let endpoint = Endpoint<UserRecord>(
+        Self(), .GET, "/v1/users/{screenName}", "A user's record, now or at a given time", access: .operator,
+        answers: .json(200, "The user"), problems: [.notFound])
+    @Path package var screenName = ""
+    @Query(.valid(.time), note: "verdicts and relations valid then") package var asOf: String? = nil
+}
+
+package struct ListUserEvents: APIOperation {
+    package static let endpoint = Endpoint<Page<Event>>(
+        Self(), .GET, "/v1/users/{screenName}/events", "Everything that happened to a user, in order",
+        access: .operator, answers: .json(200, "A page of events"), problems: [.notFound])
+    @Path package var screenName = ""
+}
+
+package struct ListRelations: APIOperation {
+    package static let endpoint = Endpoint<Page<Relation>>(
+        Self(), .GET, "/v1/users/{screenName}/relations", "Who is in a user's lists, and whose lists contain the user",
+        access: .operator, answers: .json(200, "A page of relations"), problems: [.notFound, .conflict])
+    @Path package var screenName = ""
+    @Query(.valid(.serviceName), note: "all if not given") package var service: String? = nil
+    @Query(.valid(.direction), note: "both if not given") package var direction: String? = nil
+    @Query(.valid(.time), note: "relations valid then; all, also closed ones, if not given")
+    package var asOf: String? = nil
+}
+
+package struct DeleteUser: APIOperation {
+    package static let endpoint = Endpoint<Done>(
+        Self(), .DELETE, "/v1/users/{screenName}", "Delete a user and all its data", access: .operator,
+        answers: .empty("Deleted, also when it is being checked or only lists contain it"),
+        problems: [.notFound, .conflict])
+    @Path package var screenName = ""
+    @Query(note: "true: imports refuse the name from now on, even if it is unknown") package var block = false
+}
+
+package struct UnblockUser: APIOperation {
+    package static let endpoint = Endpoint<Done>(
+        Self(), .DELETE, "/v1/blocks/{screenName}", "Let imports add a blocked name again", access: .operator,
+        answers: .empty("The name is not blocked"), problems: [.notFound, .conflict])
+    @Path package var screenName = ""
+}
+
+extension Call {
+    /// Lists the users that match the given filters.
+    public static func users(
+        service: String? = nil, state: String? = nil, priority: String? = nil, prefix: String? = nil,
+        possiblyRenamed: Bool = false
+    ) -> Self where Answer == Page<UserRow> {
+        Self(
+            ListUsers(
+                service: service, state: state, priority: priority, prefix: prefix, possiblyRenamed: possiblyRenamed))
+    }
+
+    /// A user's record, now or at the time `asOf` (RFC 3339).
+    public static func user(_ screenName: String, asOf: String? = nil) -> Self where Answer == UserRecord {
+        Self(ShowUser(screenName: screenName, asOf: asOf))
+    }
+
+    /// Everything that happened to a user, in order.
+    public static func userEvents(_ screenName: String) -> Self where Answer == Page<Event> {
+        Self(ListUserEvents(screenName: screenName))
+    }
+
+    /// A user's relations: those that were valid at `asOf` (RFC 3339), or else all, closed ones too.
+    public static func relations(
+        of screenName: String, service: String? = nil, direction: String? = nil, asOf: String? = nil
+    ) -> Self where Answer == Page<Relation> {
+        Self(ListRelations(screenName: screenName, service: service, direction: direction, asOf: asOf))
+    }
+
+    /// Deletes a user and what is known of it. With `block`, later imports and discoveries leave the name out.
+    public static func deleteUser(_ screenName: String, block: Bool = false) -> Self where Answer == Done {
+        Self(DeleteUser(screenName: screenName, block: block))
+    }
+
+    /// Allows a blocked name to be imported again.
+    public static func unblockUser(_ screenName: String) -> Self where Answer == Done {
+        Self(UnblockUser(screenName: screenName))
+    }
+}
+
+/// A user in a listing.
+public struct UserRow: Model {
+    /// The screen name.
+    public var screenName = ""
+    /// The account id, if known.
+    public var accountID: String?
+    /// `unmarked`, `pending`, `bucketed`, `leased`, `done` or `failed`.
+    @Field(.valid(.taskState)) public var state = ""
+    /// `normal` or `urgent`; `nil` for a user that is not marked.
+    @Always(.valid(.priority)) public var priority: String? = nil
+    /// Attempts so far.
+    @Always public var attempt: Int? = nil
+    /// Why it failed, if it did.
+    @Field(.valid(.taskFailure)) public var reason: String? = nil
+
+    package static let schemaName = "ListedUser"
+    package init() {}
+}
+
+/// A user with its tasks and verdict history.
+public struct UserRecord: Model {
+    /// A client's report of an account id that differs from the stored one.
+    public struct AccountMismatch: Model {
+        /// The reported account id.
+        public var accountID = ""
+        /// The id of the reporting client.
+        public var client = ""
+        /// The lease under which it was reported.
+        public var lease = ""
+        /// The time of the report.
+        public var at = Date.distantPast
+
+        package static let schemaNote = "another account that a client found under the name"
+        package init() {}
+    }
+
+    /// A task of the user.
+    public struct Task: Model {
+        /// The service.
+        public var service = ""
+        /// `unmarked`, `pending`, `bucketed`, `leased`, `done` or `failed`.
+        @Field(.valid(.taskState)) public var state = ""
+        /// `normal` or `urgent`; `nil` for a user that is not marked.
+        @Always(.valid(.priority)) public var priority: String? = nil
+        /// Attempts so far.
+        @Always public var attempt: Int? = nil
+        /// Why it failed, if it did.
+        @Field(.valid(.taskFailure)) public var reason: String? = nil
+
+        package init() {}
+    }
+
+    /// The screen name.
+    public var screenName = ""
+    /// The account id, if known.
+    public var accountID: String?
+    /// When it was added.
+    public var addedAt = Date.distantPast
+    /// Whether a client found another account under the name.
+    @Always public var possiblyRenamed: Bool? = nil
+    /// Other accounts that clients found under the name; `nil` from older nodes.
+    @Always public var accountMismatches: [AccountMismatch]? = nil
+    /// The user's tasks.
+    public var tasks: [Task] = []
+    /// Current and past verdicts, oldest first.
+    public var verdicts: [VerdictPeriod] = []
+    /// The newest 100 relations.
+    @Always public var relations: [Relation]? = nil
+    /// The distance from an imported user, which has depth 0.
+    public var depth: Int?
+
+    package static let schemaName = "User"
+    package init() {}
+}
+
+/// A relation of a user, for the time in which it was valid.
+public struct Relation: Model {
+    /// The service whose list has it.
+    public var service = ""
+    /// The user at the other end.
+    public var screenName = ""
+    /// `out` if the other user is in this user's list; `in` if this user is in the other's.
+    @Field(.valid(.direction)) public var direction = ""
+    /// When a list first had it.
+    public var validFrom = Date.distantPast
+    /// When it was closed; `nil` if it is still valid.
+    @Nullable public var validTo: Date? = nil
+    /// The client that reported it.
+    public var client = ""
+    /// The lease under which it was reported.
+    public var lease = ""
+
+    package init() {}
+}
+
+/// A log entry: a time, a kind, and fields that depend on the kind.
+public struct Event: Model {
+    /// When it happened.
+    public var at = Date.distantPast
+    /// What happened.
+    public var kind = ""
+    /// The remaining fields.
+    public var fields: [String: JSONValue] = [:]
+
+    package static let schemaNote = "further members depend on the kind"
+    package static let schemaFields =
+        FieldDescription.all(of: Self(), except: "fields")
+        + ["service", "client", "lease"].map { FieldDescription($0, .optional(.text)) }
+    package init() {}
+
+    private enum CodingKeys: CodingKey { case at, kind }
+
+    /// Reads the two known fields and keeps the others.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        at = try container.decode(Date.self, forKey: .at)
+        kind = try container.decode(String.self, forKey: .kind)
+        fields = try [String: JSONValue](from: decoder).filter { $0.key != "at" && $0.key != "kind" }
+    }
+
+    /// Writes one flat object.
+    public func encode(to encoder: any Encoder) throws {
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(at, forKey: .at)
+        try container.encode(kind, forKey: .kind)
+        try fields.encodeSorted(to: encoder)
+    }
+}

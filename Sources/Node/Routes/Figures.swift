@@ -1,0 +1,212 @@
+import API
+import Checks
+import Coordinator
+import Synchronization
+
+/// The cluster's statistics, limits and metrics.
+extension Endpoints {
+    var figures: [Route] {
+        [
+            Route(ShowStats.self) { _, call in Stats(try await statistics(call.caller)) },
+            Route(ListLimits.self) { _, call in
+                _ = try await perform(.authenticate(call.caller, as: .operator))
+                return try Page(call.page, of: limits(environment.settings())) { limit in
+                    .with {
+                        $0.name = limit.name
+                        $0.value = Double(limit.value)
+                        $0.unit = limit.unit
+                        $0.source = limit.source
+                    }
+                }
+            },
+            Route(custom: ShowMetrics.self) { _, call in
+                if let caller = call.caller == .nobody ? environment.ownCaller : call.caller {
+                    await bringUpToDate(for: caller)
+                }
+                return .text(200, PrometheusRegistry.contentType, environment.metrics.exposition())
+            },
+        ]
+    }
+
+    /// The cluster's totals and recent rates.
+    func statistics(_ caller: Caller) async throws -> StatisticsReport {
+        let response = try await perform(.statistics(caller))
+        guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
+        let totals = statistics.totals
+        let rate = rates.rate(
+            grants: totals.leasesGranted, results: totals.resultsAccepted,
+            at: environment.monotonicMilliseconds())
+        return StatisticsReport(
+            statistics: statistics, rate: rate, store: environment.store(), now: environment.now())
+    }
+
+    /// Refreshes the gauges. If a shard is unavailable, they keep their last values and the scrape still succeeds.
+    private func bringUpToDate(for caller: Caller) async {
+        async let statistics = try? perform(.statistics(caller))
+        async let cluster = try? perform(.cluster(caller, digest: false))
+        if case .statistics(let statistics)? = await statistics {
+            gauges.show(statistics, environment.store(), at: environment.now())
+        }
+        let view = await cluster
+        guard let figures = environment.figures() else { return }
+        clusterGauges.show(figures)
+        if case .cluster(let view)? = view { clusterGauges.show(view, by: figures.node) }
+    }
+
+    /// Each limit, and how it was measured or derived (requirement N9).
+    private func limits(_ settings: ClusterSettings) -> [(name: String, value: Int, unit: String, source: String)] {
+        let service = ServiceSettings()
+        return [
+            ("users", 1_000_000, "users", "measured; limited by disk space"),
+            (
+                "clients", HTTPLimits().connections, "clients a node at once",
+                "one connection each; an offline client needs only a row"
+            ),
+            ("nodes", 400, "members", "twice the largest size at which placement was measured"),
+            ("replicas", 7, "replicas of a shard", "a write waits for a majority"),
+            ("bucketSize", service.bucketSize, "users", "platform: 180 look-ups in 15 minutes"),
+            ("maxOutstanding", service.maxOutstanding, "leases", "service default: two and a half hours of windows"),
+            ("shards", 1024, "shards", "chosen at founding; more groups would add load to an idle node"),
+            ("screenName", ScreenName.maximumLength, "characters", "platform"),
+            ("handle", ScreenName.maximumHandleLength, "characters", "a domain name"),
+            ("did", AccountID.maximumDIDLength, "characters", "four times a did:plc"),
+            ("usersPerRequest", HTTPLimits.usersPerRequest, "rows", "100 buckets"),
+            ("rowsPerReport", HTTPLimits.rowsPerReport, "rows", "100 buckets"),
+            ("usersBody", HTTPLimits.usersBody, "bytes", "rows per request with the longest handles and DIDs"),
+            ("resultsBody", HTTPLimits.resultsBody, "bytes", "180 rows at 60 bytes, with notes"),
+            (
+                "partsPerList", Limits.partsPerList, "parts",
+                "a million names in pages of 100; a part may fill the body of a report"
+            ),
+            ("smallBody", HTTPLimits.smallBody, "bytes", "a few fields"),
+            ("importLine", ImportLimits.lineBytes, "bytes", "a row is 80 bytes"),
+            ("jsonDepth", JSONLimits.depth, "levels", "bodies need 4; bounds a parser's stack"),
+            ("head", HTTPLimits.headBytes, "bytes", "request line and fields"),
+            ("connections", HTTPLimits().connections, "connections", "16 KiB each: 64 MiB"),
+            (
+                "connectionsPerSource", HTTPLimits().connectionsPerSource, "connections",
+                "a quarter of them; beyond it the longest idle connection is closed"
+            ),
+            (
+                "connectionsPerClient", HTTPLimits().connectionsPerClient, "connections",
+                "processes that share an identity, a few each"
+            ),
+            (
+                "longPollsPerSource", HTTPLimits.longPollsPerSource, "waiting requests",
+                "a quarter of them; beyond it the longest wait is answered"
+            ),
+            (
+                "longPollsPerClient", HTTPLimits.longPollsPerClient, "waiting requests",
+                "processes that share an identity, a few each"
+            ),
+            ("requestsPerSecondPerClient", settings.requestsPerSecondPerClient, "requests/s", "setting"),
+            (
+                "registrationsPerMinutePerSource", settings.registrationsPerMinutePerSource, "registrations/min",
+                "setting"
+            ),
+            (
+                "unreportedUsersPerSource", settings.unreportedUsersPerSource, "users/h",
+                "setting; besides, twice what the network reports"
+            ),
+            ("longPoll", 30, "seconds", "half of what proxies commonly wait"),
+            ("pageItems", 1000, "items", "a page of users is some 100 KiB"),
+        ]
+    }
+}
+
+extension Stats {
+    fileprivate init(_ report: StatisticsReport) {
+        self.init()
+        let totals = report.statistics.totals
+        let tasks = totals.tasks
+        users = totals.users
+        tasksByState = [
+            "unmarked": tasks.unmarked, "pending": tasks.pending, "bucketed": tasks.bucketed, "leased": tasks.leased,
+            "done": tasks.done, "failed": tasks.failed, "deleted": tasks.deleted,
+        ]
+        clientsByState = totals.clients.reduce(into: [:]) { $0[$1.state.rawValue] = $1.count }
+        leasesLive = totals.leasesLive
+        grantsPerSecond = report.rate.grantsPerSecond
+        resultsPerSecond = report.rate.resultsPerSecond
+        databaseStatementsPerUser = report.perUser(report.store.statements)
+        databaseBytesPerUser = report.perUser(report.store.bytesWritten)
+        fsyncsPerUser = report.perUser(report.store.fsyncs)
+        oldestWaitingSeconds = report.now.seconds(since: tasks.oldestWaiting)
+    }
+}
+
+/// Storage counters since the node started (requirement N7).
+package struct StoreFigures: Sendable {
+    package var statements: Int64
+    /// Rows written, changed and deleted.
+    package var rows: Int64
+    package var bytesWritten: Int64
+    package var fsyncs: Int64
+    /// Results stored by this node's shards; the divisor of the per-user figures.
+    package var results: Int64
+
+    package init(
+        statements: Int64 = 0, rows: Int64 = 0, bytesWritten: Int64 = 0, fsyncs: Int64 = 0, results: Int64 = 0
+    ) {
+        self.results = results
+        self.statements = statements
+        self.rows = rows
+        self.bytesWritten = bytesWritten
+        self.fsyncs = fsyncs
+    }
+}
+
+/// The answer of `GET /v1/stats`, and what the dashboard shows.
+struct StatisticsReport: Sendable {
+    var statistics: ClusterStatistics
+    var rate: RateMeter.Rate
+    var store: StoreFigures
+    var now: Timestamp
+
+    /// Divides `figure` by the results stored since the node started; 0 if there are none.
+    func perUser(_ figure: Int64) -> Double {
+        store.results == 0 ? 0 : Double(figure) / Double(store.results)
+    }
+}
+
+/// Computes rates from totals sampled at irregular times.
+final class RateMeter: Sendable {
+    struct Rate: Sendable {
+        var grantsPerSecond = 0.0
+        var resultsPerSecond = 0.0
+    }
+
+    private struct Sample {
+        var grants: UInt64
+        var results: UInt64
+        var milliseconds: Int64
+    }
+
+    private struct State {
+        var last: Sample?
+        var rate = Rate()
+    }
+
+    /// Minimum sampling interval in milliseconds. Earlier calls get the previous rate, so that several dashboards do
+    /// not shorten each other's interval.
+    private static let window: Int64 = 1000
+    private let state = Mutex(State())
+
+    func rate(grants: UInt64, results: UInt64, at milliseconds: Int64) -> Rate {
+        state.withLock { state in
+            let sample = Sample(grants: grants, results: results, milliseconds: milliseconds)
+            if let last = state.last {
+                let elapsed = milliseconds - last.milliseconds
+                guard elapsed >= Self.window else { return state.rate }
+                state.rate.grantsPerSecond = Self.rate(last.grants, grants, elapsed)
+                state.rate.resultsPerSecond = Self.rate(last.results, results, elapsed)
+            }
+            state.last = sample
+            return state.rate
+        }
+    }
+
+    private static func rate(_ before: UInt64, _ after: UInt64, _ milliseconds: Int64) -> Double {
+        after > before ? Double(after - before) * 1000 / Double(milliseconds) : 0
+    }
+}
