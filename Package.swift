@@ -283,7 +283,7 @@ let package = Package(
         .testTarget(
             name: "ClusterTests",
             dependencies: [
-                "Node", "TestSupport",
+                "LocalCluster", "Node", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -295,7 +295,7 @@ let package = Package(
         .testTarget(
             name: "ChaosTests",
             dependencies: [
-                "dmcheck", "SeededRandom", "TestSupport",
+                "dmcheck", "LocalCluster", "SeededRandom", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),

@@ -95,8 +95,7 @@ package final class ChildProcess: Sendable {
 
     /// Waits without blocking a thread. Returns the exit status, or `nil` if the program still runs.
     package func ended(within seconds: Double) async -> Int32? {
-        let deadline = ContinuousClock.now + .seconds(seconds)
-        while isRunning, .now < deadline { try? await Task.sleep(for: .milliseconds(20)) }
+        _ = await poll(within: .seconds(seconds)) { !isRunning }
         return status
     }
 

@@ -5,17 +5,6 @@ import Foundation
 /// The folder holds `base-port`, `endpoints` (a URL for each member), `ca.pem`, `operator.token`, and `nI/` for each node.
 /// All questions go through the nodes' own program and `curl`, so the nodes may be of another version.
 package struct ClusterFolder {
-    /// What `dmcheck node list` says.
-    struct View: Decodable {
-        struct Member: Decodable { let name, state: String }
-
-        let members: [Member]
-        let healthy, balanced: Bool
-
-        var isSettled: Bool { healthy && balanced && !members.contains { $0.state == "joining" } }
-        func state(of node: NodeProcess) -> String? { members.first { $0.name == node.name }?.state }
-    }
-
     let path: String
     let basePort: Int
 
@@ -60,8 +49,8 @@ package struct ClusterFolder {
         return try ChildProcess.call(words + credentials, output: output, errors: quietly ? .nowhere : .standardError)
     }
 
-    func view(quietly: Bool = true) throws -> View {
-        try JSONDecoder().decode(View.self, from: Data(operate("node list --json", quietly: quietly).utf8))
+    func view(quietly: Bool = true) throws -> ClusterView {
+        try JSONDecoder().decode(ClusterView.self, from: Data(operate("node list --json", quietly: quietly).utf8))
     }
 
     /// Whether a node answers with 200, and if it refuses, its reason.

@@ -89,7 +89,7 @@ package struct ClusterScripts {
             guard let view = try? cluster.view() else {
                 return note("the cluster cannot be asked whether \(name) is a member; it is left as it is")
             }
-            guard view.state(of: node) != nil else { return try discard(node) }
+            guard view.member(node.name) != nil else { return try discard(node) }
             try cluster.set(node, isMember: true)
             note("\(name) is a member; Scripts/cluster-status says how it is, \(removal) takes it out again")
         }
@@ -111,7 +111,7 @@ package struct ClusterScripts {
         onFailure { [cluster] in try cluster.set(node, isMember: true) }
         try cluster.set(node, isMember: false)
         // An interrupted run may have removed it already.
-        if try cluster.view(quietly: false).state(of: node) != nil {
+        if try cluster.view(quietly: false).member(node.name) != nil {
             try cluster.operate("node remove \(node.name) --wait --timeout \(settleSeconds)s", output: .standardOutput)
         }
         undo = nil
@@ -190,8 +190,7 @@ package struct ClusterScripts {
 
     private func launch(newcomers: [NodeProcess]) throws {
         let token = try cluster.operate("join-token create --uses \(newcomers.count) --expires 1h")
-        try Files.write([token], to: joinToken, isSecret: true)
-        let options = cluster.members.flatMap { ["--join", $0.peer] } + ["--join-token-file", joinToken]
+        let options = try NodeProcess.joinOptions(peers: cluster.members.map(\.peer), token: token, file: joinToken)
         for node in newcomers { try launch(node, options) }
     }
 
@@ -231,7 +230,7 @@ package struct ClusterScripts {
         let deadline = ContinuousClock.now + .seconds(settleSeconds)
         defer { progress?("") }
         while .now < deadline {
-            if let view = try? cluster.view(), view.isSettled, nodes.allSatisfy({ view.state(of: $0) == "active" }) {
+            if let view = try? cluster.view(), view.isSettled(with: nodes.map(\.name)) {
                 return
             }
             if let progress, let list = try? cluster.operate("node list", quietly: true) {

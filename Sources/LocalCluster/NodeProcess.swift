@@ -55,6 +55,30 @@ package final class NodeProcess: Sendable {
         try Files.write(["\(child.identifier)"], to: "\(folder)/pid")
     }
 
+    /// Saves a join token in `file`, and returns the options with which new nodes join through `peers`.
+    package static func joinOptions(peers: [String], token: String, file: String) throws -> [String] {
+        try Files.write([token], to: file, isSecret: true)
+        return peers.flatMap { ["--join", $0] } + ["--join-token-file", file]
+    }
+
+    /// Waits until `condition` holds. Throws, with the end of the log, if the node ends first or the time is up.
+    package func wait(
+        until state: String, within limit: Duration, every pause: Duration = .milliseconds(20),
+        isolation: isolated (any Actor)? = #isolation, _ condition: () async throws -> Bool
+    ) async throws {
+        let isReached = try await poll(within: limit, every: pause) {
+            try Task.checkCancellation()
+            guard isRunning else { throw LocalFailure("\(name) ended before it was \(state): \(lastWords)") }
+            return try await condition()
+        }
+        guard isReached else { throw LocalFailure("\(name) is not \(state) after \(limit): \(lastWords)") }
+    }
+
+    /// Waits until a founding node has written its authority and its operator token.
+    package func waitUntilFounded(within limit: Duration) async throws {
+        try await wait(until: "founded", within: limit) { (try? token()) != nil && Files.exists(authority) }
+    }
+
     /// The process that this object launched last.
     package var child: ChildProcess? { started.withLock { $0 } }
 

@@ -8,6 +8,19 @@ package struct LocalFailure: Error, CustomStringConvertible {
     package init(_ description: String, status: Int32 = 1) { (self.description, self.status) = (description, status) }
 }
 
+/// Tests `condition` at least once, and again until it holds or the time is up. Returns whether it held.
+package func poll(
+    within limit: Duration, every pause: Duration = .milliseconds(20), isolation: isolated (any Actor)? = #isolation,
+    until condition: () async throws -> Bool
+) async rethrows -> Bool {
+    let deadline = ContinuousClock.now + limit
+    while try await !condition() {
+        guard .now < deadline else { return false }
+        try? await Task.sleep(for: pause)
+    }
+    return true
+}
+
 /// The TCP and UDP ports of this machine. Node I of a cluster uses base + 10 I and the next one.
 package enum Ports {
     /// Connections that have just ended do not count: they keep nobody from listening.

@@ -1,19 +1,17 @@
 import Foundation
+import LocalCluster
 import Testing
 
-/// Asks until `holds` says yes, and fails when it does not in time.
-///
-/// Real processes tell nobody when something has come to hold in them, so a test can only ask again: soon enough that what
-/// it measures is not its own pause, seldom enough that asking is no load.
+/// Polls until `holds` returns true. Fails the test if that takes longer than `limit`.
 package func eventually(
     within limit: Duration = .seconds(30), _ what: String, sourceLocation: SourceLocation = #_sourceLocation,
     _ holds: () async throws -> Bool
 ) async throws {
-    let deadline = ContinuousClock.now + limit
-    while try await !holds() {
-        try #require(ContinuousClock.now < deadline, "not within \(limit): \(what)", sourceLocation: sourceLocation)
-        try await Task.sleep(for: .milliseconds(20))
+    let held = try await poll(within: limit) {
+        try Task.checkCancellation()
+        return try await holds()
     }
+    try #require(held, "not within \(limit): \(what)", sourceLocation: sourceLocation)
 }
 
 extension Duration {

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOCore
 
 /// A measurement of several nodes: throughput against one node's, rest, growth, and how long a fault can be noticed.
@@ -29,16 +30,7 @@ struct ClusterRun {
         try await rollingRestart()
     }
 
-    func port(of name: String) -> Int { run.port + 10 * ((Int(name.dropFirst()) ?? 1) - 1) }
-    func folder(of name: String) -> String { "\(run.folder)/\(name)" }
-
-    /// Starts a node again that has been here, or a new one that is told where to join.
-    mutating func start(_ name: String, joining: [String] = []) async throws {
-        let node = try NodeProcess(
-            program: run.program, name: name, folder: folder(of: name), port: port(of: name), joining: joining)
-        nodes[name] = node
-        try await run.ready(node)
-    }
+    private func node(_ name: String) -> NodeProcess { nodes[name] ?? run.node(Int(name.dropFirst()) ?? 1) }
 
     /// Starts a new node that joins through n1.
     mutating func join(_ name: String) async throws {
@@ -46,47 +38,287 @@ struct ClusterRun {
         let made = try await operating.call(
             "POST", "/v1/join-tokens", body: Array(#"{"uses":1,"expiresInSeconds":600}"#.utf8), expecting: [200, 201])
         await operating.close()
-        let file = "\(run.folder)/\(name).token"
-        try Files.write([run.decode(JoinToken.self, made).token], to: file, isSecret: true)
-        try await start(name, joining: ["--join", "127.0.0.1:\(port(of: "n1") + 1)", "--join-token-file", file])
+        struct JoinToken: Decodable { let token: String }
+        let options = try NodeProcess.joinOptions(
+            peers: [node("n1").peer], token: run.decode(JoinToken.self, made).token, file: "\(run.folder)/join.token")
+        nodes[name] = node(name)
+        try await run.start(node(name), options)
     }
 
     private mutating func found() async throws {
         run.note("founding a cluster of \(Limits.nodes) nodes")
-        try await start("n1")
+        nodes["n1"] = node("n1")
+        try await run.start(node("n1"))
         for number in 2...Limits.nodes { try await join("n\(number)") }
         try await settled()
     }
 
-    func endpoint(_ name: String) throws -> Endpoint {
-        try Endpoint(
-            host: "127.0.0.1", port: port(of: name), authority: "\(folder(of: "n1"))/data/certs/ca.pem",
-            group: run.group)
-    }
-
-    func token() throws -> String {
-        let text = try String(contentsOfFile: "\(folder(of: "n1"))/data/operator.token", encoding: .utf8)
-        return text.trimmingCharacters(in: .whitespacesAndNewlines)
-    }
+    func endpoint(_ name: String) throws -> Endpoint { try run.endpoint(of: node(name)) }
+    func token() throws -> String { try node("n1").token() }
 
     func connection(_ name: String = "n1") async throws -> OperatorConnection {
         try await OperatorConnection(try endpoint(name), token: try token())
     }
 
     /// What a node says of the cluster; nil when it cannot.
-    func view(_ name: String = "n1") async throws -> ClusterAnswer? {
+    func view(_ name: String = "n1") async throws -> ClusterView? {
         guard let connection = try? await connection(name) else { return nil }
         let answer = try? await connection.call("GET", "/v1/cluster", patience: .seconds(2))
         await connection.close()
-        return try answer.map { try run.decode(ClusterAnswer.self, $0) }
+        return try answer.map { try run.decode(ClusterView.self, $0) }
     }
 
     /// Waits until every node says that all is where it should be.
     func settled() async throws {
         for name in names {
             try await run.wait(seconds: Limits.balanceSeconds, for: "the cluster to be balanced, asked of \(name)") {
-                try await view(name)?.isSettled(names) ?? false
+                try await view(name).map { $0.isSettled(with: names) && $0.isComplete } ?? false
             }
         }
+    }
+
+    /// Users a second that one node alone checks, as the volunteers of a cluster will.
+    mutating func throughputOfOne() async throws -> Double {
+        run.note("one node alone")
+        let node = NodeProcess(name: "n1", folder: "\(run.folder)/alone", port: run.port)
+        defer { node.kill() }
+        try await run.start(node)
+        let operating = try await run.connect(node, asOperator: true)
+        var small = Run(
+            program: run.program, folder: run.folder, port: run.port, users: 2 * compared,
+            group: run.group, note: { _ in })
+        try await small.importAndMark(node, operating)
+        let rate = try await rate([try run.endpoint(of: node)], node, operating)
+        await operating.close()
+        figures.append(Figure("oneNode", rate, "users/s", "lease and submit, one node alone"))
+        return rate
+    }
+
+    /// Users that are checked for the comparison: never all that there are, so that nobody looks for the last ones.
+    private var compared: Int { min(Limits.comparedUsers, run.users / 2) }
+
+    private func rate(_ endpoints: [Endpoint], _ node: NodeProcess, _ operating: OperatorConnection) async throws
+        -> Double
+    {
+        let volunteers = try await run.enrol(node, operating)
+        let outcome = try await run.volunteer(
+            volunteers, at: endpoints, users: compared, usersPerSecond: nil)
+        guard outcome.users > 0 else { throw LocalFailure("the volunteers were given no users") }
+        return Double(outcome.users) / outcome.seconds
+    }
+
+    mutating func importAndMark(_ operating: OperatorConnection) async throws {
+        guard let node = nodes["n1"] else { return }
+        try await run.importAndMark(node, operating)
+        // The import's own goals are those of one node alone.
+        if let imported = run.figures.first(where: { $0.name == "import" }) {
+            figures.append(Figure("clusterImport", imported.value, "users/s", "import, \(Limits.nodes) nodes"))
+        }
+    }
+
+    mutating func throughput(_ operating: OperatorConnection, against one: Double) async throws {
+        guard let node = nodes["n1"] else { return }
+        run.note("volunteers at \(Limits.nodes) nodes")
+        let rate = try await rate(try names.map { try endpoint($0) }, node, operating)
+        figures += [
+            Figure("cluster", rate, "users/s", "the same, \(Limits.nodes) nodes that share the machine"),
+            Figure("clusterShare", 100 * rate / one, "%", goal: .atLeast(30), "the same, as a share of one node's"),
+        ]
+    }
+
+    /// What each node costs that nobody asks anything.
+    mutating func rest() async throws {
+        run.note("letting the logs be compacted")
+        var size = -1
+        var quiet = 0
+        for _ in 0..<Limits.settleSeconds where quiet < Limits.quietSeconds {
+            let now = nodes.values.reduce(0) { $0 + $1.diskBytes().shards + $1.diskBytes().rest }
+            quiet = now == size ? quiet + 1 : 0
+            size = now
+            try await run.pause(.seconds(1))
+        }
+        run.note("idle for \(Limits.idleSeconds) s")
+        let syncs = try await fsyncs()
+        let before = nodes.mapValues { $0.figures().processorSeconds }
+        try await run.pause(.seconds(Int64(Limits.idleSeconds)))
+        let used = nodes.map { $1.figures().processorSeconds - (before[$0] ?? 0) }
+        let syncsAfter = try await fsyncs()
+        figures += [
+            Figure(
+                "idleProcessorOfNode", 100 * (used.max() ?? 0) / Double(Limits.idleSeconds), "% of a core",
+                goal: .atMost(2), "processor time of an idle node, the most of \(nodes.count)"),
+            Figure(
+                "idleFsyncsOfCluster", syncsAfter - syncs, "", goal: .atMost(0),
+                "fsyncs of all nodes in \(Limits.idleSeconds) s of rest"),
+        ]
+    }
+
+    /// How often the nodes have waited for the disk so far, by their own word.
+    private func fsyncs() async throws -> Double {
+        var sum = 0.0
+        for name in names { sum += try await metric("dmcheck_store_fsyncs_total", of: name) }
+        return sum
+    }
+
+    /// The value of a series of a node's, named as it is written.
+    func metric(_ series: String, of name: String) async throws -> Double {
+        let connection = try await connection(name)
+        let text = try await connection.call("GET", "/metrics").text
+        await connection.close()
+        let line = text.split(separator: "\n").first { $0.hasPrefix(series + " ") }
+        guard let value = line?.split(separator: " ").last.flatMap({ Double($0) }) else {
+            throw LocalFailure("\(name) has no series \(series)")
+        }
+        return value
+    }
+
+    private static let newcomer = "n\(Limits.nodes + 1)"
+
+    /// Adds a node to all that is stored, and counts what that moved.
+    mutating func grow() async throws {
+        let name = Self.newcomer
+        run.note("adding \(name)")
+        var before = 0.0
+        for member in names { before += try await received(member) }
+        let began = ContinuousClock.now
+        try await join(name)
+        try await settled()
+        let seconds = (ContinuousClock.now - began).seconds
+        var moved = -before
+        for member in names { moved += try await received(member) }
+        let share = Double(nodes[name]?.diskBytes().shards ?? 0)
+        guard share > 0 else { throw LocalFailure("\(name) has no shards") }
+        figures += [
+            Figure("addNode", seconds, "s", "from adding a node to balanced, \(run.users) users"),
+            Figure("addNodeBytes", moved / 1e6, "MB", "bytes between the nodes for that"),
+            Figure("addNodeBytesShare", moved / share, "", "the same, against the files that the new node has"),
+        ]
+    }
+
+    private func received(_ name: String) async throws -> Double {
+        try await metric("dmcheck_peer_bytes_total{direction=\"in\"}", of: name)
+    }
+
+    /// Drains that node and takes it out, while somebody writes.
+    mutating func shrink() async throws {
+        let name = Self.newcomer
+        run.note("draining \(name), then removing it")
+        let run = run
+        let gap = try await whileWriting { cluster, _ in
+            let operating = try await cluster.connection()
+            try await operating.call("POST", "/v1/nodes/\(name)/drain", expecting: [202])
+            try await run.wait(seconds: Limits.balanceSeconds, for: "\(name) to be drained") {
+                guard let view = try await cluster.view() else { return false }
+                return view.member(name)?.shards == 0 && view.isSettled
+            }
+            run.note("\(name) is drained")
+            try await operating.call("DELETE", "/v1/nodes/\(name)", expecting: [202])
+            try await run.wait(seconds: Limits.balanceSeconds, for: "\(name) to leave") {
+                try await cluster.view()?.members.contains { $0.name == name } == false
+            }
+            await operating.close()
+        }
+        nodes.removeValue(forKey: name)?.kill()
+        try await settled()
+        figures.append(
+            Figure(
+                "drainGap", gap, "s", goal: .atMost(0.1), "a writer's longest gap while a node is drained and removed"))
+    }
+
+    /// Runs `body` while a writer writes at the first nodes; the writer's longest gap in that time, in seconds.
+    func whileWriting(_ body: (ClusterRun, Writer) async throws -> Void) async throws -> Double {
+        let members = names.filter { $0 != Self.newcomer }
+        let writer = Writer(try members.map { try endpoint($0) }, token: try token())
+        let writing = Task { try await writer.run() }
+        defer { writing.cancel() }
+        try await run.wait(seconds: Limits.readySeconds, for: "the writer to begin") { writer.tally.acknowledged > 5 }
+        let began = ContinuousClock.now
+        do {
+            try await body(self, writer)
+        } catch {
+            writer.stop()
+            throw error
+        }
+        let gap = writer.longestGap(from: began, to: .now)
+        writer.stop()
+        try await writing.value
+        run.note(
+            "\(writer.tally.acknowledged) calls acknowledged in \(writer.tally.attempts) attempts; "
+                + "the longest gap \(plain(gap.seconds)) s, after \(plain(gap.at)) s")
+        return gap.seconds
+    }
+
+    /// Kills the leader of most shards, again and again.
+    mutating func kills() async throws {
+        var gaps: [Double] = []
+        for round in 1...Limits.kills {
+            let victim = try await leader()
+            run.note("killing \(victim), \(round) of \(Limits.kills)")
+            gaps.append(
+                try await whileWriting { cluster, _ in
+                    cluster.nodes[victim]?.kill()
+                    try await cluster.run.pause(.seconds(Int64(Limits.watchSeconds)))
+                })
+            try await run.start(node(victim))
+            try await settled()
+        }
+        gaps.sort()
+        figures += [
+            Figure(
+                "killGapMedian", gaps[(gaps.count - 1) / 2], "s", goal: .atMost(0.5),
+                "a writer's longest gap when the leader is killed, median of \(gaps.count)"),
+            Figure(
+                "killGapWorst", gaps.last ?? 0, "s", goal: .atMost(1.5), "the same, worst of \(gaps.count)"),
+        ]
+    }
+
+    /// Stops the leader of most shards and lets it go on later.
+    mutating func pauses() async throws {
+        var worst = 0.0
+        for round in 1...Limits.pauses {
+            let victim = try await leader()
+            run.note("stopping \(victim) for a while, \(round) of \(Limits.pauses)")
+            worst = max(
+                worst,
+                try await whileWriting { cluster, _ in
+                    cluster.nodes[victim]?.signal(SIGSTOP)
+                    try await cluster.run.pause(.seconds(Int64(2 * Limits.watchSeconds)))
+                    cluster.nodes[victim]?.signal(SIGCONT)
+                    try await cluster.run.pause(.seconds(1))
+                })
+            try await settled()
+        }
+        figures.append(
+            Figure(
+                "pauseGapWorst", worst, "s", goal: .atMost(3),
+                "a writer's longest gap when the leader is stopped, worst of \(Limits.pauses)"))
+    }
+
+    /// Ends and starts every node, one after the other.
+    mutating func rollingRestart() async throws {
+        var worst = 0.0
+        for name in names {
+            run.note("restarting \(name)")
+            worst = max(
+                worst,
+                try await whileWriting { cluster, _ in
+                    guard let node = cluster.nodes[name] else { return }
+                    node.signal(SIGTERM)
+                    try await cluster.run.wait(seconds: Limits.stopSeconds, for: "\(name) to end") { !node.isRunning }
+                    node.kill()
+                    try await cluster.run.start(node)
+                    try await cluster.settled()
+                })
+        }
+        figures.append(
+            Figure(
+                "restartGapWorst", worst, "s", goal: .atMost(0.1), "a writer's longest gap in a rolling restart"))
+    }
+
+    private func leader() async throws -> String {
+        guard let view = try await view(), !view.busiest.isEmpty else {
+            throw LocalFailure("n1 cannot say who leads")
+        }
+        return view.busiest
     }
 }

@@ -1,14 +1,8 @@
 import Foundation
-@_exported import LocalCluster
+import LocalCluster
 
 /// What the benchmarks measure of a node.
 extension NodeProcess {
-    /// Starts a node, and does not wait for it. Without `joining`, it founds a cluster or continues in its own.
-    convenience init(program: String, name: String = "n1", folder: String, port: Int, joining: [String] = []) throws {
-        self.init(name: name, folder: folder, port: port)
-        try launch(joining, command: [program])
-    }
-
     var identifier: Int32 { child?.identifier ?? 0 }
 
     /// Ends it, and returns whether it ended in time.

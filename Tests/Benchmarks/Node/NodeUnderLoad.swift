@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOCore
 
 /// A new node with registered volunteers, for one service.
@@ -13,10 +14,9 @@ struct NodeUnderLoad {
         _ run: Run, number: Int = 1, command: [String]? = nil, service: String, settings: String,
         _ body: (NodeUnderLoad) async throws -> Value
     ) async throws -> Value {
-        let process = NodeProcess(number, in: run.folder, basePort: run.port - 10)
-        try process.launch(command: command ?? [run.program])
+        let process = run.node(number)
         defer { process.kill() }
-        try await run.ready(process)
+        try await run.start(process, command: command)
         let connection = try await run.connect(process, asOperator: true)
         let volunteers = try await run.enrol(process, connection)
         await connection.close()
@@ -83,7 +83,7 @@ struct NodeUnderLoad {
             let now = try await done()
             (finished, idleRounds) = (now, now > finished ? 0 : idleRounds + 1)
             guard idleRounds < Limits.idleRounds else {
-                throw Run.Failure.unexpected("no progress after \(finished) of \(target) users")
+                throw LocalFailure("no progress after \(finished) of \(target) users")
             }
         }
         return total

@@ -4,16 +4,6 @@ import NIOCore
 
 /// One whole measurement: a node on an empty folder, a million users, volunteers, a crash, a restart, silence.
 struct Run {
-    enum Failure: Error, CustomStringConvertible {
-        case unexpected(String)
-
-        var description: String {
-            switch self {
-            case .unexpected(let what): what
-            }
-        }
-    }
-
     let program: String
     let folder: String
     let port: Int
@@ -25,9 +15,9 @@ struct Run {
     mutating func measure(redis: String?, quick: Bool) async throws {
         let sqliteRate = quick ? nil : try baseline()
         let redisRate = try await redis.map { RedisBaseline(run: self, program: $0) }?.measure()
-        var node = try NodeProcess(program: program, folder: "\(folder)/n1", port: port)
+        let node = node(1)
         defer { node.kill() }
-        try await ready(node)
+        try await start(node)
         var connection = try await connect(node, asOperator: true)
         try await importAndMark(node, connection)
 
@@ -41,7 +31,7 @@ struct Run {
 
         figures.append(
             Figure(
-                "startAfterKill", try await restart(&node, kill: true), "s", goal: .atMost(2),
+                "startAfterKill", try await restart(node, kill: true), "s", goal: .atMost(2),
                 "start after kill -9, \(users) users stored, to ready"))
         connection = try await connect(node, asOperator: true)
         let bytes = try await settle(node, connection)
@@ -54,7 +44,7 @@ struct Run {
 
         figures.append(
             Figure(
-                "start", try await restart(&node, kill: false), "s", goal: .atMost(2),
+                "start", try await restart(node, kill: false), "s", goal: .atMost(2),
                 "start, \(users) users stored, to ready"))
         figures.append(
             Figure(
@@ -69,7 +59,7 @@ struct Run {
     }
 
     /// Stops the node, starts it again, and answers the seconds until it was ready.
-    private func restart(_ node: inout NodeProcess, kill: Bool) async throws -> Double {
+    private func restart(_ node: NodeProcess, kill: Bool) async throws -> Double {
         note(kill ? "kill -9 and start again" : "stop and start again")
         if kill {
             node.kill()
@@ -80,25 +70,21 @@ struct Run {
         }
         let clock = ContinuousClock()
         let began = clock.now
-        node = try NodeProcess(program: program, folder: node.folder, port: port)
-        try await ready(node)
+        try await start(node)
         return (clock.now - began).seconds
     }
 
-    /// Asks `/readyz` until it answers 200.
-    func ready(_ node: NodeProcess) async throws {
-        let clock = ContinuousClock()
-        let deadline = clock.now.advanced(by: .seconds(Limits.readySeconds))
-        while clock.now < deadline {
-            guard node.isRunning else { throw LocalFailure("the node ended; its log: \(node.log)") }
-            if FileManager.default.fileExists(atPath: node.authority), let connection = try? await connect(node) {
-                let answer = try? await connection.call("GET", "/readyz")
-                await connection.close()
-                if answer != nil { return }
-            }
-            try await pause(.milliseconds(5))
+    func node(_ number: Int) -> NodeProcess { NodeProcess(number, in: folder, basePort: port - 10) }
+
+    /// Starts a node and waits until it is ready.
+    func start(_ node: NodeProcess, _ options: [String] = [], command: [String]? = nil) async throws {
+        try node.launch(options, command: command ?? [program])
+        try await node.wait(until: "ready", within: .seconds(Limits.readySeconds), every: .milliseconds(5)) {
+            guard FileManager.default.fileExists(atPath: node.authority), let connection = try? await connect(node)
+            else { return false }
+            defer { connection.abandon() }
+            return (try? await connection.call("GET", "/readyz")) != nil
         }
-        throw LocalFailure("the node is not ready after \(Limits.readySeconds) s; its log: \(node.log)")
     }
 
     /// Lets real time pass: what is measured here happens in another process.
@@ -112,5 +98,127 @@ struct Run {
 
     func endpoint(of node: NodeProcess) throws -> Endpoint {
         try Endpoint(host: "127.0.0.1", port: node.port, authority: node.authority, group: group)
+    }
+
+    private struct Imported: Decodable {
+        let added: Int
+    }
+
+    /// The part of `GET /v1/counts` that a measurement waits for.
+    struct Counts: Decodable {
+        let unmarked: Int
+        let pending: Int
+        let bucketed: Int
+        let leased: Int
+        let done: Int
+        let failed: Int
+    }
+
+    /// Imports every user in one stream, then marks them all, and waits until that has been carried out.
+    mutating func importAndMark(_ node: NodeProcess, _ connection: OperatorConnection) async throws {
+        note("importing \(users) users")
+        let list = Names(count: users).csv()
+        let clock = ContinuousClock()
+        var began = clock.now
+        let answer = try await connection.call("POST", "/v1/users", type: "text/csv", body: list)
+        let importSeconds = (clock.now - began).seconds
+        let imported = try decode(Imported.self, answer)
+        guard imported.added == users else {
+            throw LocalFailure("\(imported.added) of \(users) users were added")
+        }
+        figures.append(
+            Figure(
+                "import", Double(users) / importSeconds, "users/s", goal: .atLeast(100_000),
+                "import of \(users) users, CSV"))
+
+        note("marking them")
+        began = clock.now
+        try await connection.call("POST", "/v1/marks", body: Array(#"{"users":"unmarked"}"#.utf8))
+        try await wait(seconds: Limits.settleSeconds, for: "all users to be marked") {
+            let counts = try await self.counts(connection)
+            return counts.unmarked == 0 && counts.pending + counts.bucketed == self.users
+        }
+        figures.append(
+            Figure("mark", Double(users) / (clock.now - began).seconds, "users/s", "marking all of them"))
+        figures.append(
+            Figure(
+                "residentMemoryAfterImport", Double(node.figures().residentBytes) / 1e6, "MB", goal: .atMost(200),
+                "memory of the node after import and marking"))
+    }
+
+    func counts(_ connection: OperatorConnection, service: String = "dmcheck") async throws -> Counts {
+        try decode(Counts.self, try await connection.call("GET", "/v1/counts?service=\(service)"))
+    }
+
+    func decode<Value: Decodable>(_ type: Value.Type, _ response: HTTPResponse) throws -> Value {
+        try JSONDecoder().decode(type, from: Data(response.body.readableBytesView))
+    }
+
+    /// Asks again and again until something holds; throws when it does not in time.
+    func wait(seconds: Int, for what: String, until holds: () async throws -> Bool) async throws {
+        guard try await poll(within: .seconds(seconds), every: .milliseconds(50), until: holds) else {
+            throw LocalFailure("waited \(seconds) s for \(what)")
+        }
+    }
+
+    /// Waits until what goes on behind the answers has ended: the folder stays as large as it is for some seconds. Answers its
+    /// size in bytes.
+    @discardableResult
+    func settle(_ node: NodeProcess, _ connection: OperatorConnection) async throws -> Int {
+        note("waiting until the node is at rest")
+        var size = -1
+        var quiet = 0
+        for _ in 0..<Limits.settleSeconds where quiet < Limits.quietSeconds {
+            let (shards, rest) = node.diskBytes()
+            quiet = shards + rest == size ? quiet + 1 : 0
+            size = shards + rest
+            // A connection that nobody uses is closed by the node.
+            try await connection.call("GET", "/healthz")
+            try await pause(.seconds(1))
+        }
+        return size
+    }
+
+    /// What a node costs that nobody asks anything.
+    mutating func idle(_ node: NodeProcess, _ connection: OperatorConnection) async throws {
+        note("idle for \(Limits.idleSeconds) s")
+        let syncsBefore = try await syncs(connection)
+        // Answering the question itself is not rest.
+        try await pause(.seconds(1))
+        let before = node.figures()
+        try await pause(.seconds(Int64(Limits.idleSeconds)))
+        let after = node.figures()
+        let syncsAfter = try await syncs(connection)
+        figures.append(
+            Figure(
+                "idleProcessor", 100 * (after.processorSeconds - before.processorSeconds) / Double(Limits.idleSeconds),
+                "% of a core", goal: .atMost(1), "processor time of the idle node"))
+        if let counted = try tracedSyncs(of: node) {
+            figures.append(
+                Figure(
+                    "idleFsyncs", Double(counted), "", goal: .atMost(0),
+                    "fsyncs of the idle node in \(Limits.idleSeconds) s, traced"))
+        } else if let syncsBefore, let syncsAfter {
+            figures.append(
+                Figure(
+                    "idleFsyncs", syncsAfter - syncsBefore, "", goal: .atMost(0),
+                    "fsyncs of the idle node in \(Limits.idleSeconds) s"))
+        }
+    }
+
+    /// The calls that reach the disk, as the system sees them; nil where there is no strace or it may not trace.
+    private func tracedSyncs(of node: NodeProcess) throws -> Int? {
+        let strace = "/usr/bin/strace"
+        guard FileManager.default.isExecutableFile(atPath: strace) else { return nil }
+        let output = "\(folder)/strace"
+        let trace = try ChildProcess(
+            [
+                "timeout", "--kill-after=2", "\(Limits.idleSeconds)", strace, "-f", "-qq",
+                "-e", "trace=fsync,fdatasync,sync_file_range,msync", "-o", output, "-p", "\(node.identifier)",
+            ])
+        // timeout answers 124 when the time was up, which here is success; 125 or more, or strace's own 1, is not.
+        guard trace.wait() == 124 else { return nil }
+        let lines = (try? String(contentsOfFile: output, encoding: .utf8))?.split(separator: "\n") ?? []
+        return lines.count { $0.contains("sync(") || $0.contains("sync_file_range(") }
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOCore
 
 /// Measures how one node stores, discovers and reads relations, against ``RowPerRelation``.
@@ -143,14 +144,14 @@ struct RelationsRun {
         ]
         for (round, (figure, meaning, path)) in zip(1..., sources) {
             guard try await node.operating({ try await names(at: path, $0) }) == Set(followers) else {
-                throw Run.Failure.unexpected("\(path) does not list the followers that were reported")
+                throw LocalFailure("\(path) does not list the followers that were reported")
             }
             try await node.recheck(graph.names.suffix(users))
             try await node.settle()
             async let reports = node.work(graph.checker(round: round), users: users, usersPerSecond: usersPerSecond)
             let times = try await firstPages(at: path, node, seconds: Double(users) / usersPerSecond)
             guard try await reports.users > 0 else {
-                throw Run.Failure.unexpected("no reports arrived during the reads")
+                throw LocalFailure("no reports arrived during the reads")
             }
             figures += [
                 Figure(
@@ -189,7 +190,7 @@ struct RelationsRun {
         let answer = try await client.call(
             "POST", "/v1/leases", body: Array(#"{"service":"followers","waitSeconds":10}"#.utf8))
         guard let lease = try run.decode(Grant.self, answer).leases.first else {
-            throw Run.Failure.unexpected("no lease for the followers of \(name)")
+            throw LocalFailure("no lease for the followers of \(name)")
         }
         for (part, first) in stride(from: 0, to: followers.count, by: Limits.namesPerCall).enumerated() {
             let related = followers[first...].prefix(Limits.namesPerCall).map { #"{"screenName":"\#($0)"}"# }

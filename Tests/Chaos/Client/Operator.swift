@@ -1,5 +1,6 @@
 import ChaosChecker
 import Foundation
+import LocalCluster
 import NIOHTTP1
 
 /// The operator's calls as this run itself needs them: any node may answer, and a call is repeated until one does.

@@ -1,5 +1,6 @@
 import ChaosChecker
 import Foundation
+import LocalCluster
 import NIOHTTP1
 
 extension Injector {

@@ -1,10 +1,11 @@
 import ChaosChecker
 import Foundation
+import LocalCluster
 import SeededRandom
 
 /// Does one fault of a schedule to a cluster and undoes it.
 struct Injector {
-    let cluster: LocalCluster
+    let cluster: ChaosCluster
     let operate: Operator
     let board: Board
     let means: Means

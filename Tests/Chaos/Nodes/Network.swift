@@ -126,3 +126,55 @@ enum Network: Sendable {
         }
     }
 }
+
+extension Network {
+    /// What this process may do, found by doing it, and what says what becomes of packets there. Its own namespace is the hub;
+    /// `Scripts/chaos` gave it a fresh one.
+    static func choose(basePort: Int, isolated: Bool, isProxied: Bool) async -> (Network, PacketFates?) {
+        let reason: String
+        if isProxied {
+            reason = "as was asked for"
+        } else if !isolated {
+            reason = "network namespaces are not permitted here"
+        } else if await Namespaces.arePermitted() {
+            if let tunnel = await Tunnel.open() { return (.namespaces, tunnel.fates) }
+            reason =
+                "there are network namespaces, but no tunnel devices (/dev/net/tun) for what is late, lost or overtaken"
+        } else {
+            reason = "network namespaces are not permitted here"
+        }
+        guard await PeerProxy.isPossible(at: "127.\(firstProxied).0.1") else {
+            return (.loopback(basePort: basePort, because: "\(reason); nor are addresses for a proxy"), nil)
+        }
+        let proxy = PeerProxy()
+        return (.proxy(proxy, basePort: basePort, because: reason), proxy.fates)
+    }
+}
+
+extension Network {
+    typealias Change = @Sendable (Network, (Int, Int)) async throws -> Void
+
+    /// Changes something between pairs of nodes for as long as the body takes. It is undone however that ends, for each pair for
+    /// which it was begun.
+    func during<Outcome: Sendable>(
+        _ pairs: [(Int, Int)], begin: Change, end: Change, _ body: () async throws -> Outcome
+    ) async throws -> Outcome {
+        var begun: [(Int, Int)] = []
+        let outcome: Result<Outcome, any Error>
+        do {
+            for pair in pairs {
+                try await begin(self, pair)
+                begun.append(pair)
+            }
+            outcome = .success(try await body())
+        } catch {
+            outcome = .failure(error)
+        }
+        var failure: (any Error)?
+        for pair in begun {
+            do { try await end(self, pair) } catch { failure = error }
+        }
+        if let failure { throw failure }
+        return try outcome.get()
+    }
+}

@@ -11,7 +11,7 @@ struct Node: Sendable {
     }
 
     let number: Int
-    private let process: NodeProcess
+    let process: NodeProcess
     let network: Network
     private(set) var child: ChildProcess?
     private(set) var state = State.down

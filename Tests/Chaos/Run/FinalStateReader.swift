@@ -1,6 +1,7 @@
 import ChaosChecker
 import CrawlModel
 import Foundation
+import LocalCluster
 import NIOHTTP1
 
 /// Reads everything that the checker compares from a cluster in which nothing happens any more.
@@ -93,7 +94,7 @@ struct FinalStateReader {
                 final.shards = Dictionary(
                     view.shards.map { shard in
                         let replicas = shard.replicas.map {
-                            FinalState.Replica(node: $0.node, digest: $0.digest, index: $0.index ?? shard.index)
+                            FinalState.Replica(node: $0.node, digest: $0.digest)
                         }
                         return (shard.id, replicas)
                     }, uniquingKeysWith: { _, last in last })

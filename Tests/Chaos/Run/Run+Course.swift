@@ -8,7 +8,7 @@ import NIOHTTP1
 extension Run {
     /// - Throws: when there was no cluster that anything could be done to; whatever goes wrong afterwards is an incident.
     func proceed(
-        _ cluster: LocalCluster, _ chronicle: Chronicle, _ board: Board, _ remedies: Remedies
+        _ cluster: ChaosCluster, _ chronicle: Chronicle, _ board: Board, _ remedies: Remedies
     ) async throws {
         let operate = try await cluster.found()
         try await cluster.join(size - 1)
@@ -85,7 +85,7 @@ extension Run {
 
     /// Everyone who makes calls, until the board says that it is over.
     private func work(
-        _ operate: Operator, _ cluster: LocalCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad
+        _ operate: Operator, _ cluster: ChaosCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad
     ) async {
         await withTaskGroup(of: Void.self) { group in
             for worker in Crawl.workers { group.addTask { await crawl.run(worker: worker, board) } }

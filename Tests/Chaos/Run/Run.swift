@@ -26,7 +26,7 @@ struct Run: Sendable {
     /// - Parameter attended: the standard input is whoever's who started it.
     /// - Returns: what was found, and the signal that stopped it.
     func execute(attended: Bool) async throws -> (judgement: Judgement, signal: Int32?) {
-        let cluster = LocalCluster(program: program, folder: folder, network: means.network, narrator: narrator)
+        let cluster = ChaosCluster(program: program, folder: folder, network: means.network, narrator: narrator)
         let chronicle = try Chronicle(folder: folder, narrator: narrator)
         let (board, remedies) = (Board(), Remedies())
         let ending = await ending(attended: attended) { try await proceed(cluster, chronicle, board, remedies) }

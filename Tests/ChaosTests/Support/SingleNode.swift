@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Foundation
+import LocalCluster
 import NIOCore
 import NIOSSL
 import TestSupport

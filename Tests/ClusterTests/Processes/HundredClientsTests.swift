@@ -8,7 +8,7 @@ extension RealNodes {
     struct HundredClientsTests {
         @Test("they finish a list, and every user was in at most one live lease at any time (F1, N10, I1)")
         func F1_hundredClientsOnThreeNodes() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 let api = try cluster.api("n1")
                 _ = try await api.operate(
                     .PATCH, "/v1/settings",

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOHTTP1
 import TestSupport
 import Testing
@@ -8,7 +9,7 @@ extension RealNodes {
     struct LossTests {
         @Test("kill -9 of the leader of most shards: nothing acknowledged is lost, and clients only try again")
         func leaderKilled() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     let victim = try await cluster.view().busiest
                     try cluster.process(victim).kill()
@@ -26,7 +27,7 @@ extension RealNodes {
             "a leader that is stopped and goes on later: others answer meanwhile, and it disturbs nobody when it is back"
         )
         func leaderPaused() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     let victim = try cluster.process(try await cluster.view().busiest)
                     victim.pause()
@@ -43,7 +44,7 @@ extension RealNodes {
 
         @Test("all nodes killed at once and started again: everything acknowledged is there")
         func allKilled() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     for process in cluster.processes { process.signal(SIGKILL) }
                     for process in cluster.processes {
@@ -59,7 +60,7 @@ extension RealNodes {
 
         @Test("two of three killed: the one that is left still shows what it holds, and says how old that may be")
         func staleReads() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 let api = try cluster.api("n1")
                 let users: [JSON] = (0..<40).map { ["screenName": .string("user\($0)")] }
                 _ = try await api.operate(.POST, "/v1/users", ["users": .array(users)])
@@ -97,7 +98,7 @@ extension RealNodes {
 
         @Test("two of three stopped: the one that is left grants nothing and says so within a second")
         func minority() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 let api = try cluster.api("n1")
                 let users: [JSON] = (0..<400).map { ["screenName": .string("user\($0)")] }
                 _ = try await api.operate(.POST, "/v1/users", ["users": .array(users), "mark": ["service": "dmcheck"]])

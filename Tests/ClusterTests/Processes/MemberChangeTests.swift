@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Foundation
+import LocalCluster
 import NIOCore
 import NIOHTTP1
 import NIOSSL
@@ -11,14 +12,14 @@ extension RealNodes {
     struct MemberChangeTests {
         @Test("two nodes are added and taken out again: clients do not notice, nothing acknowledged is lost")
         func threeToFiveAndBack() async throws {
-            try await LocalCluster.run(spare: 2) { cluster in
+            try await TestCluster.run(spare: 2) { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     let began = ContinuousClock.now
                     let added = try await cluster.add(2)
                     try await cluster.waitUntilSettled()
                     print("3 -> 5 in \((ContinuousClock.now - began).seconds) s: \(load.summary)")
                     for name in added {
-                        #expect(try await cluster.view().member(name)["shards"].int ?? 0 > 0, "\(name) has its share")
+                        #expect(try await cluster.view().member(name)?.shards ?? 0 > 0, "\(name) has its share")
                     }
                     load.writer.forgetGaps()
                     let leaves = ContinuousClock.now
@@ -32,7 +33,7 @@ extension RealNodes {
 
         @Test("a node whose disk is lost is replaced: one under a new name joins, the dead one is taken out")
         func wipedNodeReplaced() async throws {
-            try await LocalCluster.run(spare: 1) { cluster in
+            try await TestCluster.run(spare: 1) { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     let lost = try cluster.process("n3")
                     lost.kill()
@@ -43,14 +44,14 @@ extension RealNodes {
                     try await cluster.waitUntilSettled()
                     print("replaced: \(load.summary)")
                 }
-                #expect(try await cluster.view().members == ["n1", "n2", "n4"])
+                #expect(try await cluster.view().names == ["n1", "n2", "n4"])
                 try await cluster.checkReplicas()
             }
         }
 
         @Test("a node that was removed ends when it is started again, and says why")
         func removedNodeStarted() async throws {
-            try await LocalCluster.run(spare: 1) { cluster in
+            try await TestCluster.run(spare: 1) { cluster in
                 let name = try #require(try await cluster.add().first)
                 let process = try cluster.process(name)
                 try await cluster.remove(name)
@@ -62,7 +63,7 @@ extension RealNodes {
 
         @Test("with a node goes the authority: clients believe the old one for a day, and the new one")
         func newAuthority() async throws {
-            try await LocalCluster.run(spare: 1) { cluster in
+            try await TestCluster.run(spare: 1) { cluster in
                 let remaining = try cluster.process("n1")
                 let authority = "\(remaining.data)/certs/ca.pem"
                 let before = try Data(contentsOf: URL(fileURLWithPath: authority))
@@ -88,7 +89,7 @@ extension RealNodes {
 
         @Test("a rolling restart by SIGTERM: each ends with 0, and clients only try again")
         func rollingRestart() async throws {
-            try await LocalCluster.run { cluster in
+            try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     for process in cluster.processes {
                         #expect(await process.terminate() == 0)

@@ -1,19 +1,20 @@
+import LocalCluster
 import NIOHTTP1
 import TestSupport
 import Testing
 
 /// A member of a cluster of four with a single shard, of which it has no copy: whatever its clients do, others own it.
 struct StrangerNode {
-    let cluster: LocalCluster
+    let cluster: TestCluster
     let api: API
     /// Another one, which leads the shard or has a copy of it.
     let other: API
 
     static func run(_ body: (StrangerNode) async throws -> Void) async throws {
-        try await LocalCluster.run(nodes: 4, shards: 1) { cluster in
+        try await TestCluster.run(nodes: 4, shards: 1) { cluster in
             let view = try await cluster.view()
-            let name = try #require(view.members.first { view.member($0)["shards"] == 0 }, "\(view.summary)")
-            let other = try #require(view.members.first { $0 != name })
+            let name = try #require(view.names.first { view.member($0)?.shards == 0 }, "\(view.summary)")
+            let other = try #require(view.names.first { $0 != name })
             let node = StrangerNode(cluster: cluster, api: try cluster.api(name), other: try cluster.api(other))
             _ = try await node.api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 100_000])
             try await body(node)

@@ -25,7 +25,7 @@ package final class ClusterLoad: Sendable {
     /// Runs the load while `body` does something to the cluster, lets every call come to its end, and holds what the
     /// cluster has against what it acknowledged.
     package static func run(
-        on cluster: LocalCluster, volunteers: Int = 6, _ body: (ClusterLoad) async throws -> Void
+        on cluster: TestCluster, volunteers: Int = 6, _ body: (ClusterLoad) async throws -> Void
     ) async throws {
         // A node that does not answer for so long is left for another, as any client with more than one address does.
         let apis = try cluster.names.map { try cluster.api($0, patience: .seconds(1)) }

@@ -1,5 +1,5 @@
 import Foundation
-@_exported import LocalCluster
+import LocalCluster
 
 extension NodeProcess {
     /// Waits until it has ended, and returns its exit status.

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOHTTP1
 import TestSupport
 import Testing
@@ -8,7 +9,7 @@ extension RealNodes {
     struct CommandLineTests {
         @Test("every command does what it is asked, for people and for machines, or says in one line why not")
         func everyCommand() async throws {
-            try await LocalCluster.run(nodes: 1, shards: 2) { cluster in
+            try await TestCluster.run(nodes: 1, shards: 2) { cluster in
                 let scratch = "\(cluster.folder)/commands"
                 try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: true)
                 let node = try cluster.process("n1")
@@ -32,7 +33,7 @@ extension RealNodes {
 
         @Test("a list is read from a file or standard input as it is; one that adds nobody ends with 1")
         func lists() async throws {
-            try await LocalCluster.run(nodes: 1, shards: 2) { cluster in
+            try await TestCluster.run(nodes: 1, shards: 2) { cluster in
                 let node = try cluster.process("n1")
                 func add(_ list: String, _ encoding: String.Encoding = .utf8) async throws -> CommandRun {
                     let file = "\(cluster.folder)/list"
@@ -60,7 +61,7 @@ extension RealNodes {
 
         @Test("operators are made with a token, on the machine of any member without one, and while it is stopped")
         func operators() async throws {
-            try await LocalCluster.run(nodes: 2, shards: 2) { cluster in
+            try await TestCluster.run(nodes: 2, shards: 2) { cluster in
                 let (first, second) = (try cluster.process("n1"), try cluster.process("n2"))
                 let far = ["--url", first.base, "--ca", "\(first.data)/certs/ca.pem", "--token-file"]
                 func run(_ line: [String]) async throws -> CommandRun {
@@ -90,7 +91,7 @@ extension RealNodes {
 
         @Test("the founding node's own operator removes that node, and is told that it is done")
         func removesItself() async throws {
-            try await LocalCluster.run(nodes: 2, shards: 2) { cluster in
+            try await TestCluster.run(nodes: 2, shards: 2) { cluster in
                 let (first, second) = (try cluster.process("n1"), try cluster.process("n2"))
                 let founding = ["--data", first.data, "--url", second.base]
                 let remove = ["node", "remove", "n1", "--wait"] + founding
@@ -108,7 +109,7 @@ extension RealNodes {
 
         @Test("a backup needs the address of one node, whichever leads the shards")
         func backup() async throws {
-            try await LocalCluster.run(nodes: 3, shards: 4) { cluster in
+            try await TestCluster.run(nodes: 3, shards: 4) { cluster in
                 let users = (0..<2000).map { JSON.object(["screenName": .string("user\($0)")]) }
                 _ = try await cluster.api("n1").operate(.POST, "/v1/users", ["users": .array(users)])
                 for name in cluster.names {
@@ -125,7 +126,7 @@ extension RealNodes {
 
         @Test("a volunteer checks until it is told to stop or its terminal is closed, and that is no failure")
         func work() async throws {
-            try await LocalCluster.run(nodes: 1, shards: 2) { cluster in
+            try await TestCluster.run(nodes: 1, shards: 2) { cluster in
                 let node = try cluster.process("n1")
                 let api = try cluster.api("n1")
                 let mark: JSON = ["service": "dmcheck"]

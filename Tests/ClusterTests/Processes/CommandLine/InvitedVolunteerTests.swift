@@ -1,5 +1,6 @@
 import Cryptography
 import Foundation
+import LocalCluster
 import Node
 import TestSupport
 import Testing
@@ -9,7 +10,7 @@ extension RealNodes {
     struct InvitedVolunteerTests {
         /// Runs commands against a cluster's first node.
         private struct Shell {
-            let cluster: LocalCluster
+            let cluster: TestCluster
 
             /// The file that stands in for the system's authorities.
             var roots: String { "\(cluster.folder)/roots.pem" }
@@ -71,7 +72,7 @@ extension RealNodes {
 
         @Test("the link is enough, also with a used-up invite and a new authority behind public certificates")
         func link() async throws {
-            try await LocalCluster.run(nodes: 3, shards: 1) { cluster in
+            try await TestCluster.run(nodes: 3, shards: 1) { cluster in
                 let shell = Shell(cluster: cluster)
                 let options = try shell.issuePublicCertificate() + ["--advertise", "localhost"]
                 for name in ["n1", "n2"] { try await shell.restart(name, options) }
@@ -99,7 +100,7 @@ extension RealNodes {
 
         @Test("a host with a public certificate gets no secret by a link with another cluster's fingerprint")
         func forgedLink() async throws {
-            try await LocalCluster.run(nodes: 1, shards: 1) { cluster in
+            try await TestCluster.run(nodes: 1, shards: 1) { cluster in
                 let shell = Shell(cluster: cluster)
                 let link = try await shell.operate("invite create")
                 try await shell.work(link, checking: "first")
@@ -121,7 +122,7 @@ extension RealNodes {
 
         @Test("a public certificate is shown for its names only, accepted by the system's roots, and reloaded")
         func publicCertificate() async throws {
-            try await LocalCluster.run(nodes: 1, shards: 1) { cluster in
+            try await TestCluster.run(nodes: 1, shards: 1) { cluster in
                 let shell = Shell(cluster: cluster)
                 let node = try cluster.process("n1")
                 try await shell.restart("n1", shell.issuePublicCertificate())

@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import TestSupport
 import Testing
 
@@ -7,7 +8,7 @@ extension RealNodes {
     struct ResultCommandTests {
         /// The operator talks to the second node, and volunteers to the third.
         private struct Shell {
-            let cluster: LocalCluster
+            let cluster: TestCluster
 
             /// Repeats an operator's command until it succeeds, and returns its output.
             @discardableResult
@@ -60,7 +61,7 @@ extension RealNodes {
 
         @Test("volunteers report, and the operator reads and corrects the results")
         func results() async throws {
-            try await LocalCluster.run(nodes: 3, shards: 3) { cluster in
+            try await TestCluster.run(nodes: 3, shards: 3) { cluster in
                 let shell = Shell(cluster: cluster)
                 try await checkLists(shell)
                 try await checkDiscovery(shell)

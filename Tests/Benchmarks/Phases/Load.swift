@@ -1,4 +1,5 @@
 import Foundation
+import LocalCluster
 import NIOCore
 
 extension Run {
@@ -40,7 +41,7 @@ extension Run {
         let after = node.figures()
         let syncsAfter = try await syncs(connection)
         let ownAfter = ProcessFigures(of: ProcessInfo.processInfo.processIdentifier)
-        guard full.users > 0 else { throw Failure.unexpected("the volunteers were given no users") }
+        guard full.users > 0 else { throw LocalFailure("the volunteers were given no users") }
 
         let checked = Double(full.users)
         let rate = checked / full.seconds
@@ -103,7 +104,7 @@ extension Run {
         }
         let counts = try await counts(connection)
         guard counts.done == users else {
-            throw Failure.unexpected(
+            throw LocalFailure(
                 "\(counts.done) of \(users) users are done, \(counts.failed) failed, \(left) are left")
         }
         let figuresNow = node.figures()
@@ -130,9 +131,7 @@ extension Run {
     }
 
     private func volunteer(_ volunteers: [Enrolled], users: Int, usersPerSecond: Double?) async throws -> Outcome {
-        let endpoint = try Endpoint(
-            host: "127.0.0.1", port: port, authority: "\(folder)/n1/data/certs/ca.pem", group: group)
-        return try await volunteer(volunteers, at: [endpoint], users: users, usersPerSecond: usersPerSecond)
+        try await volunteer(volunteers, at: [endpoint(of: node(1))], users: users, usersPerSecond: usersPerSecond)
     }
 
     /// Lets the volunteers check so many users in all, at most, at so many a second or as fast as they can, each at one of

@@ -4,7 +4,7 @@ import LocalCluster
 import NIOHTTP1
 
 /// A real cluster on this machine: processes, folders and the network between them.
-actor LocalCluster {
+actor ChaosCluster {
     let program: String
     let folder: String
     let network: Network
@@ -50,27 +50,17 @@ actor LocalCluster {
         try node.start(program, ["--shards", String(shards)])
         nodes[node.name] = node
         directory.add(node.endpoint)
-        let authority = "\(node.data)/certs/ca.pem"
         let tokenFile = "\(folder)/operator.token"
-        let deadline = ContinuousClock.now + .seconds(Limits.readySeconds)
-        while !FileManager.default.fileExists(atPath: authority) {
-            guard ContinuousClock.now < deadline else {
-                throw ChaosError.notSettled("the first node did not found a cluster")
-            }
-            try await Task.sleep(for: .milliseconds(50))
-        }
-        try FileManager.default.copyItem(atPath: authority, toPath: "\(folder)/ca.pem")
+        let process = node.process
+        try await process.waitUntilFounded(within: .seconds(Limits.readySeconds))
+        try FileManager.default.copyItem(atPath: process.authority, toPath: "\(folder)/ca.pem")
         // An operator of the run's own: the first node's is revoked when that node is removed.
-        while (try? await ChildProcess.run(
-            [program, "operator", "create", "chaos", "--data", node.data], output: .file(tokenFile))) == nil
-        {
-            guard ContinuousClock.now < deadline else {
-                throw ChaosError.notSettled("the first node made no operator")
-            }
-            try? FileManager.default.removeItem(atPath: tokenFile)
+        try await process.wait(until: "able to create an operator", within: .seconds(Limits.readySeconds)) {
+            unlink(tokenFile)
+            let command = [program, "operator", "create", "chaos", "--data", process.data]
+            return (try? await ChildProcess.run(command, output: .file(tokenFile))) != nil
         }
-        let token = try String(contentsOfFile: tokenFile, encoding: .utf8).trimmingCharacters(
-            in: .whitespacesAndNewlines)
+        let token = Files.lines(tokenFile).joined()
         let made = Operator(caller: try Caller(authority: "\(folder)/ca.pem"), directory: directory, token: token)
         operate = made
         guard await isReady(node.endpoint, within: Limits.readySeconds) else {
@@ -90,12 +80,13 @@ actor LocalCluster {
                 program, "join-token", "create", "--uses", String(count), "--expires", "1h", "--ca", "\(folder)/ca.pem",
                 "--token-file", "\(folder)/operator.token",
             ] + urls, output: .file(token))
-        let members = ordered.flatMap { ["--join", $0.peer] }
+        let options = try NodeProcess.joinOptions(
+            peers: ordered.map(\.peer), token: Files.lines(token).joined(), file: token)
         var made: [Node] = []
         for _ in 0..<count {
             var node = try await place()
             try checkOpen()
-            try node.start(program, members + ["--join-token-file", token])
+            try node.start(program, options)
             nodes[node.name] = node
             made.append(node)
         }
@@ -146,25 +137,19 @@ actor LocalCluster {
     /// Waits until it can serve; says so when it does not.
     func isReady(_ endpoint: Endpoint, within seconds: Double) async -> Bool {
         guard let operate else { return false }
-        let deadline = ContinuousClock.now + .seconds(seconds)
-        while ContinuousClock.now < deadline {
-            if await operate.send(.GET, "/readyz", to: endpoint, patience: 2).status == 200 { return true }
-            try? await Task.sleep(for: .milliseconds(50))
+        return await poll(within: .seconds(seconds), every: .milliseconds(50)) {
+            await operate.send(.GET, "/readyz", to: endpoint, patience: 2).status == 200
         }
-        return false
     }
 
     /// Waits until all who should be members are, and each shard is led and where it should be; how long that took.
     func settled(within seconds: Double = Limits.settleSeconds) async -> Double? {
         guard let operate else { return nil }
         let began = ContinuousClock.now
-        while ContinuousClock.now - began < .seconds(seconds) {
-            if let view = await operate.view(), view.isSettled(with: names) {
-                return (ContinuousClock.now - began) / .seconds(1)
-            }
-            try? await Task.sleep(for: .milliseconds(200))
+        let isSettled = await poll(within: .seconds(seconds), every: .milliseconds(200)) {
+            await operate.view()?.isSettled(with: names) == true
         }
-        return nil
+        return isSettled ? (ContinuousClock.now - began) / .seconds(1) : nil
     }
 
     /// Looks after the processes until cancelled: one that ends by itself is an incident, and is started again.
@@ -202,6 +187,51 @@ actor LocalCluster {
             let left = (deadline - ContinuousClock.now) / .seconds(1)
             if await child.ended(within: left) != nil { continue }
             child.kill()
+        }
+    }
+
+    /// Its end is no incident from here on.
+    func doom(_ name: String) { nodes[name]?.doom() }
+
+    /// Its end would be an incident again.
+    func spare(_ name: String) { nodes[name]?.spare() }
+
+    /// Its files were damaged: an end that says so is no incident from here on.
+    func suspect(_ name: String) { nodes[name]?.isSuspect = true }
+
+    /// How it ended and what it said last; nil when it has not ended by then.
+    func end(of name: String, within seconds: Double) async -> (status: Int32, words: String)? {
+        guard let node = nodes[name], let child = node.child else { return nil }
+        guard let status = await child.ended(within: seconds) else { return nil }
+        nodes[name]?.hasEnded()
+        return (status, node.lastWords)
+    }
+
+    /// Waits until a node that was started is ready or has ended; in that case, how.
+    func endsAtStart(_ name: String) async -> (status: Int32, words: String)? {
+        let deadline = ContinuousClock.now + .seconds(Limits.readySeconds)
+        while ContinuousClock.now < deadline, let node = nodes[name] {
+            if let ended = await end(of: name, within: 0.2) { return ended }
+            if await isReady(node.endpoint, within: 0.2) { return nil }
+        }
+        incident("\(name) neither ended nor was ready \(Int(Limits.readySeconds)) s after its start")
+        return nil
+    }
+
+    /// Brings back every node that does not run as it should.
+    func recover() async {
+        for node in ordered {
+            switch node.state {
+            case .running: continue
+            case .paused: resume(node.name)
+            case .doomed: if await end(of: node.name, within: 0) == nil { spare(node.name) }
+            case .down: break
+            }
+            do {
+                try start(node.name)
+            } catch {
+                incident("\(node.name) could not be started: \(error)")
+            }
         }
     }
 }

@@ -1,3 +1,5 @@
+import Foundation
+
 /// One measured number, with what it should be.
 struct Figure: Sendable, Encodable {
     let name: String
@@ -62,4 +64,62 @@ func plain(_ value: Double) -> String {
     while decimals.hasSuffix("0") { decimals.removeLast() }
     let sign = value < 0 ? "-" : ""
     return decimals.isEmpty ? "\(sign)\(thousandths / 1000)" : "\(sign)\(thousandths / 1000).\(decimals)"
+}
+
+/// How the figures are shown.
+struct FigureTable {
+    private struct Document: Encodable {
+        let figures: [Figure]
+    }
+
+    let figures: [Figure]
+
+    func json() throws -> String {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+        return String(decoding: try encoder.encode(Document(figures: figures)), as: UTF8.self)
+    }
+
+    func text() -> String {
+        let rows = figures.map { figure in
+            [
+                figure.meaning, plain(figure.value), figure.unit, figure.goal?.description ?? "",
+                figure.goal == nil ? "" : (figure.holds ? "holds" : "MISSED"),
+            ]
+        }
+        let widths = (0..<5).map { column in rows.map { $0[column].count }.max() ?? 0 }
+        return rows.map { row in
+            let padded = row.enumerated().map { column, cell in
+                let space = String(repeating: " ", count: widths[column] - cell.count)
+                return column == 1 ? space + cell : cell + space
+            }
+            var line = padded.joined(separator: "  ")
+            while line.hasSuffix(" ") { line.removeLast() }
+            return line
+        }
+        .joined(separator: "\n")
+    }
+}
+
+/// How long calls took, each in nanoseconds.
+struct Latencies: Sendable {
+    private var nanoseconds: [Int64] = []
+
+    var count: Int { nanoseconds.count }
+
+    mutating func record(_ duration: Int64) {
+        nanoseconds.append(duration)
+    }
+
+    mutating func merge(_ other: Latencies) {
+        nanoseconds.append(contentsOf: other.nanoseconds)
+    }
+
+    /// The value below which the given share of the calls lies, in milliseconds (nearest rank; 0 of nothing).
+    func milliseconds(at share: Double) -> Double {
+        guard !nanoseconds.isEmpty else { return 0 }
+        let rank = Int((share * Double(nanoseconds.count)).rounded(.up))
+        let sorted = nanoseconds.sorted()
+        return Double(sorted[min(max(rank, 1), sorted.count) - 1]) / 1e6
+    }
 }

@@ -1,0 +1,47 @@
+/// The answer to `GET /v1/cluster`, as far as scripts and tests need it. It is independent of the node's own types.
+package struct ClusterView: Decodable, Sendable {
+    package struct Member: Decodable, Sendable {
+        package let name, state, health: String
+        package let shards, leaders: Int
+        package let clockOffsetSeconds: Double
+    }
+
+    package struct Shard: Decodable, Sendable {
+        package let id: String
+        package let leader: String?
+        package let replicas: [Replica]
+    }
+
+    package struct Replica: Decodable, Sendable {
+        package let node: String
+        package let applied: UInt64
+        package let digest: String?
+    }
+
+    package let members: [Member]
+    package let shards: [Shard]
+    private let healthy, balanced: Bool
+    private let underReplicated: Int
+
+    /// The members' names, sorted.
+    package var names: [String] { members.map(\.name).sorted() }
+    /// The member that leads the most shards.
+    package var busiest: String { members.max { $0.leaders < $1.leaders }?.name ?? "" }
+    package func member(_ name: String) -> Member? { members.first { $0.name == name } }
+
+    /// Whether every shard has a leader and is where it belongs, and no node is joining.
+    package var isSettled: Bool { healthy && balanced && !members.contains { $0.state == "joining" } }
+    /// Whether all members are alive and no replica is missing.
+    package var isComplete: Bool { underReplicated == 0 && members.allSatisfy { $0.health == "alive" } }
+
+    /// Whether it is settled with exactly these members, all of them active.
+    package func isSettled(with names: some Sequence<String>) -> Bool {
+        isSettled && self.names == names.sorted() && members.allSatisfy { $0.state == "active" }
+    }
+
+    /// One line for a failure's message.
+    package var summary: String {
+        let members = members.map { "\($0.name) \($0.state) \($0.health) \($0.shards)/\($0.leaders)" }
+        return "\(members) healthy \(healthy) balanced \(balanced) under-replicated \(underReplicated)"
+    }
+}

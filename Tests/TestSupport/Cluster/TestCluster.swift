@@ -1,0 +1,189 @@
+import AsyncHTTPClient
+import Foundation
+import LocalCluster
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+import Synchronization
+import Testing
+
+/// A cluster of real processes on loopback: n1 has founded it, the others have joined it with a token that it made.
+package final class TestCluster: Sendable {
+    package let folder: String
+    let http: HTTPClient
+    let operatorToken: String
+    let basePort: Int
+    /// Every node that has been started here, member or not, by its number.
+    let nodes: Mutex<[NodeProcess]>
+
+    private init(folder: String, http: HTTPClient, operatorToken: String, basePort: Int, founder: NodeProcess) {
+        self.folder = folder
+        self.http = http
+        self.operatorToken = operatorToken
+        self.basePort = basePort
+        nodes = Mutex([founder])
+    }
+
+    /// Runs `body` with a settled cluster, and takes everything down.
+    ///
+    /// - Parameter spare: how many nodes may be added to it later.
+    package static func run(
+        nodes: Int = 3, spare: Int = 0, shards: Int = 16, _ body: (TestCluster) async throws -> Void
+    ) async throws {
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let cluster = try await found(in: folder, basePort: try Ports.freeBase(for: nodes + spare), shards: shards)
+        let outcome: Result<Void, any Error>
+        do {
+            try await cluster.add(nodes - 1)
+            try await cluster.waitUntilSettled()
+            try await body(cluster)
+            outcome = .success(())
+        } catch {
+            print(cluster.processes.map { "\($0.name): \($0.lastWords)" }.joined(separator: "\n"))
+            outcome = .failure(error)
+        }
+        for process in cluster.processes { process.kill() }
+        try await cluster.http.shutdown()
+        try outcome.get()
+    }
+
+    private static func found(in folder: String, basePort: Int, shards: Int) async throws -> TestCluster {
+        let founder = NodeProcess(1, in: folder, basePort: basePort)
+        try founder.launch(["--shards", String(shards)])
+        do {
+            try await founder.waitUntilFounded(within: .seconds(30))
+            var tls = TLSConfiguration.makeClientConfiguration()
+            tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(founder.authority))
+            var settings = HTTPClient.Configuration(tlsConfiguration: tls)
+            settings.httpVersion = .http1Only
+            settings.timeout.connect = .seconds(2)
+            // Whoever calls decides whether, and where, it is tried again.
+            settings.connectionPool.retryConnectionEstablishment = false
+            settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 128
+            let cluster = TestCluster(
+                folder: folder, http: HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings),
+                operatorToken: try founder.token(), basePort: basePort, founder: founder)
+            try await cluster.waitUntilReady("n1")
+            return cluster
+        } catch {
+            founder.kill()
+            throw error
+        }
+    }
+
+    package var processes: [NodeProcess] { nodes.withLock { $0 } }
+    package var names: [String] { processes.map(\.name) }
+
+    package func process(_ name: String) throws -> NodeProcess {
+        try #require(processes.first { $0.name == name }, "no node \(name)")
+    }
+
+    /// A way to call one node, and no other.
+    package func api(_ name: String, patience: TimeAmount = .seconds(30)) throws -> API {
+        API(http: http, base: try process(name).base, operatorToken: operatorToken, patience: patience)
+    }
+
+    /// Starts so many new nodes at once, under the next names, and returns when they are ready: they are members, and their
+    /// share of the shards is on its way to them.
+    @discardableResult
+    package func add(_ count: Int = 1) async throws -> [String] {
+        guard count > 0 else { return [] }
+        let inviting = try await serving()
+        let answer = try await api(inviting).operate(
+            .POST, "/v1/join-tokens", ["uses": .number(Double(count)), "expiresInSeconds": 600])
+        let token = try #require(answer.json["token"].string, "\(answer.text)")
+        let options = try NodeProcess.joinOptions(
+            peers: [process(inviting).peer], token: token, file: "\(folder)/join.token")
+        let added = try nodes.withLock { nodes in
+            // A removed node's name is not used again: its identity is never let in.
+            let last = nodes.compactMap { Int($0.name.dropFirst()) }.max() ?? 0
+            let added = (last + 1...last + count).map { NodeProcess($0, in: folder, basePort: basePort) }
+            nodes += added
+            for node in added { try node.launch(options) }
+            return added.map(\.name)
+        }
+        for name in added { try await waitUntilReady(name) }
+        return added
+    }
+
+    /// Takes a member out, dead or alive, and returns when it has left.
+    package func remove(_ name: String, within limit: Duration = .seconds(60)) async throws {
+        let asked = try await serving(except: name)
+        let answer = try await api(asked).operate(.DELETE, "/v1/nodes/\(name)")
+        #expect(answer.status == 202, "\(answer.text)")
+        try await eventually(within: limit, "\(name) has left") {
+            try await answeredView(from: asked)?.member(name) == nil
+        }
+        try process(name).kill()
+        nodes.withLock { $0.removeAll { $0.name == name } }
+    }
+
+    /// Starts a node that has been a member, and returns when it is ready.
+    package func start(_ name: String, within limit: Duration = .seconds(30)) async throws {
+        try process(name).launch()
+        try await waitUntilReady(name, within: limit)
+    }
+
+    /// A node that serves now.
+    package func serving(except name: String? = nil) async throws -> String {
+        for candidate in names where candidate != name {
+            if try await isReady(candidate) { return candidate }
+        }
+        throw NobodyServes()
+    }
+
+    package struct NobodyServes: Error {}
+
+    /// What `/v1/cluster` says, asked of one node, or of any that serves.
+    ///
+    /// - Parameter digest: also the digest of every replica's contents, at one common index for each shard.
+    package func view(from name: String? = nil, digest: Bool = false) async throws -> ClusterView {
+        try #require(try await answeredView(from: name, digest: digest), "the request for /v1/cluster was refused")
+    }
+
+    /// `nil` if the node refuses the request.
+    private func answeredView(from name: String? = nil, digest: Bool = false) async throws -> ClusterView? {
+        let asked = if let name { name } else { try await serving() }
+        let answer = try await api(asked).operate(.GET, "/v1/cluster\(digest ? "?digest=true" : "")")
+        return answer.status == 200 ? try JSONDecoder().decode(ClusterView.self, from: Data(answer.text.utf8)) : nil
+    }
+
+    package func isReady(_ name: String) async throws -> Bool {
+        // A node that hangs, or is not there, is not ready.
+        (try? await api(name, patience: .seconds(2)).call(.GET, "/readyz"))?.status == 200
+    }
+
+    package func waitUntilReady(_ name: String, within limit: Duration = .seconds(30)) async throws {
+        try await process(name).wait(until: "ready", within: limit) { try await isReady(name) }
+    }
+
+    /// Returns when every node says that all are alive, all shards led and where they should be.
+    package func waitUntilSettled(within limit: Duration = .seconds(60)) async throws {
+        for name in names {
+            var last = "no answer"
+            let isSettled = await poll(within: limit) {
+                guard let view = try? await answeredView(from: name) else { return false }
+                last = view.summary
+                return view.isSettled(with: names) && view.isComplete
+            }
+            try #require(isSettled, "not settled within \(limit); \(name) says: \(last)")
+        }
+    }
+
+    /// Checks that the replicas of every shard are identical (I8).
+    package func checkReplicas(sourceLocation: SourceLocation = #_sourceLocation) async throws {
+        try await waitUntilSettled()
+        // An entry that is applied during the request makes the indexes differ. Then ask again.
+        var shards: [ClusterView.Shard] = []
+        try await eventually(within: .seconds(30), "the replicas of each shard show one index") {
+            shards = try await answeredView(digest: true)?.shards ?? []
+            return shards.allSatisfy { Set($0.replicas.map(\.applied)).count == 1 }
+        }
+        #expect(!shards.isEmpty, sourceLocation: sourceLocation)
+        for shard in shards {
+            let digests = Set(shard.replicas.map(\.digest))
+            #expect(digests.count == 1 && !digests.contains(nil), "I8: \(shard)", sourceLocation: sourceLocation)
+        }
+    }
+}
