@@ -1,16 +1,14 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// Every target is built in the Swift 6 language mode, with the two upcoming features that make a file say where each
-/// member that it uses comes from.
+/// All targets use Swift 6, write `any` for existentials, and import every module whose members they use.
 let language: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
-/// The targets to build, and what they depend on, where it is not to be everything: `Scripts/sanitize` and `Scripts/fuzz` build
-/// some with other flags, each in a scratch folder of its own.
+/// Limits the package to these targets and their dependencies. `Scripts/sanitize` and `Scripts/fuzz` use it.
 let part = Context.environment["DMCHECK_PART"]?.split(separator: " ").map { String($0) }
 
 /// libFuzzer needs to see which edges and comparisons an input reaches.
@@ -310,7 +308,7 @@ if isFuzzing {
     package.targets.append(
         .executableTarget(
             name: "Fuzzer", dependencies: ["FuzzedDecoders"], path: "Tests/Fuzzers/Fuzzer", swiftSettings: strict,
-            // The other linkers of the toolchain stumble over the instrumentation's sections.
+            // The other linkers of the toolchain cannot handle the instrumentation's sections.
             linkerSettings: [.unsafeFlags(instrumentation + ["-use-ld=lld"], .when(platforms: [.linux]))]))
 }
 

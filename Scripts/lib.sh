@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What every script of this folder shares: how it speaks, and the build. lib-cluster.sh adds local clusters.
+# Shared by all scripts: messages, packages and the build. lib-cluster.sh adds local clusters.
 
 set -euo pipefail
 
@@ -26,7 +26,8 @@ say() {
     printf '%s\n' "$*" >&2
 }
 
-# Writes over the last line of the terminal at descriptor 1. It is cut to fit: what goes on in the next line stays there for ever.
+# Replaces the last line of the terminal at descriptor 1. The text is cut to fit, because a wrapped line cannot be
+# replaced.
 write_over() {
     local size
     # Descriptor 1 of the command in $( ) is not the terminal.
@@ -42,7 +43,7 @@ show_help() {
     exit 0
 }
 
-# Installs the Debian packages that are missing, where that is allowed; else says the command.
+# Installs missing Debian packages as root. Otherwise fails and prints the command.
 install_missing() {
     command -v dpkg-query >/dev/null || return 0
     local missing=() package
@@ -61,7 +62,7 @@ install_missing() {
     fi
 }
 
-# Installs what something is better with, where that is allowed, and does without where it is not.
+# Installs optional packages if possible.
 install_wanted() {
     local needed_packages=("$@")
     [[ $(id -u) -ne 0 ]] || (install_missing) || say "cannot install ${needed_packages[*]}: going on without"
@@ -79,8 +80,7 @@ build() {
     [[ -x $binary ]] || fail "no program at $binary"
 }
 
-# Asks the compiler only if a source file, or a folder of them, has changed since this product was last built: even a build that
-# has nothing to do reads all packages first.
+# Builds only if a source has changed, because even an empty build reads all packages first.
 build_product() {
     # Package.resolved is no source: the first build writes it.
     local stamp=$root/.build/built-$1 sources=("$root/Package.swift" "$root/Sources")
@@ -95,8 +95,7 @@ build_product() {
     mv "$stamp.new" "$stamp"
 }
 
-# Says in one line how far a build is, rewritten on a terminal and else repeated for each tenth; keeps all in a file and shows its
-# errors: show_build PRODUCT FILE.
+# show_build PRODUCT FILE: shows a build's progress and errors, and saves its whole output in FILE.
 show_build() {
     local terminal='' line='' tenth last=0 shown=0
     [[ ! -t 2 ]] || terminal=yes
@@ -107,7 +106,7 @@ show_build() {
             line="building $1: ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} steps"
             if [[ -z $terminal ]]; then
                 ((tenth <= last)) || say "$line"
-            elif ((SECONDS != shown)); then # Nobody reads faster.
+            elif ((SECONDS != shown)); then # At most once a second.
                 write_over "$line" >&2
                 shown=$SECONDS
             fi
@@ -126,7 +125,7 @@ value_of() {
     printf '%s' "$2"
 }
 
-# A relative folder is the caller's, wherever the script is.
+# Resolves a path against the caller's directory.
 absolute() {
     case $1 in
         /*) printf '%s\n' "$1" ;;
@@ -134,20 +133,18 @@ absolute() {
     esac
 }
 
-# A whole number out of a JSON object, by its name; the objects asked here have each name once.
+# number_in NAME JSON: the first integer field with that name.
 number_in() {
     local value
     value=$(tr -d ' \n\t' <<<"$2" | grep -o "\"$1\":[0-9]*" | head -n 1)
     echo "${value##*:}"
 }
 
-# How the tests are told apart: Scripts/test and Scripts/sanitize run each kind for itself.
+# Groups of tests that Scripts/test and Scripts/sanitize run separately.
 #
-# Suites that compute for a minute without a pause: beside them, on a pool as wide as the machine, whatever waits for an answer
-# over the network would wait for them.
+# Suites that occupy all threads for a minute. Network tests beside them would time out.
 # shellcheck disable=SC2034  # the scripts' own
 long_computations='^(ConsensusTests|MembershipTests|HashRingTests|ClusterSimulationTests)\.'
-# Suites that start real nodes, or go by the time that really passes: one after the other and beside nothing else, or they take
-# the machine from each other.
+# Suites that start real nodes or depend on real time. They run one at a time.
 # shellcheck disable=SC2034  # the scripts' own
 real_processes='^(ChaosTests|ClusterTests\.RealNodes|NodeTests\.SlowSenderTests)'

@@ -3,7 +3,7 @@ import Foundation
 import NIOCore
 import NIOPosix
 
-/// Measures a real node on this machine against what this machine can do.
+/// Measures a real node against baselines on the same machine.
 @main
 struct Bench: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

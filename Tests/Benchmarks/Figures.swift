@@ -1,6 +1,6 @@
 import Foundation
 
-/// One measured number, with what it should be.
+/// A measured number and its goal.
 struct Figure: Sendable, Encodable {
     let name: String
     let value: Double
@@ -35,7 +35,7 @@ struct Figure: Sendable, Encodable {
     }
 }
 
-/// What a figure should be.
+/// A bound for a figure.
 enum Goal: Sendable, CustomStringConvertible {
     case atLeast(Double)
     case atMost(Double)

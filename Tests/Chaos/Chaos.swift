@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// Torments a real cluster on this machine under load and checks what must always be true.
+/// Injects faults into a real local cluster under load, and checks the invariants.
 @main
 struct Chaos: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -12,12 +12,12 @@ struct Chaos: AsyncParsableCommand {
     )
 
     static func main() async {
-        // Before there is a second thread, which would be ended by what this one waits for.
+        // Block the signals before a second thread starts, so that all threads inherit the mask.
         Interruption.block()
         await main(nil)
     }
 
-    /// Says why a command cannot be carried out as it was given.
+    /// Prints why the command cannot run.
     static func refusal(_ error: some Error) -> ExitCode {
         complain("\(error)")
         return ExitCode(2)

@@ -1,4 +1,4 @@
-/// Why a run could not be made, which says nothing of the system under test.
+/// A failure of the run itself, not of the system under test.
 package enum ChaosError: Error, CustomStringConvertible {
     case notSettled(String)
     case unknownFaults([String])

@@ -17,7 +17,7 @@ enum Limits {
     static let connectPatience: Int64 = 1
     /// How often a wish is repeated before its client gives up on it.
     static let attempts = 12
-    /// Users that wait: enough that nobody runs dry, few enough that the end is near when the operator stops.
+    /// Waiting users: enough to keep all volunteers busy, and few enough to finish soon after the operator stops.
     static let waitingUsers = 400
     static let addedAtOnce = 25
     /// The system's own default: a volunteer comes nowhere near it, a flood does at once.
@@ -25,8 +25,8 @@ enum Limits {
     /// Enough to be refused on two busy cores, few enough to leave the others connections.
     static let floodAtOnce = 24
 
-    /// How much of the acknowledgements that clients had just before must be left to them while another one floods a node: four fifths
-    /// are on two cores, a few times less may be what a busy machine makes of it.
+    /// The share of their throughput that clients must keep during a flood. About 0.8 is normal; the margin is for a
+    /// busy machine.
     static let shareInFlood = 0.2
 
     // Faults.
@@ -46,15 +46,15 @@ enum Limits {
     /// The share of a node moves in seconds.
     static let settleSeconds = 120.0
     static let stopSeconds = 30.0
-    /// For the nodes of a run that was stopped: whoever stopped it waits.
+    /// A shorter timeout for stopping the nodes of an interrupted run.
     static let hurriedStopSeconds = 10.0
-    /// After a signal: a long run's history is checked in half a minute. Whoever sent it has lost patience long before.
+    /// Timeout for the checks after a signal. A long history takes about half a minute.
     static let afterSignalSeconds = 120.0
     /// Signals no further apart are one, sent to a process and to its group.
     static let sameSignalSeconds = 1
     /// Data of nodes that were replaced: some dozens of them after half an hour.
     static let removedDataBytes = 1 << 30
-    /// What is left when the faults end is a few hundred users and the leases of volunteers that died.
+    /// Timeout for the work that is left after the last fault: a few hundred users and some abandoned leases.
     static let drainSeconds = 180.0
     /// A full disk is noticed with the next write, and something writes all the time.
     static let endSeconds = 60.0
@@ -72,10 +72,10 @@ enum Limits {
     static let skewSeconds = 20.0
     /// Old enough that a certificate (90 days, renewed after 60) is due, or has expired.
     static let certificateDays = 62...95
-    /// What a new one has left.
+    /// The remaining validity of a renewed certificate.
     static let renewedDays = 85.0...91.0
     static let renewalSeconds = 30.0
-    /// What packets between nodes take, in seconds, from this to twice as long: from another town to another continent.
+    /// The base delay of packets, in seconds. A packet takes up to twice as long.
     static let packetDelay = 0.005...0.06
     /// Of a hundred: bad radio, and worse.
     static let packetLoss = 2...20
@@ -83,7 +83,7 @@ enum Limits {
     /// A pulse of a machine that stutters, on and off, in seconds.
     static let pulse = 0.05...0.4
 
-    /// Twice what a lease and its grace take: by then the last one has expired and its client's home has heard of it.
+    /// Twice a lease and its grace period. By then the last expiry has reached the client's home.
     static let lastLeaseSeconds = 2.0 * Double(leaseSeconds + graceSeconds)
     /// Until every replica has answered with its digest.
     static let digestSeconds = 60.0

@@ -1,7 +1,7 @@
 import Synchronization
 import Testing
 
-/// What happened to each user, as the clients saw it: checked for I1 (never in two live leases) and for results given once.
+/// The clients' view of each user. Checks that no user is in two live leases (I1) and that no result is given twice.
 package final class History: Sendable {
     private struct State {
         /// Who holds which user now.

@@ -3,7 +3,7 @@ import NIOHTTP1
 import Synchronization
 import Testing
 
-/// Everything that was acknowledged, to be held against what the node has at the end.
+/// All acknowledged writes, for comparison with the node's final state.
 package final class Ledger: Sendable {
     private struct State {
         var added: Set<String> = []
@@ -62,7 +62,7 @@ package final class Ledger: Sendable {
         }
     }
 
-    /// The node said that it has these results.
+    /// Records acknowledged results.
     package func reported(_ users: [String], verdict: String, client: String, lease: String) {
         acknowledge { state in
             for user in users { state.reported[user] = (client, lease, verdict) }

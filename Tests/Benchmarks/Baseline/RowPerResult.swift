@@ -1,9 +1,7 @@
-/// The limit that the node is compared with: SQLite alone, in C, when every result is a row of its own.
+/// A baseline: SQLite alone, with one row for each result.
 ///
-/// One writer, WAL, `synchronous=FULL`. A submit updates 180 neighbouring tasks and inserts 180 results; 16 submits
-/// share a transaction, as they could if 16 volunteers reported at the same moment. A result is keyed by its user and lease,
-/// the least by which it can be found again. There is no network, no JSON, no lease,
-/// nobody is authenticated and nothing is looked up: whatever does those things as well can hardly be faster.
+/// One writer, WAL, `synchronous=FULL`. A report updates 180 adjacent tasks and inserts 180 results, keyed by user and
+/// lease. 16 reports share a transaction. There is no network, JSON, authentication or lease check.
 struct RowPerResult {
     private let database: Database
 
@@ -26,7 +24,7 @@ struct RowPerResult {
         try database.checkpoint()
     }
 
-    /// Stores the results of all tasks; answers users a second, the last checkpoint included.
+    /// Stores the results of all tasks. Returns users per second, including the last checkpoint.
     func storeAll(tasks: Int) throws -> Double {
         let update = try database.prepare("UPDATE tasks SET state = 3 WHERE uid = ?1")
         let insert = try database.prepare(

@@ -59,7 +59,7 @@ struct ResponseParser: ReplyParser {
         }
     }
 
-    /// Status and framing; the other fields say nothing that is measured.
+    /// Parses the status and the framing, and ignores other fields.
     private mutating func parseHead() throws(Failure) -> Head? {
         let view = buffer.readableBytesView
         guard let end = Self.endOfHead(view) else { return nil }

@@ -27,7 +27,7 @@ struct OperatorConnection: Sendable {
         channel = try await endpoint.connect { Exchange(ResponseParser()) }
     }
 
-    /// Sends a request and waits for the answer, for so long. Throws unless its status is among the expected ones.
+    /// Sends a request and waits for the answer. Throws if the status is unexpected or `patience` runs out.
     @discardableResult
     func call(
         _ method: String, _ path: String, type: String = "application/json", body: [UInt8] = [],

@@ -7,13 +7,13 @@ final class Volunteer: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// What a volunteer is to do.
+    /// A volunteer's settings.
     struct Order: Sendable {
         let client: String
         let token: String
         let host: String
         let begin: NIODeadline
-        /// It ends once it has reported so many users, or at this time, or when there is nothing left.
+        /// It stops after this number of users, at `end`, or when no work is left.
         let users: Int
         let end: NIODeadline
         /// The time for each user, when the load is to be steady; nil: as fast as it goes.
@@ -21,7 +21,7 @@ final class Volunteer: ChannelInboundHandler {
         let checker: Checker
     }
 
-    /// What it has done.
+    /// A volunteer's measurements.
     struct Tally: Sendable {
         var users = 0
         var leaseLatencies = Latencies()
@@ -148,7 +148,7 @@ final class Volunteer: ChannelInboundHandler {
         }
     }
 
-    /// The time at which the next lease is due, whenever the last one was answered: what is late counts as waiting.
+    /// When the next lease is due. Latency counts from this time, so a stall is not hidden.
     private func scheduledLease(_ period: TimeAmount) -> NIODeadline {
         order.begin + .nanoseconds(period.nanoseconds * Int64(tally.users))
     }

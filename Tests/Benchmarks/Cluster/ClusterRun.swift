@@ -60,7 +60,7 @@ struct ClusterRun {
         try await OperatorConnection(try endpoint(name), token: try token())
     }
 
-    /// What a node says of the cluster; nil when it cannot.
+    /// A node's view of the cluster; `nil` if it does not answer.
     func view(_ name: String = "n1") async throws -> ClusterView? {
         guard let connection = try? await connection(name) else { return nil }
         let answer = try? await connection.call("GET", "/v1/cluster", patience: .seconds(2))
@@ -68,7 +68,7 @@ struct ClusterRun {
         return try answer.map { try run.decode(ClusterView.self, $0) }
     }
 
-    /// Waits until every node says that all is where it should be.
+    /// Waits until every node reports a settled cluster.
     func settled() async throws {
         for name in names {
             try await run.wait(seconds: Limits.balanceSeconds, for: "the cluster to be balanced, asked of \(name)") {
@@ -94,7 +94,7 @@ struct ClusterRun {
         return rate
     }
 
-    /// Users that are checked for the comparison: never all that there are, so that nobody looks for the last ones.
+    /// Users checked for the comparison. Some are left over, so the search for the last ones is not measured.
     private var compared: Int { min(Limits.comparedUsers, run.users / 2) }
 
     private func rate(_ endpoints: [Endpoint], _ node: NodeProcess, _ operating: OperatorConnection) async throws
@@ -126,7 +126,7 @@ struct ClusterRun {
         ]
     }
 
-    /// What each node costs that nobody asks anything.
+    /// Measures the cost of idle nodes.
     mutating func rest() async throws {
         run.note("letting the logs be compacted")
         var size = -1
@@ -160,7 +160,7 @@ struct ClusterRun {
         return sum
     }
 
-    /// The value of a series of a node's, named as it is written.
+    /// The value of a node's metric. `series` includes the labels.
     func metric(_ series: String, of name: String) async throws -> Double {
         let connection = try await connection(name)
         let text = try await connection.call("GET", "/metrics").text
@@ -174,7 +174,7 @@ struct ClusterRun {
 
     private static let newcomer = "n\(Limits.nodes + 1)"
 
-    /// Adds a node to all that is stored, and counts what that moved.
+    /// Adds a node, and measures the time and the bytes moved.
     mutating func grow() async throws {
         let name = Self.newcomer
         run.note("adding \(name)")
@@ -199,7 +199,7 @@ struct ClusterRun {
         try await metric("dmcheck_peer_bytes_total{direction=\"in\"}", of: name)
     }
 
-    /// Drains that node and takes it out, while somebody writes.
+    /// Drains and removes the added node during writes.
     mutating func shrink() async throws {
         let name = Self.newcomer
         run.note("draining \(name), then removing it")

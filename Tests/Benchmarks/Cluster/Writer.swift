@@ -1,10 +1,9 @@
 import NIOCore
 import Synchronization
 
-/// Adds users one call after the other, at whichever node answers, and keeps when each call was acknowledged.
+/// Adds users in a loop, and records when each call was acknowledged.
 ///
-/// A call that is refused for the moment or not answered is made again as it is, at the next node, after a moment: what is
-/// measured is how long the cluster cannot acknowledge, not how long clients wait between two attempts.
+/// A failed call is retried almost at once at the next node. So the gaps measure the cluster, not a client's back-off.
 final class Writer: Sendable {
     private struct State {
         var stopped = false

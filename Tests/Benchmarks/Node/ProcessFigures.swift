@@ -1,6 +1,6 @@
 import Foundation
 
-/// What the system says of a process, from `/proc`.
+/// A process's resource usage, from `/proc`.
 struct ProcessFigures: Sendable {
     /// Processor time in user and in kernel mode, in seconds.
     let processorSeconds: Double

@@ -92,7 +92,7 @@ extension Run {
         ]
     }
 
-    /// Checks whatever is left, and makes sure that nothing was lost.
+    /// Checks the remaining users, and verifies that none was lost.
     mutating func checkTheRest(_ node: NodeProcess, _ connection: OperatorConnection, _ volunteers: [Enrolled])
         async throws
     {
@@ -121,7 +121,7 @@ extension Run {
         return counts.pending + counts.bucketed + counts.leased
     }
 
-    /// What all volunteers have done together.
+    /// The measurements of all volunteers.
     struct Outcome {
         var users = 0
         var seconds = 0.0
@@ -134,8 +134,8 @@ extension Run {
         try await volunteer(volunteers, at: [endpoint(of: node(1))], users: users, usersPerSecond: usersPerSecond)
     }
 
-    /// Lets the volunteers check so many users in all, at most, at so many a second or as fast as they can, each at one of
-    /// the nodes.
+    /// Lets the volunteers check about `users` users, spread over `endpoints`. Without `usersPerSecond` they run at
+    /// full speed.
     func volunteer(
         _ volunteers: [Enrolled], at endpoints: [Endpoint], users: Int, usersPerSecond: Double?,
         checker: Checker = .verdicts
@@ -183,7 +183,7 @@ extension Run {
 }
 
 extension Endpoint {
-    /// Runs one volunteer on a connection of its own, to its end.
+    /// Runs one volunteer on its own connection until it stops.
     fileprivate func volunteer(_ order: Volunteer.Order) async throws -> Volunteer.Tally {
         let done = group.next().makePromise(of: Volunteer.Tally.self)
         do {

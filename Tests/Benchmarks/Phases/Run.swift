@@ -21,7 +21,7 @@ struct Run {
         var connection = try await connect(node, asOperator: true)
         try await importAndMark(node, connection)
 
-        // What the import has left to be compacted is not the volunteers' work.
+        // Keep the compaction after the import out of the measurement.
         try await settle(node, connection)
         let volunteers = try await enrol(node, connection)
         try await load(node, connection, volunteers, sqlite: sqliteRate, redis: redisRate)
@@ -58,7 +58,7 @@ struct Run {
         return try RowPerResult(path: "\(folder)/baseline.db", tasks: tasks).storeAll(tasks: tasks)
     }
 
-    /// Stops the node, starts it again, and answers the seconds until it was ready.
+    /// Restarts the node. Returns the seconds until it was ready.
     private func restart(_ node: NodeProcess, kill: Bool) async throws -> Double {
         note(kill ? "kill -9 and start again" : "stop and start again")
         if kill {
@@ -87,7 +87,7 @@ struct Run {
         }
     }
 
-    /// Lets real time pass: what is measured here happens in another process.
+    /// Sleeps in real time.
     func pause(_ time: TimeAmount) async throws {
         try await group.next().scheduleTask(in: time) {}.futureResult.get()
     }
@@ -161,8 +161,7 @@ struct Run {
         }
     }
 
-    /// Waits until what goes on behind the answers has ended: the folder stays as large as it is for some seconds. Answers its
-    /// size in bytes.
+    /// Waits until background work has ended and the folder's size is stable. Returns that size in bytes.
     @discardableResult
     func settle(_ node: NodeProcess, _ connection: OperatorConnection) async throws -> Int {
         note("waiting until the node is at rest")
@@ -172,14 +171,14 @@ struct Run {
             let (shards, rest) = node.diskBytes()
             quiet = shards + rest == size ? quiet + 1 : 0
             size = shards + rest
-            // A connection that nobody uses is closed by the node.
+            // The node would close an idle connection.
             try await connection.call("GET", "/healthz")
             try await pause(.seconds(1))
         }
         return size
     }
 
-    /// What a node costs that nobody asks anything.
+    /// Measures the cost of an idle node.
     mutating func idle(_ node: NodeProcess, _ connection: OperatorConnection) async throws {
         note("idle for \(Limits.idleSeconds) s")
         let syncsBefore = try await syncs(connection)
@@ -216,7 +215,7 @@ struct Run {
                 "timeout", "--kill-after=2", "\(Limits.idleSeconds)", strace, "-f", "-qq",
                 "-e", "trace=fsync,fdatasync,sync_file_range,msync", "-o", output, "-p", "\(node.identifier)",
             ])
-        // timeout answers 124 when the time was up, which here is success; 125 or more, or strace's own 1, is not.
+        // `timeout` exits with 124 when the time is up. Any other status means that tracing failed.
         guard trace.wait() == 124 else { return nil }
         let lines = (try? String(contentsOfFile: output, encoding: .utf8))?.split(separator: "\n") ?? []
         return lines.count { $0.contains("sync(") || $0.contains("sync_file_range(") }

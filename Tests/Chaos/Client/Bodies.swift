@@ -4,7 +4,7 @@ import Foundation
 enum Body {
     struct Registration: Encodable {
         struct Capability: Encodable {
-            // More than anyone can check: what is granted is bounded by the leases that one may hold.
+            // High enough that only the cap on leases limits grants.
             var usersPerWindow = 1_000_000
             var windowSeconds = 900
         }

@@ -6,7 +6,7 @@ import NIOHTTP1
 import NIOPosix
 import NIOSSL
 
-/// What came back, or did not.
+/// The result of one request, which may have no answer.
 struct Reply: Sendable {
     var node: String
     var start: Double
@@ -21,7 +21,7 @@ struct Reply: Sendable {
         return try? JSONDecoder().decode(type, from: body)
     }
 
-    /// What a call's answer says. An answer that says yes and cannot be read is noted with the call.
+    /// Decodes the answer. A success that cannot be decoded is recorded with the call.
     func read<Value: Decodable>(_ type: Value.Type, into call: inout Call) -> Value? {
         guard outcome == .done else { return nil }
         do {
@@ -40,7 +40,7 @@ struct Reply: Sendable {
     }
 }
 
-/// Makes one request to one node and says what may be concluded from what came of it.
+/// Sends one request to one node and classifies the outcome.
 struct Caller: Sendable {
     let http: HTTPClient
 

@@ -1,13 +1,13 @@
 import SeededRandom
 import Synchronization
 
-/// Where a node answers clients.
+/// A node's HTTP address.
 struct Endpoint: Sendable, Hashable {
     let name: String
     let url: String
 }
 
-/// The addresses that clients know: every member's, whether it runs or not. They find out.
+/// The addresses that clients use. Members that are down are included.
 final class Directory: Sendable {
     private let members = Mutex<[Endpoint]>([])
 

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A time as the interface has it: RFC 3339 UTC with milliseconds. What is none does not decode.
+/// A time in the API's format, RFC 3339 UTC with milliseconds. Other formats fail to decode.
 struct Moment: Decodable {
     /// Since 1970.
     let seconds: Double

@@ -17,7 +17,7 @@ struct Operator: Sendable {
         await caller.send(method, path, to: node, token: token, body: body, patience: patience)
     }
 
-    /// Asks one node after the other until one says yes or no, as long as that may take.
+    /// Tries the nodes in turn until one gives a definite answer or the time is up.
     func ask(
         _ method: HTTPMethod, _ path: String, body: (any Encodable)? = nil,
         within seconds: Double = Limits.readySeconds,
@@ -31,8 +31,7 @@ struct Operator: Sendable {
                 if reply.outcome == .done || reply.outcome == .refused { return reply }
                 last = reply
             }
-            // All of them are down, cut off or without a leader, and none of these tells when it is over: there is only asking
-            // again, not so often that it would be load.
+            // No node can answer now. Pause, so that retries add little load.
             try? await Task.sleep(for: .milliseconds(200))
         } while ContinuousClock.now < deadline
         return last

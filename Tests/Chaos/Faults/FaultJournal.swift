@@ -2,7 +2,7 @@ import ChaosChecker
 import Foundation
 import Synchronization
 
-/// The faults of a run, each from the moment at which it begins: whoever injects them may come to grief.
+/// The faults of a run. Each is recorded when it begins, because its injection may fail halfway.
 final class FaultJournal: Sendable {
     private struct State {
         var ended: [FaultRecord] = []
@@ -30,14 +30,12 @@ final class FaultJournal: Sendable {
         }
     }
 
-    /// What is done.
+    /// Describes the current fault.
     func tell(_ text: String) { state.withLock { $0.current?.text = text } }
 
     func isolated(_ isolation: FaultRecord.Isolation) { state.withLock { $0.current?.isolation = isolation } }
 
-    /// What is under way, if anything, is over.
-    ///
-    /// - Returns: its record.
+    /// Ends the current fault, if any, and returns its record.
     @discardableResult
     func end(_ ending: String) -> FaultRecord? {
         state.withLock { state in

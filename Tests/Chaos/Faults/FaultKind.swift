@@ -1,4 +1,4 @@
-/// What can be done to a cluster. The names are those of `--faults`.
+/// The kinds of fault, named as in `--faults`.
 package enum FaultKind: String, CaseIterable, Sendable {
     case kill
     case killLeader = "kill-leader"
@@ -35,7 +35,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case loss
     case reorder
 
-    /// What the machine must permit for it.
+    /// The support that it needs from the machine.
     var need: Need? {
         switch self {
         case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .delay, .loss, .reorder: .cuts

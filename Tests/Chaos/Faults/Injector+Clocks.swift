@@ -30,7 +30,7 @@ extension Injector {
             let began = ContinuousClock.now
             while case let passed = (ContinuousClock.now - began) / .seconds(1), passed < step.seconds {
                 try clocks.set(file, ahead: rate * passed)
-                // The clock gains in steps of so long: its file is written anew for each.
+                // The clock drifts in steps. Each step rewrites its file.
                 try await Task.sleep(for: .seconds(Limits.clockFileSeconds))
             }
         }
@@ -61,7 +61,7 @@ extension Injector {
             if let member, member.leaders == 0, abs(member.clockOffsetSeconds) > 1 {
                 return "led nothing after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
             }
-            // What others say of it is as old as their last exchange.
+            // Other nodes learn of the change with a delay.
             try? await Task.sleep(for: .milliseconds(200))
         }
         await cluster.incident(
@@ -69,8 +69,8 @@ extension Injector {
         return "still led"
     }
 
-    /// The node runs for a while by a clock that is far ahead, by which its certificate is due, or has expired: it must renew it by
-    /// itself. When the clock is right again the new one is not valid yet, and that must be mended in the same way.
+    /// Sets the node's clock ahead until its certificate is due or expired, and expects a renewal. Then corrects the
+    /// clock. The new certificate is now not yet valid, so the node must renew it again.
     func ageCertificate(of name: String, days: Int, _ seconds: Double) async throws -> String {
         guard let clocks = means.clocks, let node = await cluster.nodes[name] else { return "" }
         let file = "\(node.folder)/clock"
@@ -79,7 +79,7 @@ extension Injector {
         _ = await cluster.stop(name)
         try await cluster.start(name, through: clocks.entry(file))
         var parts = [await expectRenewal(of: node, by: Double(days))]
-        // It goes on for so long with the new one.
+        // Let the node run with the new certificate.
         try await Task.sleep(for: .seconds(seconds))
         // Not asked to end: by a clock that is ahead by more than the machine runs, the library makes moments of timers that were
         // before it ran, which the kernel refuses, and a node without timers need not come to an end.
@@ -90,7 +90,7 @@ extension Injector {
         return parts.joined(separator: "; ")
     }
 
-    /// Waits until the node's certificate is a new one by a clock that is so many days ahead.
+    /// Waits until the certificate is new according to a clock that is `days` ahead.
     private func expectRenewal(of node: Node, by days: Double) async -> String {
         let began = ContinuousClock.now
         while ContinuousClock.now - began < .seconds(Limits.renewalSeconds) {
@@ -101,7 +101,6 @@ extension Injector {
                     return "renewed after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
                 }
             }
-            // The node tells nobody that it has renewed it: the file is looked at again.
             try? await Task.sleep(for: .milliseconds(100))
         }
         await cluster.incident("\(node.name) did not renew its certificate in \(Int(Limits.renewalSeconds)) s")

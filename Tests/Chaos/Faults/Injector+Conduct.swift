@@ -2,7 +2,7 @@ import ChaosChecker
 import Foundation
 
 extension Injector {
-    /// What the kind makes of the volunteers, and in words.
+    /// The volunteers' behaviour during this fault, and its description.
     func misconduct(_ kind: FaultKind) -> (Misconduct, String) {
         switch kind {
         case .volunteersDie: (.dying, "ends in the middle of each submit and comes again")
@@ -30,7 +30,7 @@ extension Injector {
         let answers = await flood.run(seconds: step.seconds)
         let (calm, flooded) = (acknowledged(began - step.calm, began), acknowledged(began, began + step.seconds))
         let sent = answers.values.reduce(0, +)
-        // Twice what a node lets through: its bucket is full at the beginning.
+        // Twice the rate limit, because the token bucket starts full.
         let allowed = Double(2 * Limits.requestsPerSecond) * (step.seconds + 1)
         if Double(sent) > allowed, answers[429] == nil {
             await cluster.incident("a flood of \(sent) requests in \(tenths(step.seconds)) s was never refused")

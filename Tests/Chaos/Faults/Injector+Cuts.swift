@@ -16,9 +16,9 @@ extension Injector {
         }
     }
 
-    /// Cuts them for so long.
+    /// Cuts the links between `pairs` for a time.
     ///
-    /// - Returns: from when until when all of it was cut, in seconds since 1970.
+    /// - Returns: the period in which all were cut, in seconds since 1970.
     func cut(_ pairs: [(String, String)], _ seconds: Double) async throws -> (from: Double, to: Double) {
         let nodes = await cluster.nodes
         let numbers = pairs.compactMap { pair in

@@ -5,8 +5,8 @@ import NIOHTTP1
 import SeededRandom
 
 extension Injector {
-    /// Damages a file of a node that does not run and starts it. A node that refuses is replaced, as the runbook says; so is one
-    /// that serves and is found out by the digests. One that serves and is as the others are was not hurt, and stays.
+    /// Damages a file of a stopped node and starts it. The node is replaced if it refuses to start or its digests
+    /// differ.
     func damage(
         _ kind: FaultKind, _ name: String, _ random: inout SplitMix64, _ tell: (String) -> Void
     ) async throws -> String {
@@ -24,7 +24,7 @@ extension Injector {
         let shown = file.dropFirst(node.data.count + 1)
         tell("\(hard ? "kill -9" : "SIGTERM") \(name), \(done) in its \(shown), start")
         try await cluster.start(name)
-        await cluster.doom(name)
+        await cluster.expectExit(name)
         if let ended = await cluster.endsAtStart(name) {
             if ended.status != 1 || !ended.words.contains(node.data) {
                 await cluster.incident("\(name), damaged, ended with status \(ended.status): \(ended.words)")
@@ -32,8 +32,8 @@ extension Injector {
             return "it refused (\(ended.words)); " + (try await replace(name))
         }
         let comparison = await compare(name)
-        // Its end is judged from here on, also one that has come already.
-        await cluster.spare(name)
+        // From now on an exit is checked, even one that has already happened.
+        await cluster.forbidExit(name)
         switch comparison {
         case .same: return "it serves, and holds what the others hold"
         case .ended: return "it served, and then ended"
@@ -76,14 +76,13 @@ extension Injector {
                 }
             }
             if await cluster.nodes[name]?.child?.isRunning != true { return .ended }
-            // Nobody tells when a replica can answer that could not: it is asked again.
             try? await Task.sleep(for: .milliseconds(500))
         } while ContinuousClock.now < deadline
         return .unknown
     }
 
-    /// The node's folder lies on a small disk, which something else fills: it must end and say why, and start again when there
-    /// is room.
+    /// Moves the node to a small disk and fills that disk. The node must exit with the reason, and start again when
+    /// there is space.
     func fillDisk(of name: String, _ seconds: Double) async throws -> String {
         _ = await cluster.stop(name)
         guard let node = await cluster.nodes[name] else { return "" }
@@ -96,7 +95,7 @@ extension Injector {
         try await disk.moveIn()
         try await cluster.start(name)
         var parts = [await back([name])]
-        await cluster.doom(name)
+        await cluster.expectExit(name)
         disk.fill()
         parts.append(await expectEnd(of: name, saying: "space"))
         try await Task.sleep(for: .seconds(seconds))
@@ -110,14 +109,14 @@ extension Injector {
         return parts.joined(separator: "; ")
     }
 
-    /// Every write of the node fails: it must end and say why.
+    /// Makes all writes of the node fail. It must exit with the reason.
     func failWrites(of name: String) async throws -> String {
         _ = await cluster.stop(name)
         guard let log = await cluster.nodes[name]?.log else { return "" }
         await remedies.add("the limit on the files of \(name)") { await cluster.kill(name) }
         try await cluster.start(name, through: FileLimit.entry(log: log))
         var parts = [await back([name])]
-        await cluster.doom(name)
+        await cluster.expectExit(name)
         if let process = await cluster.nodes[name]?.child?.identifier { try await FileLimit.impose(on: process) }
         parts.append(await expectEnd(of: name, saying: "failed"))
         try await cluster.start(name)

@@ -11,7 +11,7 @@ extension Injector {
         return waits ? text + (await settled()) : text
     }
 
-    /// What the runbook says for a node that lost its disk: a new one comes, the old one goes.
+    /// Replaces a node that lost its disk, as in the runbook: adds a new one and removes the old one.
     func replace(_ name: String) async throws -> String {
         await cluster.kill(name)
         await cluster.withdraw(name)
@@ -19,16 +19,16 @@ extension Injector {
     }
 
     /// Replaces nodes that have noticed since that their files are damaged.
-    func replaceCondemned(_ say: (String) -> Void) async throws {
-        for name in await cluster.condemned.sorted() {
+    func replaceDamaged(_ say: (String) -> Void) async throws {
+        for name in await cluster.damagedNodes.sorted() {
             say("  \(name) is damaged, and replaced: \(try await replace(name))")
         }
     }
 
-    /// The same for whoever has to go on in any case.
-    func insteadOfCondemned(_ say: (String) -> Void) async {
+    /// The same, without throwing.
+    func replaceDamagedOrReport(_ say: (String) -> Void) async {
         do {
-            try await replaceCondemned(say)
+            try await replaceDamaged(say)
         } catch {
             await cluster.incident("a damaged node was not replaced: \(error)")
         }
@@ -63,8 +63,7 @@ extension Injector {
                 let text = "\(name) removed in \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
                 return waits ? text + (await settled()) : text
             }
-            // A removal is accepted and then takes its time; the interface has no call that waits for its end (`dmcheck node remove
-            // --wait` asks again, too).
+            // Removal is asynchronous, so poll.
             try? await Task.sleep(for: .milliseconds(500))
         }
         await cluster.incident("\(name) was not removed in \(Int(Limits.settleSeconds)) s; last answer: \(last)")

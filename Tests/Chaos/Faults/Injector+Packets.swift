@@ -4,7 +4,7 @@ import PacketFaults
 import SeededRandom
 
 extension Injector {
-    /// What one node and the others send each other comes late, in part, or out of order.
+    /// Delays, drops or reorders packets between one node and the others.
     func disturb(
         _ step: Schedule.Step, _ victim: String, _ running: [String], _ random: inout SplitMix64,
         _ tell: (String) -> Void

@@ -9,16 +9,16 @@ struct Injector {
     let operate: Operator
     let board: Board
     let means: Means
-    /// How many members there are when nobody is being added or removed.
+    /// The number of members between membership changes.
     let size: Int
-    /// What clients have seen.
+    /// The calls that clients made.
     let recorder: Recorder
     let journal: FaultJournal
     let remedies: Remedies
 
     /// - Returns: its record, which is in the journal too.
     func perform(_ step: Schedule.Step, say: @escaping (String) -> Void) async throws -> FaultRecord? {
-        try await replaceCondemned(say)
+        try await replaceDamaged(say)
         var random = SplitMix64(seed: step.draw)
         let running = await cluster.running.map(\.name)
         guard !running.isEmpty else { throw ChaosError.nobodyRuns }
@@ -112,7 +112,7 @@ struct Injector {
         return journal.end(ending)
     }
 
-    /// Who is hit: the leader of most shards where the kind says so, else anyone.
+    /// Chooses the target: the busiest leader for faults that aim at a leader, otherwise any node.
     private func victim(of kind: FaultKind, among running: [String], _ random: inout SplitMix64) async -> (
         name: String, text: String
     ) {

@@ -1,5 +1,5 @@
-/// What would undo the faults that are in force, for when whoever injects them comes to grief or is stopped. They end processes and
-/// start none: that is for whoever heals the cluster afterwards.
+/// Actions that undo the active faults if the injector fails or is stopped. They may stop processes, but never start
+/// one.
 actor Remedies {
     private var inForce: [(name: String, undo: @Sendable () async throws -> Void)] = []
 
@@ -8,9 +8,7 @@ actor Remedies {
     /// All of it was undone.
     func forget() { inForce = [] }
 
-    /// Undoes what is in force, the last first.
-    ///
-    /// - Returns: what could not be undone, a line each.
+    /// Undoes the active faults in reverse order. Returns a line for each failure.
     func apply() async -> [String] {
         var complaints: [String] = []
         while let (name, undo) = inForce.popLast() {

@@ -1,7 +1,6 @@
 import SeededRandom
 
-/// What is done when: all of it from the seed. Only whom it hits depends on the cluster as it is then, and of several who are
-/// alike a draw of the schedule chooses.
+/// The sequence of faults, derived from the seed. Only their targets also depend on the state of the cluster.
 package struct Schedule: Sequence, IteratorProtocol {
     package struct Step: Hashable, Sendable {
         package var kind: FaultKind
@@ -14,7 +13,7 @@ package struct Schedule: Sequence, IteratorProtocol {
 
     private let kinds: [FaultKind]
     private var random: SplitMix64
-    /// What has not been done since all of them were: so that a short run sees many.
+    /// The kinds left in this round. Each round has every kind once, so even a short run covers many.
     private var bag: [FaultKind] = []
 
     package init(seed: UInt64, kinds: [FaultKind]) {
@@ -28,7 +27,7 @@ package struct Schedule: Sequence, IteratorProtocol {
         let kind = bag.removeLast()
         let calm = random.seconds(Limits.calmSeconds)
         var seconds = random.seconds(Limits.faultSeconds)
-        // What is granted at its beginning must still be submitted while it lasts.
+        // The fault must last until the leases granted at its start are reported.
         if kind == .lateSubmits { seconds += Limits.latestSubmitSeconds }
         return Step(kind: kind, calm: calm, seconds: seconds, draw: random.next())
     }

@@ -2,7 +2,7 @@ import ChaosChecker
 import SeededRandom
 import Synchronization
 
-/// What the actors of a run know of each other: who works still, which users there are, whose lease somebody might try.
+/// State shared by the simulated clients: active volunteers, known users and recent leases.
 final class Board: Sendable {
     private struct State {
         var users: [String] = []
@@ -15,20 +15,20 @@ final class Board: Sendable {
 
     private let state = Mutex(State())
 
-    /// From now on nobody does anything but finish the work.
+    /// Tells the clients to finish the remaining work.
     func end() { state.withLock { $0.isEnding = true } }
-    /// Nobody goes on.
+    /// Stops all clients.
     func stop() { state.withLock { $0.isOver = true } }
     var isEnding: Bool { state.withLock { $0.isEnding } }
     var isOver: Bool { state.withLock { $0.isOver } }
 
-    /// What every volunteer does with each of its leases now, instead of what it draws.
+    /// A behaviour that all volunteers must show now, instead of a random one.
     var misconduct: Misconduct? {
         get { state.withLock { $0.misconduct } }
         set { state.withLock { $0.misconduct = newValue } }
     }
 
-    /// An actor was answered what nobody may be answered.
+    /// Records an answer that the API does not allow.
     func complain(_ text: String) { state.withLock { $0.complaints.append(text) } }
     var complaints: [String] { state.withLock { $0.complaints } }
 
@@ -48,7 +48,7 @@ final class Board: Sendable {
         }
     }
 
-    /// A recent lease of somebody else's.
+    /// A recent lease of another client.
     func lease(notOf client: String, _ random: inout SplitMix64) -> Call.Grant? {
         let others = state.withLock { $0.leases }.filter { $0.client != client }
         return others.isEmpty ? nil : others[Int.random(in: others.indices, using: &random)].grant

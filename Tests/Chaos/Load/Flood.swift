@@ -3,8 +3,7 @@ import Foundation
 import NIOHTTP1
 import SeededRandom
 
-/// One client that asks one node as fast as it can, many times at once, for nothing: what it asks for changes nothing, so the
-/// history is spared it.
+/// A client that sends one node many parallel requests at full speed. They change nothing, so they are not recorded.
 struct Flood {
     let caller: Caller
     let directory: Directory
@@ -26,7 +25,7 @@ struct Flood {
         target = directory.draw(&random)
     }
 
-    /// Whether somebody took the client in.
+    /// Returns whether the registration succeeded.
     mutating func register() async -> Bool {
         let body = Body.Registration(screenName: "Flood\(Self.number)", secret: Self.secret)
         for _ in 0..<Limits.attempts {

@@ -1,4 +1,4 @@
-/// What all volunteers do at once while a fault of theirs lasts.
+/// The behaviour of all volunteers during a volunteer fault.
 enum Misconduct: Sendable {
     /// End in the middle of a submit and come again, knowing nothing but who they are.
     case dying
@@ -6,6 +6,6 @@ enum Misconduct: Sendable {
     case late
     /// Report under the leases of others, and give those back.
     case stranger
-    /// Say that they are others, and name users and leases that they were not given.
+    /// They use other clients' ids, and name users and leases that they were not given.
     case lying
 }

@@ -53,21 +53,23 @@ struct OperatorLoad {
         guard !users.isEmpty else { return }
         let mark = Body.Addition.Mark(priority: random.happens(20) ? "urgent" : "normal")
         let body = Body.Addition(users: users.map { Body.User(screenName: $0) }, mark: mark)
-        await insist(.add, .POST, "/v1/users", users, body)
+        await callWithRetries(.add, .POST, "/v1/users", users, body)
         board.added(users)
     }
 
     private mutating func names(_ kind: Call.Kind, _ path: String, _ users: [String], priority: String = "normal") async
     {
         guard !users.isEmpty else { return }
-        await insist(kind, .POST, path, users, Body.Names(priority: priority, users: users))
+        await callWithRetries(kind, .POST, path, users, Body.Names(priority: priority, users: users))
     }
 
     private mutating func delete() async {
-        for user in board.users(1, &random) { await insist(.delete, .DELETE, "/v1/users/\(user)", [user], nil) }
+        for user in board.users(1, &random) {
+            await callWithRetries(.delete, .DELETE, "/v1/users/\(user)", [user], nil)
+        }
     }
 
-    private mutating func insist(
+    private mutating func callWithRetries(
         _ kind: Call.Kind, _ method: HTTPMethod, _ path: String, _ users: [String], _ body: (any Encodable)?
     ) async {
         for _ in 0..<Limits.attempts where !board.isOver {

@@ -2,7 +2,7 @@ import ChaosChecker
 import Foundation
 import Synchronization
 
-/// Keeps every call, in memory for the checker and as a line of JSON on disk for whoever comes after a crash.
+/// Records every call: in memory for the checker, and as a line of JSON on disk in case the run crashes.
 final class Recorder: Sendable {
     private let calls = Mutex<[Call]>([])
     private let file: FileHandle

@@ -3,7 +3,7 @@ import Foundation
 import NIOHTTP1
 import SeededRandom
 
-/// What volunteers do with a lease, as volunteers do.
+/// The ways in which a volunteer can treat a lease.
 extension Volunteer {
     mutating func treat(_ grant: Call.Grant) async {
         switch board.misconduct {
@@ -57,11 +57,11 @@ extension Volunteer {
         if random.happens(50) { await report(grant.id, rows) }
     }
 
-    /// Ends in the middle of a submit; whoever starts in its place knows its name and secret, asks what it holds and goes on.
+    /// Crashes during a report. Then restarts with the same identity, lists its leases and continues.
     private mutating func comingAgain(_ grant: Call.Grant) async {
         await report(grant.id, verdicts(grant.users), attempts: 1, patience: random.seconds(0.0005...0.02))
         await pause(0.05...0.5)
-        for held in await recollect() where held.id == grant.id { await whole(held) }
+        for held in await listLeases() where held.id == grant.id { await whole(held) }
     }
 
     /// Waits until the lease has certainly expired, and reports then.
@@ -100,7 +100,7 @@ extension Volunteer {
         for (_, grant) in due { await report(grant.id, verdicts(grant.users)) }
     }
 
-    /// Reports under somebody else's lease first, renews it and gives it back.
+    /// First tries to report under another client's lease, to renew it and to give it back.
     private mutating func strange(_ grant: Call.Grant) async {
         if let other = board.lease(notOf: id, &random) {
             await report(other.id, verdicts(other.users))
@@ -116,7 +116,7 @@ extension Volunteer {
         await report(grant.id, verdicts(grant.users + board.users(2, &random).filter { !grant.users.contains($0) }))
     }
 
-    /// Says that it is somebody else, with its own secret, then that it is somebody who cannot be; and lies about the lease.
+    /// Uses its own secret with another client's id and with an impossible id. Also lies about the lease.
     private mutating func posing(_ grant: Call.Grant) async {
         let other = String(Self.firstID + 1 + number % Limits.volunteers)
         for (method, path, body) in [

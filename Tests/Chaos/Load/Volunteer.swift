@@ -11,9 +11,9 @@ struct Volunteer {
     let recorder: Recorder
     let board: Board
     var random: SplitMix64
-    /// What it means to report too late, and when.
+    /// Leases that it will report late, and when.
     var late: [(due: Double, grant: Call.Grant)] = []
-    /// Leases that it renews so many times more, and never reports on; and when the next renewal is due.
+    /// Leases that it renews but never reports on, with the time of the next renewal and the number left.
     var silent: [(due: Double, lease: String, renewals: Int)] = []
     private var wishes = 0
 
@@ -39,11 +39,11 @@ struct Volunteer {
             await round()
             await pause(0.01...0.1)
         }
-        // Some leave for good, once nothing waits any more: what they were given back is nobody's work.
+        // Some volunteers unregister at the end, when no work is left.
         if number % Self.leaver == 0 { await unregister() }
     }
 
-    /// One in so many is not registered at the end.
+    /// Every fourth volunteer unregisters at the end.
     private static let leaver = 4
 
     private mutating func round() async {
@@ -55,7 +55,7 @@ struct Volunteer {
         }
         let grants =
             !board.isEnding && random.happens(5)
-            ? await recollect() : await lease(Int.random(in: 1...3, using: &random))
+            ? await listLeases() : await lease(Int.random(in: 1...3, using: &random))
         if grants.isEmpty { await pause(0.2...0.6) }
         for grant in grants where !board.isOver {
             await board.isEnding ? whole(grant) : treat(grant)
@@ -69,9 +69,9 @@ struct Volunteer {
 
     // MARK: Calls
 
-    /// Makes a call to a node drawn anew each time until it is answered with yes or no, `Limits.attempts` times at most.
-    /// Each attempt is recorded with what `complete` adds to it.
-    mutating func insist(
+    /// Calls random nodes until one gives a definite answer, at most `Limits.attempts` times. Records each attempt,
+    /// with the details that `complete` adds.
+    mutating func callWithRetries(
         _ kind: Call.Kind, _ method: HTTPMethod, _ path: String, body: (any Encodable)? = nil, key: String? = nil,
         attempts: Int = Limits.attempts, patience: Double = Limits.callPatience,
         _ complete: (Reply, inout Call) -> Void = { _, _ in }
@@ -97,12 +97,14 @@ struct Volunteer {
 
     mutating func register() async {
         while !board.isOver {
-            if await insist(.register, .PUT, "/v1/clients/\(id)", body: registration).outcome == .done { return }
+            if await callWithRetries(.register, .PUT, "/v1/clients/\(id)", body: registration).outcome == .done {
+                return
+            }
         }
     }
 
     private mutating func unregister() async {
-        _ = await insist(.unregister, .DELETE, "/v1/clients/\(id)")
+        _ = await callWithRetries(.unregister, .DELETE, "/v1/clients/\(id)")
         late = []
         silent = []
     }
@@ -119,7 +121,7 @@ struct Volunteer {
     }
 
     private mutating func wish(_ count: Int) async -> Call {
-        let call = await insist(
+        let call = await callWithRetries(
             .lease, .POST, "/v1/leases", body: Body.Wish(count: count), key: "v\(number)-\(wishes)"
         ) { reply, call in
             call.asked = count
@@ -129,9 +131,9 @@ struct Volunteer {
         return call
     }
 
-    /// What it holds, as after a crash of its own.
-    mutating func recollect() async -> [Call.Grant] {
-        await insist(.recollect, .GET, "/v1/leases") { reply, call in
+    /// Lists its leases, as after a restart.
+    mutating func listLeases() async -> [Call.Grant] {
+        await callWithRetries(.recollect, .GET, "/v1/leases") { reply, call in
             call.grants = reply.read(Body.Listing<Body.Lease>.self, into: &call)?.items.map(\.grant) ?? []
         }.grants
     }
@@ -143,7 +145,7 @@ struct Volunteer {
     ) async -> Call {
         let body = Body.Results(
             results: rows.map { Body.Results.Row(screenName: $0.user, verdict: $0.verdict) }, release: release)
-        return await insist(
+        return await callWithRetries(
             .report, .POST, "/v1/leases/\(lease)/results", body: body, attempts: attempts, patience: patience
         ) { reply, call in
             call.lease = lease
@@ -158,14 +160,14 @@ struct Volunteer {
     }
 
     mutating func renew(_ lease: String) async {
-        _ = await insist(.renew, .POST, "/v1/leases/\(lease)/renew") { reply, call in
+        _ = await callWithRetries(.renew, .POST, "/v1/leases/\(lease)/renew") { reply, call in
             call.lease = lease
             call.deadline = reply.read(Body.Renewed.self, into: &call)?.deadline.seconds
         }
     }
 
     mutating func giveBack(_ lease: String) async {
-        _ = await insist(.giveBack, .DELETE, "/v1/leases/\(lease)") { _, call in call.lease = lease }
+        _ = await callWithRetries(.giveBack, .DELETE, "/v1/leases/\(lease)") { _, call in call.lease = lease }
     }
 
     /// One verdict for each user, the same for the same draw.

@@ -2,11 +2,11 @@ import ChaosChecker
 import Foundation
 import SeededRandom
 
-/// What a bad disk makes of a file that nobody uses.
+/// Corrupts a closed file, like a bad disk.
 enum Damage {
     private static let page = 4096
 
-    /// Damages it and says how.
+    /// Damages the file and returns a description of the damage.
     static func inflict(on file: String, _ random: inout SplitMix64) throws -> String {
         let handle = try FileHandle(forUpdating: URL(fileURLWithPath: file))
         defer { try? handle.close() }

@@ -1,10 +1,10 @@
 import Foundation
 
-/// Lets a process write to its disk so many times a second and no more, fsync included, by the block layer's own means.
+/// Limits a process's disk writes per second, including fsync, with a control group.
 struct DiskThrottle: Sendable {
     /// The disk, as `MAJOR:MINOR`.
     private let disk: String
-    /// Tells this run's groups from those of another one: in a namespace of its own every process has the same number.
+    /// Distinguishes this run's control groups. Process ids cannot, because they repeat across namespaces.
     private let run = String(UInt64.random(in: 0 ... .max), radix: 36)
 
     private static let groups = "/sys/fs/cgroup/blkio"
@@ -50,7 +50,7 @@ struct DiskThrottle: Sendable {
         }
     }
 
-    /// A control group is removed as a folder; what seems to be files in it is no hindrance.
+    /// `rmdir` removes a control group although it appears to contain files.
     private func remove(_ name: String) { rmdir(group(name)) }
 
     private func write(_ text: String, _ file: String) throws {

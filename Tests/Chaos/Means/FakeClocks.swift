@@ -1,6 +1,6 @@
 import Foundation
 
-/// Wall clocks that show what a file says (libfaketime); monotonic clocks go on as they are.
+/// Wall clocks with an offset from a file (libfaketime). Monotonic clocks are not affected.
 struct FakeClocks: Sendable {
     let library: String
 
@@ -12,7 +12,7 @@ struct FakeClocks: Sendable {
         return files.first { FileManager.default.fileExists(atPath: $0) }.map(FakeClocks.init)
     }
 
-    /// What goes before a program that is to go by the clock of that file.
+    /// The command prefix that makes a program use the clock in `file`.
     func entry(_ file: String) -> [String] {
         [
             // Two names of one switch: which of them counts depends on the version.
@@ -24,19 +24,19 @@ struct FakeClocks: Sendable {
         ]
     }
 
-    /// Removes what the library keeps for a process that has ended: it never does so itself for one that a shell became.
+    /// Removes the library's state for an ended process. The library leaks it after a shell's `exec`.
     func forget(_ process: Int32) {
         unlink("/dev/shm/sem.faketime_sem_\(process)")
         unlink("/dev/shm/faketime_shm_\(process)")
     }
 
-    /// From now on, or a second later, that clock is so many seconds ahead of the right one.
+    /// Sets the clock's offset. It takes effect within a second.
     func set(_ file: String, ahead seconds: Double) throws {
         let text = "\(seconds < 0 ? "-" : "+")\(decimal(abs(seconds)))\n"
         try text.write(toFile: file, atomically: true, encoding: .utf8)
     }
 
-    /// A plain decimal number, whatever its size.
+    /// Formats a number without an exponent.
     private func decimal(_ number: Double) -> String {
         let thousandths = Int((number * 1000).rounded())
         let fraction = String(thousandths % 1000)

@@ -1,9 +1,9 @@
 import PacketFaults
 
-/// What this machine permits, found by doing it.
+/// The ways to inject faults that work on this machine. Each is tried once.
 struct Means: Sendable {
     let network: Network
-    /// Says what becomes of packets that are diverted, where they can be.
+    /// Decides what happens to diverted packets; `nil` if packets cannot be diverted.
     let fates: PacketFates?
     let clocks: FakeClocks?
     let throttle: DiskThrottle?
@@ -27,8 +27,8 @@ struct Means: Sendable {
         }
     }
 
-    /// What is left out and for want of what, a line each.
-    func shortcomings(of kinds: [FaultKind]) -> [String] {
+    /// Lists the skipped faults with their missing requirements.
+    func skipReasons(of kinds: [FaultKind]) -> [String] {
         let missing = Dictionary(grouping: kinds.filter { !permit($0) }, by: { $0.need?.rawValue ?? "" })
         return missing.sorted { $0.key < $1.key }.map { need, kinds in
             "left out for want of \(need): \(kinds.map(\.rawValue).joined(separator: ", "))"

@@ -1,4 +1,4 @@
-/// What a fault needs of the machine, beyond processes and signals. The text says what is missing where it is.
+/// A fault's requirement beyond processes and signals. The raw value is shown if it is missing.
 enum Need: String, Sendable {
     case cuts = "network namespaces, or loopback addresses and /proc for a proxy (Linux)"
     case mounts = "a mount table of its own"

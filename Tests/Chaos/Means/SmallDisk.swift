@@ -37,7 +37,7 @@ struct SmallDisk: Sendable {
         try FileManager.default.removeItem(atPath: large)
     }
 
-    /// Takes what is left of the room.
+    /// Fills the remaining space.
     func fill() {
         let file = open(filler, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         guard file >= 0 else { return }
@@ -53,7 +53,7 @@ struct SmallDisk: Sendable {
     /// The folder where it should be, however far the move in or out of it has come.
     func putBack() async throws {
         if FileManager.default.fileExists(atPath: large) {
-            // What is on the large disk is complete until a copy of it is.
+            // The original on the large disk stays until its copy is complete.
             if isMounted { try await ChildProcess.run(["umount", path]) }
             rmdir(path)
             try FileManager.default.moveItem(atPath: large, toPath: path)
@@ -67,7 +67,7 @@ struct SmallDisk: Sendable {
         return stat(path, &own) == 0 && stat(path + "/..", &outer) == 0 && own.st_dev != outer.st_dev
     }
 
-    /// Moves the folder back to the large disk, as a runbook says: all of it, and the original goes.
+    /// Moves the whole folder back to the large disk, as in the runbook.
     func moveOut() async throws {
         try await ChildProcess.run(["cp", "-a", path + "/.", large])
         try await ChildProcess.run(["umount", path])

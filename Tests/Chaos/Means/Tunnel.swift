@@ -1,8 +1,7 @@
 import Foundation
 import PacketFaults
 
-/// A network device whose packets this program carries: what is routed into it comes out of it again late, out of order or not
-/// at all. TCP, UDP and whatever else, since it is packets.
+/// A network device through which this program delays, reorders or drops IP packets.
 final class Tunnel: Sendable {
     static let device = "chaos0"
     private let descriptor: Int32

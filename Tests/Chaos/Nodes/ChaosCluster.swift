@@ -15,10 +15,10 @@ actor ChaosCluster {
     private var lastNumber = 0
     private(set) var operate: Operator?
     private var removed = RemovedData()
-    /// From now on nothing is started, whoever asks for it.
+    /// Whether starting nodes is forbidden, because the run is ending.
     private var isClosed = false
-    /// Nodes whose files turned out to be damaged: somebody must replace them.
-    private(set) var condemned: Set<String> = []
+    /// Nodes that found damage in their files and must be replaced.
+    private(set) var damagedNodes: Set<String> = []
 
     init(program: String, folder: String, network: Network, narrator: Narrator) {
         self.program = program
@@ -69,7 +69,7 @@ actor ChaosCluster {
         return made
     }
 
-    /// Starts so many new nodes, which join; returns when each is ready.
+    /// Starts new nodes, and waits until they have joined and are ready.
     @discardableResult
     func join(_ count: Int) async throws -> [String] {
         let token = "\(folder)/join.token"
@@ -122,10 +122,10 @@ actor ChaosCluster {
         return (ContinuousClock.now - began) / .seconds(1)
     }
 
-    /// It is no member any more: its process ends, and its data is out of its way.
+    /// Kills a removed node and moves its data aside.
     func forget(_ name: String) {
         directory.remove(name)
-        condemned.remove(name)
+        damagedNodes.remove(name)
         guard let node = nodes.removeValue(forKey: name) else { return }
         node.child?.kill()
         for folder in removed.keep(node) { narrator.say("  \(folder) makes room for what comes after it") }
@@ -134,7 +134,7 @@ actor ChaosCluster {
     /// Clients stop asking a node that is about to leave.
     func withdraw(_ name: String) { directory.remove(name) }
 
-    /// Waits until it can serve; says so when it does not.
+    /// Returns whether the node became ready in time.
     func isReady(_ endpoint: Endpoint, within seconds: Double) async -> Bool {
         guard let operate else { return false }
         return await poll(within: .seconds(seconds), every: .milliseconds(50)) {
@@ -161,7 +161,7 @@ actor ChaosCluster {
                 let words = node.lastWords
                 // Damage is no excuse for an end without a reason, nor for one that has nothing to do with its files.
                 if node.isSuspect, status == 1, words.contains(node.data) {
-                    condemned.insert(name)
+                    damagedNodes.insert(name)
                     narrator.say("  \(name), whose files were damaged, has noticed: \(words)")
                     continue
                 }
@@ -177,7 +177,7 @@ actor ChaosCluster {
         }
     }
 
-    /// Ends every node, by force what has not ended by then; nothing is started any more.
+    /// Stops all nodes for good. Kills those that take too long.
     func stopAll(within seconds: Double = Limits.stopSeconds) async {
         isClosed = true
         let deadline = ContinuousClock.now + .seconds(seconds)
@@ -190,16 +190,16 @@ actor ChaosCluster {
         }
     }
 
-    /// Its end is no incident from here on.
-    func doom(_ name: String) { nodes[name]?.doom() }
+    /// From now on, an exit of the node is not an incident.
+    func expectExit(_ name: String) { nodes[name]?.expectExit() }
 
-    /// Its end would be an incident again.
-    func spare(_ name: String) { nodes[name]?.spare() }
+    /// An exit of the node is an incident again.
+    func forbidExit(_ name: String) { nodes[name]?.forbidExit() }
 
-    /// Its files were damaged: an end that says so is no incident from here on.
+    /// Allows the node to exit if it reports damaged files.
     func suspect(_ name: String) { nodes[name]?.isSuspect = true }
 
-    /// How it ended and what it said last; nil when it has not ended by then.
+    /// The node's exit status and last log line; `nil` if it still runs after `seconds`.
     func end(of name: String, within seconds: Double) async -> (status: Int32, words: String)? {
         guard let node = nodes[name], let child = node.child else { return nil }
         guard let status = await child.ended(within: seconds) else { return nil }
@@ -224,7 +224,7 @@ actor ChaosCluster {
             switch node.state {
             case .running: continue
             case .paused: resume(node.name)
-            case .doomed: if await end(of: node.name, within: 0) == nil { spare(node.name) }
+            case .exitExpected: if await end(of: node.name, within: 0) == nil { forbidExit(node.name) }
             case .down: break
             }
             do {

@@ -3,7 +3,7 @@ import LocalCluster
 
 /// Network namespaces, one a node, and the routing between them in this process's own.
 enum Namespaces {
-    /// What a rule does, and before which others it is asked.
+    /// The priority and the action of a routing rule.
     static let cut = ["pref", "100", "blackhole"]
     static let divert = ["pref", "90", "lookup", table]
 
@@ -41,12 +41,12 @@ enum Namespaces {
 
     static func entry(_ number: Int) -> [String] { ["nsenter", "--net=/run/netns/n\(number)", "--"] }
 
-    /// Adds or deletes a rule about what goes from one node to another.
+    /// Adds or deletes a routing rule for the traffic from one node to another.
     static func rule(_ verb: String, from sender: String, to receiver: String, _ action: [String]) async throws {
         try await ChildProcess.run(["ip", "rule", verb, "from", sender, "to", receiver] + action)
     }
 
-    /// Routes for a tunnel: into it what a rule sends there, past that rule what has come out of it.
+    /// Adds the routes for a tunnel. Packets that leave it skip the rule that diverted them.
     static func prepareTunnel(_ device: String) async throws {
         try await ip("link", "set", device, "up")
         try await ip("route", "add", "default", "dev", device, "table", table)

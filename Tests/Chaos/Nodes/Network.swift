@@ -3,15 +3,14 @@ import LocalCluster
 import NIOCore
 import PacketFaults
 
-/// How the nodes reach each other, and what can be cut.
+/// The network between the nodes, with the means to cut it.
 enum Network: Sendable {
     /// All on 127.0.0.1: nothing can be cut.
     case loopback(basePort: Int, because: String)
-    /// Each node at two loopback addresses of its own: one that it advertises, where a proxy in this program listens and passes on
-    /// what is not to be lost, and one where the node listens for what comes from there. Its clients reach it directly.
+    /// Each node has two loopback addresses. A proxy in this program listens on the advertised one and forwards to the
+    /// other. Clients reach the node directly.
     case proxy(PeerProxy, basePort: Int, because: String)
-    /// Each node in a network namespace of its own, routed through this one, where a rule drops what goes from one to another.
-    /// Dropped means unheard: neither side is told.
+    /// Each node has its own network namespace, routed through this one. Routing rules drop packets silently.
     case namespaces
 
     var canCut: Bool { if case .loopback = self { false } else { true } }
@@ -53,7 +52,7 @@ enum Network: Sendable {
     // Numbers are never used again: the two octets in the middle count nodes. 127.0 is where everybody's services are.
     static let firstProxied = 64
     private static let firstSpace = 200
-    /// What the second octet has room for, after the higher of the two first ones.
+    /// The number of nodes that fit into the address range.
     private static let mostNodes = (255 - firstSpace) << 8
 
     private static func address(_ first: Int, _ second: Int, _ number: Int, _ last: Int) -> String {
@@ -81,7 +80,7 @@ enum Network: Sendable {
         }
     }
 
-    /// What goes before a command so that it runs where that node is; it becomes that command, under the same number.
+    /// The command prefix that runs a program in the node's namespace. The process id stays the same.
     func entry(_ number: Int) -> [String] {
         if case .namespaces = self { Namespaces.entry(number) } else { [] }
     }
@@ -108,7 +107,7 @@ enum Network: Sendable {
         }
     }
 
-    /// From now on what becomes of what `sender` sends to `receiver` is drawn packet by packet.
+    /// Subjects the packets from `sender` to `receiver` to random faults.
     func divert(from sender: Int, to receiver: Int) async throws {
         switch self {
         case .loopback: break
@@ -128,8 +127,8 @@ enum Network: Sendable {
 }
 
 extension Network {
-    /// What this process may do, found by doing it, and what says what becomes of packets there. Its own namespace is the hub;
-    /// `Scripts/chaos` gave it a fresh one.
+    /// Chooses the best network that works here, and its control of packets. This process's namespace, which
+    /// `Scripts/chaos` created, is the hub.
     static func choose(basePort: Int, isolated: Bool, isProxied: Bool) async -> (Network, PacketFates?) {
         let reason: String
         if isProxied {

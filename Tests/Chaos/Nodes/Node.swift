@@ -6,8 +6,8 @@ import LocalCluster
 struct Node: Sendable {
     enum State: Sendable, Equatable {
         case running, paused, down
-        /// It runs, and its end surprises nobody.
-        case doomed
+        /// It runs, but is expected to exit.
+        case exitExpected
     }
 
     let number: Int
@@ -15,7 +15,7 @@ struct Node: Sendable {
     let network: Network
     private(set) var child: ChildProcess?
     private(set) var state = State.down
-    /// Its files were damaged, and it did not say so when it started: it may still.
+    /// Whether its files were damaged and it has not noticed yet.
     var isSuspect = false
 
     init(_ number: Int, in cluster: String, network: Network) {
@@ -36,7 +36,7 @@ struct Node: Sendable {
     var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
     var endpoint: Endpoint { Endpoint(name: name, url: process.base) }
 
-    /// - Parameter through: what goes before the program, in the place where it runs.
+    /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
         let command = network.entry(number) + through + [program]
         try process.launch(["--advertise", network.host(number)] + options, command: command)
@@ -45,10 +45,10 @@ struct Node: Sendable {
         state = .running
     }
 
-    mutating func doom() { if state == .running { state = .doomed } }
-    mutating func spare() { if state == .doomed { state = .running } }
+    mutating func expectExit() { if state == .running { state = .exitExpected } }
+    mutating func forbidExit() { if state == .exitExpected { state = .running } }
 
-    /// It has ended, as somebody else found.
+    /// Records that the process has ended.
     mutating func hasEnded() {
         child = nil
         state = .down
@@ -70,7 +70,7 @@ struct Node: Sendable {
         state = .running
     }
 
-    /// Asks it to end. The state says so from now on, so that its end surprises nobody.
+    /// Sends SIGTERM. The node counts as down from now on, so its exit is not an incident.
     mutating func askToStop() -> ChildProcess? {
         child?.signal(SIGTERM)
         defer { child = nil }

@@ -1,9 +1,8 @@
 import Foundation
 
-/// The data of nodes that are no members any more, as long as there is room: whatever a run finds, a node that was replaced may show
-/// why.
+/// Keeps the data of removed nodes while there is space, because it may explain a violation.
 struct RemovedData {
-    /// What a node's data folder is called from then on.
+    /// The new name of a removed node's data folder.
     static let name = "data.removed"
 
     private var kept: [(folder: String, bytes: Int)] = []
@@ -14,7 +13,7 @@ struct RemovedData {
         do {
             try FileManager.default.moveItem(atPath: node.data, toPath: folder)
         } catch {
-            // A file system of its own, as a disk that was full has: it ends with the run.
+            // The folder is a mounted small disk, which disappears with the run.
             return []
         }
         kept.append((folder, Self.size(of: folder)))

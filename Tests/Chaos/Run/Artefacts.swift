@@ -1,7 +1,7 @@
 import ChaosChecker
 import Foundation
 
-/// What a run leaves behind: everything that is needed to understand it.
+/// The files that a run writes for later analysis.
 struct Artefacts {
     let folder: String
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ChaosChecker
 
-/// Checks again what a run left behind: one made before can so be judged by a newer checker.
+/// Checks a recorded run again, for example with a newer checker.
 struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Reads the folder of a run and prints the figures and the verdict again.")

@@ -1,7 +1,7 @@
 import ChaosChecker
 import Synchronization
 
-/// What is known of a run so far. It is complete at every moment, so that nothing is lost with a run that does not come to its end.
+/// The record of a run so far. It is always consistent, so an interrupted run can still be checked.
 final class Chronicle: Sendable {
     let recorder: Recorder
     let faults = FaultJournal()

@@ -1,6 +1,6 @@
 import ChaosChecker
 
-/// What the checker must know of a run beside its calls, its faults and its final state.
+/// The settings and incidents of a run, which the checker needs besides calls, faults and final state.
 struct Circumstances: Codable {
     var seed: UInt64
     var settings: Settings

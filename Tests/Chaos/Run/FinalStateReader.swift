@@ -84,7 +84,7 @@ struct FinalStateReader {
             })
     }
 
-    /// Asks until every replica has said its digest, those of a shard at one index, or for as long as that may take.
+    /// Polls until every replica has reported its digest, or the time is up.
     private func digests() async -> [String: [FinalState.Replica]] {
         let deadline = ContinuousClock.now + .seconds(Limits.digestSeconds)
         var final = FinalState()
@@ -100,7 +100,7 @@ struct FinalStateReader {
                     }, uniquingKeysWith: { _, last in last })
                 if final.isDigested { break }
             }
-            // A replica that is behind catches up, and nobody says when.
+            // A replica may still be catching up.
             try? await Task.sleep(for: .seconds(1))
         } while ContinuousClock.now < deadline
         return final.shards

@@ -1,10 +1,10 @@
 import Foundation
 import Synchronization
 
-/// The wish of whoever started this program that it end now: SIGINT, SIGTERM or SIGHUP, a line of the standard input that names
-/// one of them, or the end of that, as when they are gone.
+/// A request to stop: SIGINT, SIGTERM or SIGHUP, a line on standard input that names one of them, or the end of that
+/// input.
 ///
-/// Threads of their own wait for it, so that it is heard whatever the rest of the program does.
+/// Dedicated threads wait for it, so it works even if the rest of the program is busy.
 enum Interruption {
     private static let signals = [SIGINT, SIGTERM, SIGHUP]
 
@@ -23,9 +23,9 @@ enum Interruption {
         signal(SIGPIPE, SIG_IGN)
     }
 
-    /// Calls that once, with the signal. A second wish, or the limit of what may be done after the first, ends the program at once.
+    /// Calls `first` once, with the signal. A second request, or a timeout after the first, exits at once.
     ///
-    /// - Parameter attended: the standard input is whoever's who started it.
+    /// - Parameter attended: whether to watch standard input too.
     static func watch(attended: Bool, _ first: @escaping @Sendable (Int32) -> Void) {
         let wish = Wish(first)
         Thread.detachNewThread {
@@ -68,7 +68,7 @@ enum Interruption {
                 }
                 return first(signal)
             }
-            // One that is said to a process and to its group comes twice.
+            // A signal that is sent to both the process and its group arrives twice.
             if now - before > .seconds(Limits.sameSignalSeconds) { Interruption.endAtOnce(128 + signal) }
         }
     }

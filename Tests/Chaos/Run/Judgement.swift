@@ -1,14 +1,13 @@
 import ChaosChecker
 
-/// A history and what it violates.
+/// A history and its violations.
 struct Judgement: Sendable {
     let history: History
     /// The final state was read.
     let isComplete: Bool
     let violations: [Violation]
 
-    /// Without a final state, as after a run that was stopped, only what needs none is checked: everything else would be missing
-    /// from it.
+    /// An interrupted run has no final state, so the checks that need one are skipped.
     init(_ history: History, isComplete: Bool) {
         self.history = history
         self.isComplete = isComplete

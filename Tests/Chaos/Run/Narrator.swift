@@ -2,7 +2,7 @@ import ChaosChecker
 import Foundation
 import Synchronization
 
-/// Says what happens, as it happens, and keeps it.
+/// Prints and stores the events of a run.
 final class Narrator: Sendable {
     private struct Kept {
         var lines: [String] = []
@@ -13,7 +13,7 @@ final class Narrator: Sendable {
     private let began = ContinuousClock.now
 
     var all: [String] { kept.withLock { $0.lines } }
-    /// What the run itself saw go wrong.
+    /// Problems that the run noticed without the checker.
     var incidents: [String] { kept.withLock { $0.incidents } }
 
     func say(_ text: String) {
@@ -21,7 +21,7 @@ final class Narrator: Sendable {
         let line =
             "[\(String(repeating: " ", count: max(0, 6 - elapsed.count)))\(elapsed) s \(stamp(Date().timeIntervalSince1970))] \(text)"
         kept.withLock { $0.lines.append(line) }
-        // Nobody need be listening any more: everything is kept.
+        // A closed output is harmless, because the line is also stored.
         try? FileHandle.standardOutput.write(contentsOf: Data("\(line)\n".utf8))
     }
 
@@ -31,7 +31,7 @@ final class Narrator: Sendable {
     }
 }
 
-/// A line for whoever called this program.
+/// Prints an error message.
 func complain(_ text: String) {
     try? FileHandle.standardError.write(contentsOf: Data("dmcheck-chaos: \(text)\n".utf8))
 }

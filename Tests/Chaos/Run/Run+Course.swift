@@ -4,9 +4,9 @@ import CrawlModel
 import Foundation
 import NIOHTTP1
 
-/// What a run consists of, one after the other.
+/// The phases of a run.
 extension Run {
-    /// - Throws: when there was no cluster that anything could be done to; whatever goes wrong afterwards is an incident.
+    /// - Throws: if the cluster cannot be started. Later failures are recorded as incidents.
     func proceed(
         _ cluster: ChaosCluster, _ chronicle: Chronicle, _ board: Board, _ remedies: Remedies
     ) async throws {
@@ -22,7 +22,7 @@ extension Run {
             cluster: cluster, operate: operate, board: board, means: means, size: size, recorder: chronicle.recorder,
             journal: chronicle.faults, remedies: remedies)
         do {
-            try await torment(injector, crawl)
+            try await injectFaults(injector, crawl)
         } catch {
             narrator.incident("the injector stopped: \(error)")
         }
@@ -65,7 +65,7 @@ extension Run {
     }
 
     private struct ClusterSettings: Encodable {
-        // Volunteers that die are part of the load here; nobody is to be throttled for it.
+        // Volunteers crash on purpose here, and must not be throttled for it.
         struct Malfunction: Encodable { var enabled = false }
         var registrationsPerMinutePerSource = 10_000
         // All volunteers call from this machine, and many never report.
@@ -83,7 +83,7 @@ extension Run {
         }
     }
 
-    /// Everyone who makes calls, until the board says that it is over.
+    /// Runs all clients until the board stops them.
     private func work(
         _ operate: Operator, _ cluster: ChaosCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad
     ) async {
@@ -104,8 +104,8 @@ extension Run {
         }
     }
 
-    /// Fault after fault until the time is up; after each it says what clients saw.
-    private func torment(_ injector: Injector, _ crawl: CrawlLoad) async throws {
+    /// Injects faults until the time is up. Prints each fault's effect on the clients.
+    private func injectFaults(_ injector: Injector, _ crawl: CrawlLoad) async throws {
         let deadline = ContinuousClock.now + .seconds(60 * minutes)
         let crawlEnd = Task {
             try await Task.sleep(for: .seconds(60 * minutes * Limits.crawlShare))
@@ -119,17 +119,17 @@ extension Run {
             crawl.requestRevert()
             try await Task.sleep(for: .milliseconds(step.draw % Limits.revertLeadMilliseconds))
             guard let fault = try await injector.perform(step, say: { narrator.say($0) }) else { continue }
-            // What comes back late is still this fault's.
+            // Late answers still count for this fault.
             let seen = Recovery(fault, injector.recorder.all, until: Date().timeIntervalSince1970)
             narrator.say("  clients: \(seen.summary)")
         }
     }
 
-    /// Undoes what may be in force still and brings every node back.
+    /// Undoes the remaining faults and restarts all stopped nodes.
     private func heal(_ injector: Injector) async {
         let cluster = injector.cluster
         for complaint in await injector.remedies.apply() { await cluster.incident(complaint) }
-        await injector.insteadOfCondemned { narrator.say($0) }
+        await injector.replaceDamagedOrReport { narrator.say($0) }
         await cluster.recover()
         if let took = await cluster.settled() {
             narrator.say("healed: settled after \(tenths(took)) s")
@@ -143,7 +143,7 @@ extension Run {
         let deadline = ContinuousClock.now + .seconds(patience)
         var empty = 0
         while ContinuousClock.now < deadline {
-            await injector.insteadOfCondemned { narrator.say($0) }
+            await injector.replaceDamagedOrReport { narrator.say($0) }
             empty = await operate.counts()?.waiting == 0 ? empty + 1 : 0
             if empty >= 3, crawl.isFinished { return }
             try? await Task.sleep(for: .milliseconds(500))

@@ -21,10 +21,10 @@ struct Run: Sendable {
         case stopped(Int32)
     }
 
-    /// Makes the run, writes what it leaves behind and ends the nodes, whatever becomes of it.
+    /// Executes the run, writes its files and stops the nodes, even after a failure.
     ///
-    /// - Parameter attended: the standard input is whoever's who started it.
-    /// - Returns: what was found, and the signal that stopped it.
+    /// - Parameter attended: whether standard input can stop the run.
+    /// - Returns: the findings, and the signal that stopped the run, if any.
     func execute(attended: Bool) async throws -> (judgement: Judgement, signal: Int32?) {
         let cluster = ChaosCluster(program: program, folder: folder, network: means.network, narrator: narrator)
         let chronicle = try Chronicle(folder: folder, narrator: narrator)
@@ -50,7 +50,7 @@ struct Run: Sendable {
         return (judgement, signal)
     }
 
-    /// How it ends: by itself, or by a signal. What is under way then finds a cluster that starts nothing any more, and ends with this
+    /// Waits until the run ends or a signal arrives. Work in progress can then start no node, and ends with this
     /// program.
     private func ending(attended: Bool, _ way: @escaping @Sendable () async throws -> Void) async -> Ending {
         let (endings, continuation) = AsyncStream.makeStream(of: Ending.self)

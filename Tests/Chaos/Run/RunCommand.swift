@@ -61,7 +61,7 @@ struct RunCommand: AsyncParsableCommand {
         let means = await Means.find(
             basePort: basePort, isolated: isolated, isProxied: proxy, folder: dir)
         let kinds = wanted.filter { means.permit($0) }
-        let shortcomings = means.shortcomings(of: wanted)
+        let shortcomings = means.skipReasons(of: wanted)
         guard !kinds.isEmpty else {
             rmdir(dir)
             throw Chaos.refusal(ChaosError.nothingPermitted(shortcomings))
@@ -79,7 +79,7 @@ struct RunCommand: AsyncParsableCommand {
         if !judgement.violations.isEmpty { throw ExitCode.failure }
     }
 
-    /// A run without any fault would find nothing, and say that everything holds.
+    /// Throws if no fault is selected, because such a run would pass without testing anything.
     private func chosen() throws(ChaosError) -> [FaultKind] {
         guard let faults else { return FaultKind.allCases }
         let kinds = try FaultKind.parse(faults)

@@ -1,12 +1,12 @@
 import ChaosChecker
 import Foundation
 
-/// What a run left in its folder, read again.
+/// A run, read back from its folder.
 struct SavedRun {
     let history: History
     /// There is a final state.
     let isComplete: Bool
-    /// What is not there and was taken for what, a line each.
+    /// A line for each missing part and the default that replaced it.
     let remarks: [String]
 
     init(folder: String) throws(ChaosError) {

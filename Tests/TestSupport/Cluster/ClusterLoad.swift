@@ -3,8 +3,8 @@ import NIOHTTP1
 import Synchronization
 import Testing
 
-/// Volunteers at every node and an operator that adds users, all through whatever happens to the nodes; what was acknowledged
-/// is in the ledger.
+/// Volunteers at every node and an operator that adds users. They retry through failures, and record acknowledged
+/// writes in the ledger.
 package final class ClusterLoad: Sendable {
     package let ledger = Ledger()
     private let nodes: [API]
@@ -14,7 +14,7 @@ package final class ClusterLoad: Sendable {
     private let volunteers: Int
     private let state = Mutex((finished: false, names: 0))
 
-    /// - Parameter nodes: the nodes that are called; one call is waited for as long as their patience says.
+    /// - Parameter nodes: the nodes to call, each with its timeout.
     package init(_ nodes: [API], volunteers: Int = 6) {
         self.nodes = nodes
         self.volunteers = volunteers
@@ -22,12 +22,11 @@ package final class ClusterLoad: Sendable {
         writer = PersistentCaller(nodes)
     }
 
-    /// Runs the load while `body` does something to the cluster, lets every call come to its end, and holds what the
-    /// cluster has against what it acknowledged.
+    /// Runs the load during `body` and waits for all calls. Then checks that the cluster has every acknowledged write.
     package static func run(
         on cluster: TestCluster, volunteers: Int = 6, _ body: (ClusterLoad) async throws -> Void
     ) async throws {
-        // A node that does not answer for so long is left for another, as any client with more than one address does.
+        // After this timeout a caller tries another node.
         let apis = try cluster.names.map { try cluster.api($0, patience: .seconds(1)) }
         let load = ClusterLoad(apis, volunteers: volunteers)
         try await load.prepare()

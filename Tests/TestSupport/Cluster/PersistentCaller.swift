@@ -2,8 +2,7 @@ import NIOHTTP1
 import Synchronization
 import Testing
 
-/// A client that goes on through faults: a call without an answer, or refused for the moment, is made again as it is, at the
-/// next node of its list. It keeps how it fared.
+/// A client that retries unanswered and temporarily refused calls at the next node, and keeps statistics.
 package final class PersistentCaller: Sendable {
     private struct State {
         var position: Int
@@ -53,7 +52,7 @@ package final class PersistentCaller: Sendable {
                 state.withLock { $0.silences += 1 }
             }
             state.withLock { $0.position = ($0.position + 1) % nodes.count }
-            // As soon as a client may: what is looked for is how long the cluster cannot answer, not how long clients wait.
+            // Retry quickly, so that gaps measure the cluster and not the client's back-off.
             try await Task.sleep(for: .milliseconds(20))
         }
         try #require(Bool(false), "no answer within \(limit), at last: \(last)", sourceLocation: sourceLocation)
@@ -72,7 +71,7 @@ package final class PersistentCaller: Sendable {
     /// Begins to measure gaps anew.
     package func forgetGaps() { state.withLock { ($0.longestGap, $0.lastAnswer) = (.zero, .now) } }
 
-    /// Returns once so many more of its calls were answered.
+    /// Waits until `count` more calls have been answered.
     package func waitForAnswers(_ count: Int, within limit: Duration = .seconds(60)) async throws {
         let enough = state.withLock { $0.answers } + count
         try await eventually(within: limit, "\(count) more answers") { state.withLock { $0.answers } >= enough }

@@ -13,7 +13,7 @@ extension NodeProcess {
     }
 }
 
-/// Runs what blocks on a thread of its own, so that it holds up no other test.
+/// Runs blocking work on a new thread, so that it delays no other test.
 package func onThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
     await withCheckedContinuation { continuation in
         Thread.detachNewThread { continuation.resume(returning: body()) }

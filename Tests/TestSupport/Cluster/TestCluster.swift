@@ -58,7 +58,7 @@ package final class TestCluster: Sendable {
             var settings = HTTPClient.Configuration(tlsConfiguration: tls)
             settings.httpVersion = .http1Only
             settings.timeout.connect = .seconds(2)
-            // Whoever calls decides whether, and where, it is tried again.
+            // The tests do their own retries.
             settings.connectionPool.retryConnectionEstablishment = false
             settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 128
             let cluster = TestCluster(
@@ -84,8 +84,7 @@ package final class TestCluster: Sendable {
         API(http: http, base: try process(name).base, operatorToken: operatorToken, patience: patience)
     }
 
-    /// Starts so many new nodes at once, under the next names, and returns when they are ready: they are members, and their
-    /// share of the shards is on its way to them.
+    /// Starts new nodes together and waits until they are ready. Shards may still be moving to them.
     @discardableResult
     package func add(_ count: Int = 1) async throws -> [String] {
         guard count > 0 else { return [] }
@@ -135,9 +134,9 @@ package final class TestCluster: Sendable {
 
     package struct NobodyServes: Error {}
 
-    /// What `/v1/cluster` says, asked of one node, or of any that serves.
+    /// The view of one node, by default of any that serves.
     ///
-    /// - Parameter digest: also the digest of every replica's contents, at one common index for each shard.
+    /// - Parameter digest: whether to include the digest of every replica.
     package func view(from name: String? = nil, digest: Bool = false) async throws -> ClusterView {
         try #require(try await answeredView(from: name, digest: digest), "the request for /v1/cluster was refused")
     }
@@ -158,7 +157,7 @@ package final class TestCluster: Sendable {
         try await process(name).wait(until: "ready", within: limit) { try await isReady(name) }
     }
 
-    /// Returns when every node says that all are alive, all shards led and where they should be.
+    /// Waits until every node reports a settled cluster with all members alive.
     package func waitUntilSettled(within limit: Duration = .seconds(60)) async throws {
         for name in names {
             var last = "no answer"
