@@ -25,7 +25,7 @@ enum PrivateFile {
         guard descriptor >= 0 else { throw StartError.writing(path, errno) }
         var remaining = Array(bytes)[...]
         while !remaining.isEmpty {
-            let written = remaining.withUnsafeBytes { writeBytes(descriptor, $0) }
+            let written = remaining.withUnsafeBytes { systemWrite(descriptor, $0.baseAddress, $0.count) }
             guard written > 0 else {
                 let code = errno
                 close(descriptor)
@@ -51,7 +51,7 @@ enum PrivateFile {
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 64 * 1024)
         while true {
-            let count = chunk.withUnsafeMutableBytes { readBytes(descriptor, $0) }
+            let count = chunk.withUnsafeMutableBytes { systemRead(descriptor, $0.baseAddress, $0.count) }
             guard count >= 0 else { throw StartError.reading(path, errno) }
             if count == 0 { return bytes }
             bytes += chunk.prefix(count)
@@ -117,14 +117,6 @@ enum PrivateFile {
         guard descriptor >= 0 else { throw StartError.writing(folder, errno) }
         defer { close(descriptor) }
         guard fsync(descriptor) == 0 else { throw StartError.writing(folder, errno) }
-    }
-
-    private static func writeBytes(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer) -> Int {
-        systemWrite(descriptor, bytes.baseAddress, bytes.count)
-    }
-
-    private static func readBytes(_ descriptor: Int32, _ bytes: UnsafeMutableRawBufferPointer) -> Int {
-        systemRead(descriptor, bytes.baseAddress, bytes.count)
     }
 }
 

@@ -9,11 +9,11 @@ package final class PrometheusRegistry: MetricsFactory {
     /// A node has a few hundred series; with histograms some thousand lines.
     package static let seriesLimit = 4096
 
-    enum Kind: String {
+    private enum Kind: String {
         case counter, gauge, histogram
     }
 
-    struct Family {
+    private struct Family {
         var kind: Kind
         var series: [String: any PrometheusSeries] = [:]
     }
@@ -113,11 +113,11 @@ package final class PrometheusRegistry: MetricsFactory {
 }
 
 /// One series that can write itself.
-protocol PrometheusSeries: AnyObject, Sendable {
+private protocol PrometheusSeries: AnyObject, Sendable {
     func write(name: String, labels: String, to text: inout PrometheusText)
 }
 
-final class CounterSeries: CounterHandler, PrometheusSeries {
+private final class CounterSeries: CounterHandler, PrometheusSeries {
     private let value = Atomic<Int64>(0)
 
     func increment(by amount: Int64) { value.wrappingAdd(amount, ordering: .relaxed) }
@@ -128,7 +128,7 @@ final class CounterSeries: CounterHandler, PrometheusSeries {
     }
 }
 
-final class FloatingCounterSeries: FloatingPointCounterHandler, PrometheusSeries {
+private final class FloatingCounterSeries: FloatingPointCounterHandler, PrometheusSeries {
     private let value = AtomicDouble()
 
     func increment(by amount: Double) { if amount > 0 { value.add(amount) } }
@@ -139,7 +139,7 @@ final class FloatingCounterSeries: FloatingPointCounterHandler, PrometheusSeries
     }
 }
 
-final class GaugeSeries: MeterHandler, RecorderHandler, PrometheusSeries {
+private final class GaugeSeries: MeterHandler, RecorderHandler, PrometheusSeries {
     private let value = AtomicDouble()
 
     func set(_ value: Int64) { self.value.set(Double(value)) }
@@ -155,7 +155,7 @@ final class GaugeSeries: MeterHandler, RecorderHandler, PrometheusSeries {
 }
 
 /// A distribution over fixed buckets; quantiles are computed where the samples are collected.
-final class HistogramSeries: RecorderHandler, TimerHandler, PrometheusSeries {
+private final class HistogramSeries: RecorderHandler, TimerHandler, PrometheusSeries {
     private struct State {
         var counts: [UInt64]
         var sum = 0.0
@@ -198,7 +198,7 @@ final class HistogramSeries: RecorderHandler, TimerHandler, PrometheusSeries {
 }
 
 /// Bounds of buckets.
-enum HistogramBuckets {
+private enum HistogramBuckets {
     /// Latencies, from an in-memory read to the longest long poll.
     static let seconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 40]
     /// Counts and bytes, by powers of four.

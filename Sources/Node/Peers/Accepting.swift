@@ -21,7 +21,7 @@ extension PeerConnections {
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try self.assumeIsolated { try $0.greet(channel) } }
+                channel.eventLoop.makeCompletedFuture { try self.assumeIsolated { try $0.accept(channel) } }
             }
             .bind(host: address.host, port: address.port).get()
         listener = channel
@@ -29,17 +29,17 @@ extension PeerConnections {
     }
 
     /// Sets up a new connection. Its SNI name distinguishes a joining node from a member.
-    private func greet(_ channel: any Channel) throws {
+    private func accept(_ channel: any Channel) throws {
         guard !isStopped else { throw ChannelError.operationUnsupported }
         let source = channel.source
-        let end = loop.scheduleTask(in: limits.introduction) { self.assumeIsolated { $0.isLate(channel) } }
+        let end = loop.scheduleTask(in: limits.introduction) { self.assumeIsolated { $0.closeIfUnidentified(channel) } }
         let isMember = memberSources.values.contains(source)
-        giveUp(unidentified.add(channel, from: source, isMember: isMember, end: end))
-        channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.isIdentified(channel) } }
+        evict(unidentified.add(channel, from: source, isMember: isMember, end: end))
+        channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.markIdentified(channel) } }
         let names = SNIHandler { name in
             channel.eventLoop.makeCompletedFuture {
                 try self.assumeIsolated { peerConnections in
-                    peerConnections.giveUp(peerConnections.unidentified.hasStartedHandshake(channel))
+                    peerConnections.evict(peerConnections.unidentified.hasStartedHandshake(channel))
                     if name == .hostname(Joining.serverName) {
                         try peerConnections.acceptJoinConnection(channel)
                     } else {
@@ -51,34 +51,34 @@ extension PeerConnections {
         try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(names))
     }
 
-    private func isLate(_ channel: any Channel) {
+    private func closeIfUnidentified(_ channel: any Channel) {
         guard unidentified.remove(channel) else { return }
         metrics.refused(.late)
         channel.abort()
     }
 
     /// Closes an evicted connection.
-    private func giveUp(_ channel: (any Channel)?) {
+    private func evict(_ channel: (any Channel)?) {
         guard let channel else { return }
         metrics.refused(.busy)
         channel.abort()
     }
 
     /// Stops tracking a connection as unauthenticated and cancels its timeout.
-    func isIdentified(_ channel: any Channel) { _ = unidentified.remove(channel) }
+    private func markIdentified(_ channel: any Channel) { _ = unidentified.remove(channel) }
 
     private func acceptPeerConnection(_ channel: any Channel) throws {
         try channel.pipeline.syncOperations.addHandlers([
             NIOSSLServerHandler.provingKeys(certificates.serving),
             ByteToMessageHandler(FrameDecoder(limit: PeerLimits.frameBytes)),
             PeerAuthenticator(metrics: metrics) { peer, use, channel in
-                try self.assumeIsolated { try $0.judge(peer, use, channel) }
+                try self.assumeIsolated { try $0.admit(peer, use, channel) }
             },
         ])
     }
 
     /// Accepts a connection with a member's key, or returns the reason to refuse it.
-    private func judge(_ shown: PresentedIdentity, _ use: PeerCertificates.Use?, _ channel: any Channel) throws
+    private func admit(_ shown: PresentedIdentity, _ use: PeerCertificates.Use?, _ channel: any Channel) throws
         -> PeerMetrics.Refusal?
     {
         let peer = shown.peer
@@ -92,15 +92,15 @@ extension PeerConnections {
             return .member
         }
         switch use {
-        case .link: try takeLink(shown, channel, events)
-        case .file: try takeFile(peer.node, channel)
+        case .link: try acceptLink(shown, channel, events)
+        case .file: try acceptFile(peer.node, channel)
         case .join, nil: return .use
         }
-        isIdentified(channel)
+        markIdentified(channel)
         return nil
     }
 
-    private func takeLink(_ shown: PresentedIdentity, _ channel: any Channel, _ events: any PeerEvents) throws {
+    private func acceptLink(_ shown: PresentedIdentity, _ channel: any Channel, _ events: any PeerEvents) throws {
         let node = shown.peer.node
         let pipeline = channel.pipeline.syncOperations
         let frames = try pipeline.handler(type: ByteToMessageHandler<FrameDecoder>.self)
@@ -135,7 +135,7 @@ extension Channel {
 
 extension PeerConnections {
     /// Sets up a join connection. Its client has a key but no certificate from the authority.
-    func acceptJoinConnection(_ channel: any Channel) throws {
+    private func acceptJoinConnection(_ channel: any Channel) throws {
         let now = NIODeadline.now().uptimeNanoseconds / 1_000_000
         guard joinLimiter.allowsHandshake(channel.source, at: Int64(clamping: now)) else {
             metrics.refused(.busy)
@@ -151,7 +151,7 @@ extension PeerConnections {
     }
 
     private func handleJoinRequest(_ channel: any Channel, _ request: [UInt8]) {
-        isIdentified(channel)
+        markIdentified(channel)
         let id = ObjectIdentifier(channel)
         guard joinLimiter.enter(id, from: channel.source) else {
             metrics.refused(.busy)
@@ -167,7 +167,7 @@ extension PeerConnections {
     }
 
     /// Frees the join slot after the answer, without waiting for the client to close.
-    func isAnswered(_ channel: any Channel) { joinLimiter.leave(ObjectIdentifier(channel)) }
+    func releaseJoinSlot(_ channel: any Channel) { joinLimiter.leave(ObjectIdentifier(channel)) }
 }
 
 /// Limits the unauthenticated connections of the peer port.
@@ -228,9 +228,9 @@ struct UnidentifiedConnections {
         places[Kind(isMember: connection.isMember, hasStartedHandshake: false)]?.leave(id)
         let entry = places[Kind(isMember: connection.isMember, hasStartedHandshake: hasStartedHandshake)]?.enter(
             id, of: connection.source)
-        guard case .instead(of: let oldest) = entry, let loser = connections[oldest]?.channel else { return nil }
-        _ = remove(loser)
-        return loser
+        guard case .instead(of: let oldest) = entry, let evicted = connections[oldest]?.channel else { return nil }
+        _ = remove(evicted)
+        return evicted
     }
 
     /// Removes a connection that has authenticated or closed.

@@ -18,9 +18,7 @@ actor PeerConnections {
     /// Asynchronous work, executed by ``PeerNetwork/run()``.
     nonisolated let jobs: AsyncStream<Job>
     nonisolated let jobQueue: AsyncStream<Job>.Continuation
-    nonisolated let outbox = DatagramQueue(
-        countLimit: PeerLimits.queuedDatagrams, byteLimit: PeerLimits.queuedDatagrams * PeerLimits.datagramBytes,
-        isOpen: true)
+    nonisolated let datagrams: DatagramSocket
 
     /// The certificates for new handshakes.
     var certificates: PeerCertificates
@@ -28,8 +26,6 @@ actor PeerConnections {
     var events: (any PeerEvents)?
     var isStopped = false
     var listener: (any Channel)?
-    var datagrams: (any Channel)?
-    var hosts = HostCache()
     /// The peers that are dialled.
     var peers: [NodeID: Peer] = [:]
     /// A counter for dial attempts and timers, used to ignore outdated callbacks.
@@ -37,14 +33,14 @@ actor PeerConnections {
     var random = SystemRandomNumberGenerator()
     /// The newest connection of each peer that dialled this node.
     var incoming: [NodeID: Incoming] = [:]
-    var search = Search()
+    private var search = Search()
     var unidentified: UnidentifiedConnections
     /// The source of each peer's latest link. Connections from these sources use reserved slots.
     var memberSources: [NodeID: Source] = [:]
     var joinLimiter = JoinLimiter()
     /// The numbers of incoming and outgoing file transfers.
-    var filesIn = 0
-    var filesOut = 0
+    private var filesIn = 0
+    private var filesOut = 0
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
@@ -60,6 +56,7 @@ actor PeerConnections {
         executor = loop.executor
         self.metrics = metrics
         self.logger = logger
+        datagrams = DatagramSocket(loop: loop, metrics: metrics, logger: logger)
         (jobs, jobQueue) = AsyncStream.makeStream()
     }
 
@@ -87,7 +84,7 @@ actor PeerConnections {
         while true {
             let port = try await listen(address)
             do {
-                try await bindDatagrams(HostPort(host: address.host, port: port)).get()
+                try await datagrams.start(events, at: HostPort(host: address.host, port: port))
                 return port
             } catch {
                 try? await listener?.close()
@@ -108,19 +105,19 @@ actor PeerConnections {
         isStopped = true
         search.end()
         jobQueue.finish()
-        _ = outbox.close()
-        let open = [listener, datagrams].compactMap { $0 }
+        let open = [listener].compactMap { $0 }
         let strangers = unidentified.channels
         let connections = incoming.values.map(\.channel) + strangers
         for (node, link) in incoming { endIncoming(link.channel, of: node) }
         for channel in strangers { channel.abort() }
         for channel in open { channel.close(promise: nil) }
+        await datagrams.stop()
         for channel in open + connections { try? await channel.closeFuture.get() }
     }
 }
 
 /// The state of the search for unreachable peers. Each round probes a list of additional addresses.
-struct Search {
+private struct Search {
     /// The delay between rounds, which doubles up to the maximum. Early rounds are fast for a quick recovery; later
     /// ones are rare, because the member may be gone for good.
     static let pauses = (first: TimeAmount.milliseconds(250), longest: TimeAmount.seconds(5))
@@ -186,4 +183,29 @@ extension PeerConnections {
         else { return }
         events.found(shown.peer.node, at: address)
     }
+}
+
+extension PeerConnections {
+    /// Accepts an incoming file transfer, or answers `busy`.
+    func acceptFile(_ node: NodeID, _ channel: any Channel) throws {
+        guard filesIn < PeerLimits.filesAtOnce else {
+            channel.writeAndFlush(FileAnswer.busy.framed).whenComplete { _ in channel.close(promise: nil) }
+            return
+        }
+        try FileStallHandler.watch(channel, limits)
+        let wrapped = try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
+        filesIn += 1
+        jobQueue.yield(.file(wrapped, from: node))
+    }
+
+    func endIncomingFile() { filesIn -= 1 }
+
+    /// Takes a slot for an outgoing transfer. On success, call ``endOutgoingFile()`` afterwards.
+    func beginOutgoingFile() -> Bool {
+        guard !isStopped, filesOut < PeerLimits.filesAtOnce else { return false }
+        filesOut += 1
+        return true
+    }
+
+    func endOutgoingFile() { filesOut -= 1 }
 }

@@ -3,7 +3,7 @@ import NIOCore
 import NIOSSL
 
 /// Metrics of the peer network.
-package struct PeerMetrics: Sendable {
+struct PeerMetrics: Sendable {
     /// Why a connection was refused.
     enum Refusal: String, CaseIterable {
         /// No certificate, or one whose key the other side does not hold.
@@ -62,7 +62,7 @@ package struct PeerMetrics: Sendable {
     private let framesDropped: [Drop: Counter]
     private let datagramsDropped: [Drop: Counter]
 
-    package init(factory: any MetricsFactory) {
+    init(factory: any MetricsFactory) {
         func counter(_ name: String, _ dimensions: [(String, String)] = []) -> Counter {
             Counter(label: "dmcheck_\(name)_total", dimensions: dimensions, factory: factory)
         }

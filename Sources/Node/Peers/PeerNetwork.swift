@@ -94,13 +94,7 @@ package final class PeerNetwork: Service {
     /// Sends a datagram of up to ``PeerLimits/datagramBytes``. Never blocks; a host name is looked up in the
     /// background, and its address remembered for a while.
     package func sendDatagram(_ bytes: [UInt8], to address: HostPort) {
-        guard (1...PeerLimits.datagramBytes).contains(bytes.count) else { return metrics.droppedDatagrams(.size) }
-        switch peerConnections.outbox.put((bytes, address), bytes: bytes.count) {
-        case .wake: peerConnections.onLoop { $0.drainDatagrams() }
-        case .queued: break
-        case .full: metrics.droppedDatagrams(.full)
-        case .closed: metrics.droppedDatagrams(.unreachable)
-        }
+        peerConnections.datagrams.enqueue(bytes, to: address)
     }
 
     /// Sends a file over a separate, rate-limited connection. Returns once the receiver has synced and delivered it.
@@ -141,7 +135,7 @@ package final class PeerNetwork: Service {
             let answer = await events.join(request, key: key)
             guard answer.count <= PeerLimits.frameBytes else { return channel.abort() }
             try? await channel.writeAndFlush(ByteBuffer.frame(answer))
-            await peerConnections.isAnswered(channel)
+            await peerConnections.releaseJoinSlot(channel)
             try? await channel.close()
         case .file(let channel, let node):
             await FileReceiver(inbox: inbox, events: events, metrics: metrics).receive(channel, from: node)

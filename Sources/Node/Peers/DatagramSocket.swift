@@ -11,14 +11,55 @@ import NIOPosix
     import Darwin
 #endif
 
-typealias DatagramQueue = BoundedQueue<(bytes: [UInt8], address: HostPort)>
-
-extension PeerConnections {
+/// The UDP socket for gossip, with its send queue. It runs on the event loop of ``PeerConnections``.
+actor DatagramSocket {
     /// Delay before a failed socket is bound again.
     private static let rebindDelay = TimeAmount.milliseconds(100)
 
-    /// Binds the UDP socket, and rebinds it whenever it fails later.
-    func bindDatagrams(_ address: HostPort) -> EventLoopFuture<Void> {
+    private let loop: any EventLoop
+    private let executor: any SerialExecutor
+    private let metrics: PeerMetrics
+    private let logger: Logger
+    private let outbox = BoundedQueue<(bytes: [UInt8], address: HostPort)>(
+        countLimit: PeerLimits.queuedDatagrams, byteLimit: PeerLimits.queuedDatagrams * PeerLimits.datagramBytes,
+        isOpen: true)
+    private var events: (any PeerEvents)?
+    private var socket: (any Channel)?
+    private var hosts = HostCache()
+    private var isStopped = false
+
+    nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+
+    init(loop: any EventLoop, metrics: PeerMetrics, logger: Logger) {
+        (self.loop, executor, self.metrics, self.logger) = (loop, loop.executor, metrics, logger)
+    }
+
+    /// Binds the socket, and binds it again whenever it fails later.
+    func start(_ events: any PeerEvents, at address: HostPort) async throws {
+        self.events = events
+        try await bind(address).get()
+    }
+
+    func stop() async {
+        isStopped = true
+        _ = outbox.close()
+        guard let socket else { return }
+        socket.close(promise: nil)
+        try? await socket.closeFuture.get()
+    }
+
+    /// Queues a datagram, or drops and counts it.
+    nonisolated func enqueue(_ bytes: [UInt8], to address: HostPort) {
+        guard (1...PeerLimits.datagramBytes).contains(bytes.count) else { return metrics.droppedDatagrams(.size) }
+        switch outbox.put((bytes, address), bytes: bytes.count) {
+        case .wake: loop.execute { self.assumeIsolated { $0.drain() } }
+        case .queued: break
+        case .full: metrics.droppedDatagrams(.full)
+        case .closed: metrics.droppedDatagrams(.unreachable)
+        }
+    }
+
+    private func bind(_ address: HostPort) -> EventLoopFuture<Void> {
         guard let events else { return loop.makeSucceededVoidFuture() }
         let metrics = metrics
         return DatagramBootstrap(group: loop)
@@ -31,18 +72,18 @@ extension PeerConnections {
                 }
             }
             .bind(host: address.host, port: address.port)
-            .map { channel in self.assumeIsolated { $0.datagramsBound(channel, address) } }
+            .map { channel in self.assumeIsolated { $0.handleBound(channel, address) } }
     }
 
-    private func datagramsBound(_ channel: any Channel, _ address: HostPort) {
+    private func handleBound(_ channel: any Channel, _ address: HostPort) {
         guard !isStopped else { return channel.close(promise: nil) }
-        datagrams = channel
-        channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.datagramsClosed(address) } }
+        socket = channel
+        channel.closeFuture.whenComplete { _ in self.assumeIsolated { $0.handleClosed(address) } }
     }
 
     /// Rebinds the socket. One failed write (no route, a packet filter) closes it, and gossip must continue.
-    private func datagramsClosed(_ address: HostPort) {
-        datagrams = nil
+    private func handleClosed(_ address: HostPort) {
+        socket = nil
         guard !isStopped else { return }
         logger.warning("the UDP socket failed; binding it again", metadata: ["address": "\(address)"])
         rebind(address)
@@ -50,21 +91,21 @@ extension PeerConnections {
 
     private func rebind(_ address: HostPort) {
         loop.scheduleTask(in: Self.rebindDelay) {
-            self.assumeIsolated { peerConnections in
-                guard !peerConnections.isStopped else { return }
-                peerConnections.bindDatagrams(address).whenFailure { _ in self.assumeIsolated { $0.rebind(address) } }
+            self.assumeIsolated { this in
+                guard !this.isStopped else { return }
+                this.bind(address).whenFailure { _ in self.assumeIsolated { $0.rebind(address) } }
             }
         }
     }
 
     /// Sends all queued datagrams with a single flush.
-    func drainDatagrams() {
+    private func drain() {
         while true {
             let batch = outbox.take(bytes: PeerLimits.batchBytes)
             if batch.isEmpty { break }
             for (bytes, host) in batch { send(bytes, to: host) }
         }
-        datagrams?.flush()
+        socket?.flush()
     }
 
     private func send(_ bytes: [UInt8], to host: HostPort) {
@@ -80,7 +121,7 @@ extension PeerConnections {
     }
 
     private func write(_ bytes: [UInt8], to address: SocketAddress) {
-        guard let channel = datagrams, let family = channel.localAddress?.protocol,
+        guard let channel = socket, let family = channel.localAddress?.protocol,
             let reached = address.reached(from: family)
         else { return metrics.droppedDatagrams(.unreachable) }
         guard channel.isWritable else { return metrics.droppedDatagrams(.full) }
@@ -89,7 +130,7 @@ extension PeerConnections {
     }
 
     private func resolve(_ host: HostPort) {
-        guard let family = datagrams?.localAddress?.protocol else {
+        guard let family = socket?.localAddress?.protocol else {
             return metrics.droppedDatagrams(.unreachable, hosts.found(nil, for: host, at: .now()).count)
         }
         NIOThreadPool.singleton.runIfActive(eventLoop: loop) { HostCache.resolve(host, family) }
@@ -100,12 +141,12 @@ extension PeerConnections {
         let waited = hosts.found(address, for: host, at: .now())
         guard let address else { return metrics.droppedDatagrams(.unreachable, waited.count) }
         for bytes in waited { write(bytes, to: address) }
-        datagrams?.flush()
+        socket?.flush()
     }
 }
 
 /// Delivers received UDP datagrams. Drops empty and oversized ones.
-final class DatagramReceiver: ChannelInboundHandler {
+private final class DatagramReceiver: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
     /// The extra byte reveals an oversized datagram.
@@ -135,7 +176,7 @@ final class DatagramReceiver: ChannelInboundHandler {
 
 /// A DNS cache for datagram destinations, with the datagrams that wait for a look-up. Only ``resolve(_:_:)`` does I/O;
 /// the caller supplies the time.
-struct HostCache {
+private struct HostCache {
     /// What to do with a datagram.
     enum Route: Equatable {
         case send(SocketAddress)
@@ -162,7 +203,8 @@ struct HostCache {
     mutating func route(_ bytes: [UInt8], to host: HostPort, at now: NIODeadline) -> Route {
         if let address = try? SocketAddress(ipAddress: host.host, port: host.port) { return .send(address) }
         var name = names[host] ?? Name()
-        defer { names[host] = name }
+        // A name that is refused must not take a place in the cache.
+        defer { if name.isResolving { names[host] = name } }
         if let address = name.address {
             if now < name.expires || name.isResolving { return .send(address) }
             name.isResolving = true
