@@ -5,47 +5,47 @@ package enum Limits {
     package static let rowsPerEntry = 500
 
     /// Positions in one bucket, regardless of `bucketSize`. A grant reads one row per position.
-    package static let bucketPositions = 1000
+    static let bucketPositions = 1000
 
     /// Users in a bucket of a Bluesky service, whatever its `bucketSize` says. A result with the longest handle, DID and note
     /// takes 600 bytes, and the report of a whole bucket must fit an entry's 256 KiB.
-    package static let handlesPerBucket = 400
+    static let handlesPerBucket = 400
 
     /// Buckets that are formed after one entry, beyond those it filled itself: a row each, so that a pause's end stays within some milliseconds.
-    package static let bucketsPerEntry = 128
+    static let bucketsPerEntry = 128
 
     /// Buckets that one grant may form to find one that its client is not excluded from. The others stay ready.
-    package static let formingAttempts = 4
+    static let formingAttempts = 4
 
     /// Buckets whose users' names stay in memory, by shard: a report then reads no user row. 64 x 180 names are below 1 MiB,
     /// and below 6 MiB with the longest handles.
-    package static let rememberedBuckets = 64
+    static let rememberedBuckets = 64
 
     /// Buckets whose unpacked observations stay in memory until the next report, by shard.
-    package static let cachedObservationBuckets = 16
+    static let cachedObservationBuckets = 16
 
     /// Exclusions of one client in a shard beyond which a revert adds none. Every grant to the client reads them all.
-    package static let exclusionsByRevert = 1000
+    static let exclusionsByRevert = 1000
 
     /// The newest observations that the origin of a verdict shows, besides those that made it.
-    package static let observationsPerOrigin = 200
+    static let observationsPerOrigin = 200
 
     /// Clients whose records stay in memory between commits, by shard.
-    package static let rememberedClients = 4096
+    static let rememberedClients = 4096
 
     /// Bytes of a result's note and numbered fields together; more make its row `malformedRow`.
     /// 180 of them stay below an entry's 256 KiB.
     package static let noteLength = 1000
 
     /// Account mismatches stored per user, one per client. Enough for an operator to identify the right account.
-    package static let mismatchesPerUser = 20
+    static let mismatchesPerUser = 20
 
     /// Proven clients that must report the same differing account id before the task fails. A single client may be
     /// wrong.
     package static let agreeingMismatches = 2
 
     /// Partners that are remembered for one client, and sent in one event.
-    package static let partnersPerClient = 32
+    static let partnersPerClient = 32
     /// A client's latest leases that are weighed one by one. Older ones are summed.
     static let periodsPerClient = 32
     /// Clients that must have outvoted a client in a crowd before it is quarantined. A wrong known answer counts as one.
@@ -67,10 +67,10 @@ package enum Limits {
     static let leastReliableClients = 20
 
     /// How long ended leases and keys are remembered, in seconds: the interface promises 24 hours.
-    package static let memorySeconds = 86400
+    static let memorySeconds = 86400
 
     /// How long a refused lease id is kept, in seconds. Its grant order expires after 10 seconds.
-    package static let refusalSeconds = 600
+    static let refusalSeconds = 600
 
     /// Entries of one client's activity: some weeks of a busy volunteer, below 1 MiB.
     package static let activityPerClient = 10_000
@@ -79,18 +79,18 @@ package enum Limits {
     package static let keysPerClient = 1000
 
     /// Rows that one purge deletes of each kind.
-    package static let purgeRows = 200
+    static let purgeRows = 200
 
     /// Users scanned for one page of a listing before a partial page is returned.
-    package static let usersPerScan = 2000
+    static let usersPerScan = 2000
 
     /// Slots that one reservation may open. Well above the default cap, for services that allow more.
-    package static let slotsPerReserve = 100
+    static let slotsPerReserve = 100
 
     // MARK: Lists
 
     /// Related users in one log entry; a page of X's API. Longer parts are cut into several entries.
-    package static let relatedPerEntry = 1000
+    static let relatedPerEntry = 1000
     /// Bytes of rows with lists in one log entry, which may have 256 KiB.
     static let reportBytesPerEntry = 200 * 1024
     /// Incomplete parts in one log entry: half of the rows that a leader admits for one user at a time.

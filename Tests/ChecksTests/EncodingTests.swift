@@ -21,7 +21,7 @@ struct EncodingTests {
         let row = ReportedResult(
             screenName: name("abc_def_ghi_jkl"), accountID: AccountID("0012"), verdict: .suspended,
             followsChecker: true,
-            checkedAt: Timestamp(milliseconds: -5), note: "a note: äö")
+            checkedAt: Timestamp(milliseconds: -5), details: ResultDetails(note: "a note: äö"))
         var cluster = ClusterSettings()
         cluster.enrollment = .invite
         cluster.malfunction.enabled = false

@@ -220,9 +220,13 @@ struct LeasingTests {
         let lease = try shards.lease(one)[0]
         let rows = [
             ReportedResult(
-                screenName: name("user0"), verdict: .unknown, checkedAt: Timestamp(milliseconds: Int64.min), note: "odd"
-            ),
-            ReportedResult(screenName: name("user1"), verdict: .dm, note: String(repeating: "x", count: 1001)),
+                screenName: name("user0"), verdict: .unknown, checkedAt: Timestamp(milliseconds: Int64.min),
+                details: ResultDetails(
+                    note: "odd"
+                )),
+            ReportedResult(
+                screenName: name("user1"), verdict: .dm,
+                details: ResultDetails(note: String(repeating: "x", count: 1001))),
         ]
         guard
             case .reported(let receipt) = try shards.apply(

@@ -105,7 +105,8 @@ struct RecordedBytesTests {
             let lease = try #require(try shards.lease(ann, key: "key").first)
             let rows = ["u1", "u3", "stranger"].map {
                 ReportedResult(
-                    screenName: name($0), verdict: .dm, followsChecker: $0 == "u3", checkedAt: Sample.moment, note: $0)
+                    screenName: name($0), verdict: .dm, followsChecker: $0 == "u3", checkedAt: Sample.moment,
+                    details: ResultDetails(note: $0))
             }
             try shards.apply(.report(lease.id, ann.id, ann.secret, rows: rows, release: true))
             try shards.apply(.keepSources(Sample.sources))

@@ -18,7 +18,7 @@ struct ReportPreviewTests {
     }
 
     private func row(_ text: String, _ verdict: Verdict = .dm, note: String? = nil) -> ReportedResult {
-        ReportedResult(screenName: name(text), verdict: verdict, note: note)
+        ReportedResult(screenName: name(text), verdict: verdict, details: ResultDetails(note: note))
     }
 
     private func preview(

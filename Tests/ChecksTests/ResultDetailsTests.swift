@@ -36,7 +36,8 @@ struct ResultDetailsTests {
 
     @Test("they reach the verdict and the observation, also through another node", arguments: [false, true])
     func storedAndShown(isConditional: Bool) throws {
-        var row = ReportedResult(screenName: name("a"), verdict: .dm, followsChecker: isConditional, note: "hello")
+        var row = ReportedResult(
+            screenName: name("a"), verdict: .dm, followsChecker: isConditional, details: ResultDetails(note: "hello"))
         (row.details.posts, row.details.language) = (0, "de")
         #expect(try report(row)?.accepted == 2)
         let verdict = try #require(try shards.user("a")?.verdicts.first)
@@ -50,7 +51,8 @@ struct ResultDetailsTests {
     @Test("they share the limit of the note")
     func limit() throws {
         var row = ReportedResult(
-            screenName: name("a"), verdict: .dm, note: String(repeating: "x", count: Limits.noteLength))
+            screenName: name("a"), verdict: .dm,
+            details: ResultDetails(note: String(repeating: "x", count: Limits.noteLength)))
         row.details.posts = 1
         #expect(try report(row)?.rejected == [.init(row: 0, reason: .malformedRow)])
     }

@@ -50,7 +50,8 @@ struct FutileCallsTests {
         let (three, lease) = try Self.holder(seed: seed)
         let entries = try ClientEntries(in: three)
         let strangers = (0..<1000).compactMap { ScreenName("n\($0)") }.map {
-            ReportedResult(screenName: $0, verdict: .dm, note: String(repeating: "x", count: 200))
+            ReportedResult(
+                screenName: $0, verdict: .dm, details: ResultDetails(note: String(repeating: "x", count: 200)))
         }
         let own = ReportedResult(screenName: lease.users[0].screenName, verdict: .dm)
         func report(_ rows: [ReportedResult], at node: SimulatedNode) throws -> Result<Response, Refusal> {

@@ -110,6 +110,48 @@ package enum Command: Hashable, Sendable {
     case release([LeaseDeadline])
 }
 
+extension Command {
+    package var needs: Needs {
+        switch self {
+        case .register(_, let registration): .bluesky(if: ScreenName(registration.screenName)?.platform == .bluesky)
+        case .report(_, _, _, let rows, _): rows.needs
+        case .addUsers(let users, let mark, _):
+            .bluesky(if: users.contains { $0.screenName.platform == .bluesky }, service: mark?.service)
+        case .mark(let names, let marking), .recheck(let names, let marking):
+            .bluesky(if: names.contains { $0.platform == .bluesky }, service: marking.service)
+        case .markUnmarked(let marking), .recheckOlder(_, let marking): Needs(service: marking.service)
+        case .deleteUser(let name): .bluesky(if: name.platform == .bluesky)
+        // The home shard must know of the client's latest results to tell a new order from a repeated one.
+        case .revert, .undoRevert: Needs(version: StateVersion.relationsAndTrust, pendingEvents: true)
+        case .addKnown(_, let service), .graph(.discover(let service)):
+            Needs(version: StateVersion.relationsAndTrust, service: service)
+        case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
+        case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
+            .fault, .touch, .beginUnregister, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources,
+            .grant, .fence, .cancel, .renew, .giveBack, .lapse, .release:
+            Needs()
+        }
+    }
+
+    /// The query that tells whether a client's command would be refused, so that it need not be logged. `nil` for
+    /// commands of nodes and operators, and for `beginUnregister`, which its operation has already checked.
+    package var admissionQuery: Query? {
+        switch self {
+        case .register(let client, let registration): .mayRegister(client, registration)
+        case .reserve(let reservation): .mayLease(reservation)
+        case .report(let lease, let client, let secret, let rows, let release):
+            .mayReport(lease, client, secret, rows: rows, release: release)
+        case .renew(let lease, let client, let secret): .mayRenew(lease, client, secret)
+        case .giveBack(let lease, let client, let secret): .lease(lease, client, secret)
+        case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
+            .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
+            .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
+            .release, .keepSources, .revert, .undoRevert, .graph:
+            nil
+        }
+    }
+}
+
 extension ShardMachine {
     /// Dispatches a command to the store that handles it.
     package func apply(_ entry: CommandEnvelope) throws -> Outcome {

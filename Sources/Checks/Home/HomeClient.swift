@@ -109,10 +109,7 @@ struct HomeClient: Hashable {
         statistics.bucketsDead = counters.dead
         statistics.bucketsReleased = counters.released
         statistics.bucketsHeld = counters.assigned - counters.done - counters.released
-        statistics.usersByVerdict = Verdict.allCases.compactMap { verdict in
-            let count = counters.verdicts[Int(verdict.rawValue) - 1]
-            return count == 0 ? nil : VerdictCount(verdict: verdict, count: count)
-        }
+        statistics.usersByVerdict = ([0] + counters.verdicts).verdictCounts
         statistics.unassignedUser = counters.faults[Int(ClientFault.unassignedUser.rawValue) - 1]
         statistics.notOwnBucket = counters.faults[Int(ClientFault.notOwnBucket.rawValue) - 1]
         statistics.unknownBucket = counters.faults[Int(ClientFault.unknownBucket.rawValue) - 1]

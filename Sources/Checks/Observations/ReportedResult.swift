@@ -36,14 +36,14 @@ package struct ReportedResult: Hashable, Sendable {
 
     package init(
         screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
-        checkedAt: Timestamp? = nil, note: String? = nil, list: ListPart? = nil
+        checkedAt: Timestamp? = nil, details: ResultDetails = ResultDetails(), list: ListPart? = nil
     ) {
         self.screenName = screenName
         self.accountID = accountID
         self.verdict = verdict
         self.followsChecker = followsChecker
         self.checkedAt = checkedAt
-        self.details = ResultDetails(note: note)
+        self.details = details
         self.list = list
     }
 }

@@ -224,10 +224,7 @@ extension TaskStore {
                     $0.byVerdict[verdict] += report.verdicts[verdict] - report.replaced[verdict]
                 }
             }
-            let counts = Verdict.allCases.compactMap { verdict -> VerdictCount? in
-                let count = report.accepted[Int(verdict.rawValue)]
-                return count > 0 ? VerdictCount(verdict: verdict, count: count) : nil
-            }
+            let counts = report.accepted.verdictCounts
             try report.comparison?.save()
             let own = report.judged[lease.client] ?? Judged()
             try channels.emit(

@@ -12,11 +12,14 @@ import Coding
 /// }
 /// ```
 ///
-/// A shard stores numbered fields without decoding them, so replicas stay equal even if only some know a field. But
-/// programs from before this type cannot read such a row: no node may accept a field while one of them is a member.
+/// A shard stores numbered fields without decoding them, so replicas stay equal even if only some know a field. But not
+/// every program of state version 3 can read such a row: clients must not send a field during an upgrade from one.
 package struct ResultDetails: Hashable, Sendable {
     /// Free text from the checker. It has a place of its own in the rows, because it is older than the numbered fields.
-    package var note: String? { contents?.note }
+    package var note: String? {
+        get { contents?.note }
+        set { self = Self(note: newValue, fields: fields) }
+    }
 
     /// What the event `reported` in a user's trace shows.
     var traced: [EventRecord.Detail] {

@@ -229,6 +229,23 @@ package enum QueryResult: Hashable, Sendable, Numbered {
     }
 }
 
+extension Query {
+    package var needs: Needs {
+        switch self {
+        case .client, .activity: Needs(pendingEvents: true)
+        case .users(let filter, _): Needs(service: filter.service)
+        case .counts(let service), .export(let service, _): Needs(service: service)
+        case .user(let name, _), .events(let name, _): .bluesky(if: name.platform == .bluesky)
+        case .audit(.origin(_, let service, _)): Needs(version: StateVersion.relationsAndTrust, service: service)
+        case .audit(.revert), .audit(.reverts), .audit(.count), .audit(.observations), .relations:
+            Needs(version: StateVersion.relationsAndTrust)
+        case .authenticate, .mayLease, .mayRegister, .mayUnregister, .clients, .slots, .openWork, .lease, .mayRenew,
+            .mayReport, .leaseAsGranted, .leases, .outbox, .statistics, .digest:
+            Needs()
+        }
+    }
+}
+
 extension ShardMachine {
     package func answer(_ query: Query) throws -> QueryResult {
         switch query {

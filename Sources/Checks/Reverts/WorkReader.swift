@@ -145,7 +145,7 @@ extension ObservationItem {
             service: service, client: said.client, lease: said.lease, at: said.at,
             status: said.isReverted ? .reverted : current.rests(on: said.lease) ? .current : .unused,
             result: ReportedResult(
-                screenName: name, verdict: said.row.verdict, followsChecker: said.row.followsChecker))
-        result.details = said.row.details
+                screenName: name, verdict: said.row.verdict, followsChecker: said.row.followsChecker,
+                details: said.row.details))
     }
 }

@@ -118,8 +118,13 @@ package enum TaskState: String, Hashable, Sendable, CaseIterable {
 
 extension TaskState: CodedByPosition {}
 
-/// Stored lists of counters, one for each verdict. Older programs know fewer verdicts.
+/// Lists of counters, one for each verdict. Older programs know fewer verdicts.
 extension [Int] {
+    /// The counters above zero, of a list that is indexed by raw value.
+    var verdictCounts: [VerdictCount] {
+        Verdict.allCases.map { VerdictCount(verdict: $0, count: self[Int($0.rawValue)]) }.filter { $0.count > 0 }
+    }
+
     /// Drops the counters after the first `known` if they are all zero. A record then has the bytes that an older program
     /// writes, so replicas stay equal during an upgrade.
     func withoutZeros(after known: Int) -> [Int] {

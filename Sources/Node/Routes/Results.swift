@@ -121,7 +121,7 @@ private struct ReportRows {
         rows.append(
             ReportedResult(
                 screenName: name, accountID: row.accountID, verdict: verdict, followsChecker: row.followsChecker,
-                checkedAt: row.checkedAt, note: row.note, list: row.list?.part))
+                checkedAt: row.checkedAt, details: row.details, list: row.list?.part))
         positions.append(count)
     }
 
@@ -170,7 +170,7 @@ private struct ReportRow {
     var accountID: AccountID?
     var followsChecker = false
     var checkedAt: Timestamp?
-    var note: String?
+    var details = ResultDetails()
 
     /// The fields of schema `users`. A row without `verdict` is of that schema.
     var list: ListFields?
@@ -195,8 +195,8 @@ private struct ReportRow {
                 checkedAt = member.string.flatMap { Timestamp($0) }
                 if checkedAt == nil { fault = "checkedAt" }
             } else if key == "note" {
-                note = member.string
-                if (note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
+                details.note = member.string
+                if (details.note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
             } else {
                 if list == nil { list = ListFields() }
                 guard list?.read(key, member, fault: &fault) == true else { return nil }

@@ -31,6 +31,7 @@ enum RevertSample {
     private static let observations = ObservationItem.Status.allCases.map {
         ObservationItem(
             service: .dmcheck, client: Sample.client, lease: Sample.lease, at: Sample.moment, status: $0,
-            result: ReportedResult(screenName: Sample.longName, verdict: .dm, followsChecker: true, note: "wäs"))
+            result: ReportedResult(
+                screenName: Sample.longName, verdict: .dm, followsChecker: true, details: ResultDetails(note: "wäs")))
     }
 }

@@ -6,7 +6,7 @@ extension Sample {
         Verdict.allCases.map { ReportedResult(screenName: name("b"), verdict: $0) } + [
             ReportedResult(
                 screenName: longName, accountID: AccountID("0012"), verdict: .suspended, followsChecker: true,
-                checkedAt: Timestamp(milliseconds: -5), note: "a note: äö")
+                checkedAt: Timestamp(milliseconds: -5), details: ResultDetails(note: "a note: äö"))
         ]
 
     static let listItems = TaskState.allCases.flatMap { state in

@@ -53,7 +53,8 @@ enum StandInRecords {
         observations: [
             ObservationItem(
                 service: .dmcheck, client: clients[0].id, lease: leases[0].id, at: now, status: .current,
-                result: ReportedResult(screenName: users[0].screenName, verdict: .dm, note: "seen"))
+                result: ReportedResult(
+                    screenName: users[0].screenName, verdict: .dm, details: ResultDetails(note: "seen")))
         ])
 
     static let event = EventRecord(

@@ -116,10 +116,7 @@ extension TaskStore {
         counts.failed = kept.failed
         counts.deleted = totals.deleted
         counts.possiblyRenamed = totals.possiblyRenamed
-        counts.byVerdict = Verdict.allCases.compactMap { verdict in
-            let count = kept.byVerdict[Int(verdict.rawValue)]
-            return count > 0 ? VerdictCount(verdict: verdict, count: count) : nil
-        }
+        counts.byVerdict = kept.byVerdict.verdictCounts
         counts.oldestWaiting = try queues.all.filter { $0.service == service }.compactMap(oldestWaiting).min()
         counts.discovery = try Discovery(self).counts(of: service)
         return counts
@@ -150,10 +147,7 @@ extension TaskStore {
         tasks.unmarked = totals.unmarked
         tasks.deleted = totals.deleted
         tasks.possiblyRenamed = totals.possiblyRenamed
-        tasks.byVerdict = Verdict.allCases.compactMap { verdict in
-            let count = byVerdict[Int(verdict.rawValue)]
-            return count > 0 ? VerdictCount(verdict: verdict, count: count) : nil
-        }
+        tasks.byVerdict = byVerdict.verdictCounts
         statistics.tasks = tasks
         return statistics
     }
