@@ -179,6 +179,9 @@ package enum Limits {
     static let heartbeatGrid = Duration.milliseconds(50)
     /// The interval of announcements. New work is known on all nodes within a second.
     static let announcementInterval = Duration.milliseconds(900)
+    /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any
+    /// request that waited for it has timed out by then.
+    static let stalledChecks = 12
     /// How far a clock may be from its peers' median, in milliseconds.
     static let clockSkew: Int64 = 500
     /// The largest difference between two clocks that are both within `clockSkew`.

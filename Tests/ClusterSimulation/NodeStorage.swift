@@ -99,7 +99,7 @@ extension SimulatedNode {
 
     /// Starts one transaction with all queued jobs, unless one is in progress.
     func startWrite() {
-        guard let process, process.writesInProgress == 0, !process.writes.isEmpty else { return }
+        guard hanging != .log, let process, process.writesInProgress == 0, !process.writes.isEmpty else { return }
         self.process?.writesInProgress = process.writes.count
         let isSlow = cluster.random.oneIn(cluster.latencies.slowWriteOneIn)
         let span = cluster.draw(isSlow ? cluster.latencies.slowWrite : cluster.latencies.write)
@@ -146,7 +146,9 @@ extension SimulatedNode {
     }
 
     private func scheduleTurn(of shard: ShardID) {
-        guard let applier = process?.appliers[shard], !applier.isBusy, !applier.jobs.isEmpty else { return }
+        guard hanging != .shards, let applier = process?.appliers[shard], !applier.isBusy, !applier.jobs.isEmpty else {
+            return
+        }
         process?.appliers[shard]?.isBusy = true
         schedule(after: cluster.draw(cluster.latencies.turn)) { try $0.runTurn(of: shard) }
     }
@@ -246,6 +248,15 @@ extension SimulatedNode {
             }
             node.scheduleCheckpoint()
         }
+    }
+
+    // MARK: A disk that hangs
+
+    package enum Files: Sendable { case log, shards }
+
+    func startWaitingJobs() {
+        startWrite()
+        for shard in cluster.allShards { scheduleTurn(of: shard) }
     }
 
     // MARK: Failed writes

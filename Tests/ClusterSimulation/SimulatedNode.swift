@@ -19,6 +19,8 @@ package final class SimulatedNode {
     /// Whether the node operator has switched it off.
     var isSwitchedOff = false
     var diskFailure: DiskFailure?
+    /// The files whose reads and writes do not return until this is cleared.
+    package var hanging: Files? { didSet { startWaitingJobs() } }
     /// Whether its files were damaged and it has not started successfully since.
     var isDamaged = false
     /// The reason why it refuses to start. Such a node must be replaced.

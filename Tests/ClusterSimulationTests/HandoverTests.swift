@@ -13,7 +13,7 @@ struct HandoverTests {
     func stopping(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let stopping = try three.busiest()
-        let writers = three.cluster.endpoints.filter { $0 !== stopping }.map(Writer.init)
+        let writers = three.cluster.endpoints.filter { $0 !== stopping }.map { Writer(entry: $0) }
         for writer in writers { three.cluster.add(writer) }
         try three.cluster.run(for: .seconds(1))
         let begin = three.cluster.time
@@ -30,7 +30,7 @@ struct HandoverTests {
     @Test("an operator has every shard led elsewhere, by turns", arguments: 21...24 as ClosedRange<UInt64>)
     func moving(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
-        let writers = three.cluster.endpoints.map(Writer.init)
+        let writers = three.cluster.endpoints.map { Writer(entry: $0) }
         for writer in writers { three.cluster.add(writer) }
         let begin = three.cluster.time
         for target in ["n1", "n2", "n3"] {

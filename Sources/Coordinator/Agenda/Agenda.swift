@@ -80,6 +80,11 @@ struct Agenda: Sendable {
 
     mutating func takeQuery(_ id: QueryID) -> AskedQuery? { queries.removeValue(forKey: id) }
 
+    var oldestWrite: PersistTicket? { writes.first?.ticket }
+
+    /// The oldest unanswered query of each shard.
+    var oldestQueries: [GroupKey: QueryID] { Dictionary(queries.map { (.shard($1.shard), $0) }, uniquingKeysWith: min) }
+
     // MARK: Timers
 
     var nextDeadline: Duration? { timers.next }

@@ -21,6 +21,7 @@ struct HostedGroup: Sendable {
     /// The shard's state after the last applied batch.
     var summary: ShardSummary?
     var rebalancing = Rebalancing()
+    var disk = DiskWatch()
     var leaderState = LeaderState.following
 
     /// Commands that the next ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
@@ -390,10 +391,10 @@ struct HostedGroup: Sendable {
         timer.set(.group(key), at: due, in: &agenda)
     }
 
-    /// Ticks a Raft group. A node with a skewed clock does not campaign.
+    /// Ticks a Raft group. A node with a skewed clock or a stalled disk does not campaign.
     mutating func tick(in agenda: inout Agenda) {
         guard timer.fire(at: agenda.now.monotonic), let raft else { return }
-        if agenda.clocks.isSkewed, !raft.isLeader, !isAlone {
+        if agenda.clocks.isSkewed || disk.isStalled, !raft.isLeader, !isAlone {
             if raft.nextDeadline.map({ $0 <= agenda.now.monotonic }) ?? false {
                 timer.set(.group(key), at: agenda.now.monotonic + Limits.clockRetry, in: &agenda)
             }

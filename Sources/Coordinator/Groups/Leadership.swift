@@ -129,7 +129,7 @@ extension HostedGroup {
     /// Campaigns if the group still has no leader.
     mutating func campaignIfLeaderless(in agenda: inout Agenda) {
         guard let raft, raft.leaderID == nil,
-            raft.status.role == .follower, !agenda.clocks.isSkewed
+            raft.status.role == .follower, !agenda.clocks.isSkewed, !disk.isStalled
         else { return }
         self.raft?.campaign(now: agenda.now.monotonic)
         touch(in: &agenda)

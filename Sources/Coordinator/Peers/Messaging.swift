@@ -32,7 +32,7 @@ extension NodeState {
         // A snapshot message is valid only together with its data.
         if case .snapshot = message.message.body { return }
         guard let position = position(of: message.group), let raft = groups[position].raft,
-            raft.id == message.message.to, raft.forgotten == nil,
+            raft.id == message.message.to, raft.forgotten == nil, !groups[position].disk.isStalled,
             peers.speaks(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
         groups[position].raft?.receive(message.message, now: agenda.now.monotonic)
@@ -79,6 +79,7 @@ extension NodeState {
     mutating func announceAll() {
         agenda.schedule(.announcement, after: Limits.announcementInterval)
         watchClock()
+        watchDisk()
         guard !peers.connected.isEmpty else { return }
         let announcement = Announcement(wall: agenda.clocks.wall, leads: groups.indices.compactMap(lead))
         for node in peers.nodes { peers.post(.leading(announcement), to: node) }

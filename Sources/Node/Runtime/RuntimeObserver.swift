@@ -111,6 +111,10 @@ package final class RuntimeObserver: Sendable {
             logger.error(
                 "clock skew too large: this node gives up leadership until its clock is corrected",
                 metadata: ["aheadMilliseconds": "\(milliseconds)"])
+        case .diskStalled(let group):
+            logger.error(
+                "the disk does not answer: this replica is out of service until it does",
+                metadata: ["group": "\(group)"])
         case .memberLost(let node):
             logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])
         case .storeFault(let shard):

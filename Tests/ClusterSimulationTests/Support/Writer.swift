@@ -11,8 +11,12 @@ final class Writer: SimulatedActor {
     private(set) var lost = 0
     private(set) var acknowledged: [Duration] = []
     private var calls = 0
+    private let pause: Duration
 
-    init(entry: SimulatedNode) { self.entry = entry }
+    init(entry: SimulatedNode, pause: Duration = .milliseconds(1)) {
+        self.entry = entry
+        self.pause = pause
+    }
 
     /// The longest time between two acknowledgements since then.
     func longestGap(since begin: Duration) -> Duration {
@@ -34,11 +38,11 @@ final class Writer: SimulatedActor {
         case .success: acknowledged.append(cluster.time)
         case .failure(let refusal): refusals.append(refusal)
         }
-        cluster.wake(number, after: .milliseconds(1))
+        cluster.wake(number, after: pause)
     }
 
     func lost(_ id: RequestID, as number: Int, in cluster: SimulatedCluster) {
         lost += 1
-        cluster.wake(number, after: .milliseconds(1))
+        cluster.wake(number, after: pause)
     }
 }

@@ -1,0 +1,86 @@
+import Checks
+import ClusterSimulation
+import Coordinator
+import HashRing
+import Testing
+
+@Suite("A disk that hangs without an error")
+struct HangingDiskTests {
+    private let shard = ShardID.all(count: 4)[0]
+
+    @Test(
+        "another node takes over and expires the leases; the first leads again when its disk answers",
+        arguments: [SimulatedNode.Files.log, .shards])
+    func I10_leasesExpire(files: SimulatedNode.Files) throws {
+        let three = try ThreeNodes(seed: 1)
+        let (cluster, leader) = (three.cluster, try three.leader(of: shard))
+        let change = ServiceChange(
+            schema: nil, settings: [.init(name: .leaseSeconds, value: 5), .init(name: .graceSeconds, value: 2)])
+        _ = try three.answer(to: .changeRegistry(ThreeNodes.caller, .putService(.dmcheck, change)), at: leader).get()
+        try three.addWork(to: shard)
+        _ = try three.answer(to: three.register(ClientID(rawValue: 1), waitSeconds: 5), at: leader).get()
+        let name = try three.user(in: shard, at: leader).screenName
+        try #require(try cluster.user(name)?.tasks.first?.state == .leased)
+
+        leader.hanging = files
+        let writers = cluster.nodes.map { Writer(entry: $0, pause: .milliseconds(200)) }
+        for writer in writers { cluster.add(writer) }
+        try cluster.run(for: .seconds(25))
+        _ = try three.answer(to: three.register(ClientID(rawValue: 2), waitSeconds: 5), at: leader).get()
+        #expect(try cluster.user(name)?.tasks.first?.state == .leased)
+        #expect(try cluster.client(ClientID(rawValue: 1))?.statistics.bucketsReleased == 1)
+        #expect(!leader.serves(shard) && leader.alarms.contains(.diskStalled(.shard(shard))))
+
+        // Nobody tries to give the leadership back, which would hold up writes. The node still forwards them.
+        let (begin, refusals) = (cluster.time, writers.map(\.refusals))
+        try cluster.run(for: .seconds(6))
+        #expect(writers.map(\.refusals) == refusals)
+        #expect(writers.allSatisfy { $0.acknowledged.count { $0 > begin } > 20 })
+
+        leader.hanging = nil
+        #expect(try cluster.run(within: .seconds(30)) { leader.serves(shard) })
+        #expect(cluster.findings.list == [])
+    }
+
+    @Test("a query that hangs is enough")
+    func query() throws {
+        let three = try ThreeNodes(seed: 2)
+        let leader = try three.leader(of: shard)
+        leader.hanging = .shards
+        let read = Request.counts(ThreeNodes.caller, .dmcheck)
+        _ = three.cluster.submit(read, at: leader)
+        try three.cluster.run(for: .seconds(20))
+        #expect(throws: Never.self) { try three.answer(to: read, at: leader).get() }
+    }
+
+    @Test("a disk that needs five seconds for every write, or a paused process, raises no alarm")
+    func slow() throws {
+        let three = try ThreeNodes(seed: 3)
+        let (cluster, leader) = (three.cluster, try three.leader(of: shard))
+        cluster.latencies.write = 5_000...5_000
+        for node in cluster.nodes { cluster.add(Writer(entry: node)) }
+        try cluster.run(for: .seconds(32))
+        #expect(leader.serves(shard))
+        leader.pause()
+        try cluster.run(for: .seconds(20))
+        try leader.resume()
+        try cluster.run(for: .seconds(2))
+        #expect(!cluster.nodes.flatMap(\.alarms).contains(.diskStalled(.shard(shard))))
+    }
+
+    @Test("a single node raises the alarm once and keeps leading")
+    func alone() throws {
+        var design = ClusterDesign()
+        design.operators = [("root", .simulated(0))]
+        let cluster = try SimulatedCluster(seed: 4, design: design, store: MachineShards())
+        let node = cluster.nodes[0]
+        try cluster.run(for: .seconds(5))
+        node.hanging = .log
+        let writer = Writer(entry: node)
+        cluster.add(writer)
+        try cluster.run(for: .seconds(35))
+        #expect(node.serves(shard) && node.alarms.count { $0 == .diskStalled(.shard(shard)) } == 1)
+        node.hanging = nil
+        #expect(try cluster.run(within: .seconds(2)) { !writer.acknowledged.isEmpty })
+    }
+}
