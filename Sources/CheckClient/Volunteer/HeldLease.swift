@@ -74,6 +74,15 @@ struct HeldLease: Sendable {
         renewAt = now + max(0, deadline - now) * 2 / 3
     }
 
+    /// Requeues the rows of a failed report.
+    mutating func takeBackRows() {
+        rows = reporting + rows
+        reporting = []
+    }
+
+    /// Whether a checker run is active.
+    var isInRun: Bool { if case .underWay = run { true } else { false } }
+
     var hasLists: Bool { listService != nil }
 
     /// Whether no user is waiting or being checked.

@@ -5,7 +5,7 @@
 extension Volunteer {
     /// Starts the next run, if the platform and the volunteer's limits allow it.
     mutating func startPlatformRun(_ platform: PlatformTerms, now: Double) {
-        guard runs.isEmpty, now >= restUntil, backlog < Limits.unreportedResults else { return }
+        guard runs.isEmpty, now >= checker.restUntil, backlog < Limits.unreportedResults else { return }
         for (place, lease) in leases.enumerated() where runs.isEmpty && !lease.waiting.isEmpty && now < lease.deadline {
             if let service = lease.listService {
                 startListRun(at: place, of: service, platform, now: now)
@@ -18,7 +18,7 @@ extension Volunteer {
 
     /// Starts no run and takes no lease until the platform's rate limit has room again.
     mutating func pauseForRateLimit(seconds: Double, now: Double) {
-        restUntil = max(restUntil, now + seconds)
+        checker.rest(seconds, now: now)
         guard seconds >= Limits.shownWaitSeconds else { return }
         say(
             waitingFor: .window,
@@ -60,7 +60,7 @@ extension Volunteer {
         case .temporary(let reason, let mayBeCharged):
             // Behind the lease's other users: one of these may be the cause.
             change(lease) { lease, _ in lease.waiting += left }
-            if mayBeCharged, isPaying { chargedFailures += 1 }
+            if mayBeCharged, isPaying { checker.chargedFailures += 1 }
             handleOutage(reason, now: now)
         case .permanent(let reason, _): stop(.failed(reason), now: now)
         }
@@ -75,27 +75,22 @@ extension Volunteer {
         leases[place].waiting += again
         leases[place].unanswered += users.count - again.count
         if again.count < users.count { say(.unanswered(users: users.count - again.count)) }
-        backOff(now: now)
+        checker.backOff(now: now)
     }
 
     private mutating func handleOutage(_ reason: String, now: Double) {
         totals.crashes += 1
-        backOff(now: now)
-        guard (hasCheckerWorked ? chargedFailures : checkerFailures) < Limits.platformFailuresBeforeExit else {
+        checker.backOff(now: now)
+        guard (checker.hasWorked ? checker.chargedFailures : checker.failures) < Limits.platformFailuresBeforeExit
+        else {
             let advice = "check the connection to the platform and start again"
-            stop(.failed("\(checkerFailures) requests in a row failed: \(reason); \(advice)"), now: now)
+            stop(.failed("\(checker.failures) requests in a row failed: \(reason); \(advice)"), now: now)
             return
         }
-        say(.checkerFailed("\(reason); trying again in \(VolunteerNotice.duration(restUntil - now))"))
-        if checkerFailures >= Limits.platformFailuresBeforeRelease {
+        say(.checkerFailed("\(reason); trying again in \(VolunteerNotice.duration(checker.restUntil - now))"))
+        if checker.failures >= Limits.platformFailuresBeforeRelease {
             for place in leases.indices { giveUp(at: place) }
         }
-    }
-
-    /// Pauses for 1, 2, 4, ... seconds. A result starts the sequence again.
-    private mutating func backOff(now: Double) {
-        restUntil = max(restUntil, now + min(Limits.longestRestSeconds, Double(1 << min(checkerFailures, 10))))
-        checkerFailures += 1
     }
 }
 
@@ -125,7 +120,7 @@ extension Volunteer {
         startRun(at: place, users: 1, page: page, now: now)
     }
 
-    mutating func absorb(_ step: ListStep, of lease: String, now: Double) {
+    mutating func handle(_ step: ListStep, of lease: String, now: Double) {
         if case .page(_, let read, _) = step, let charge = pageCharge, isPaying {
             refund(charge - read)
             pageCharge = 0
@@ -133,7 +128,7 @@ extension Volunteer {
         guard let place = leases.firstIndex(where: { $0.id == lease }),
             let user = leases[place].beingChecked.values.first
         else { return }
-        checkerSucceeded()
+        checker.succeeded()
         switch step {
         case .account(let id, let size):
             beginList(of: user, ListProgress.Position(accountID: id, size: max(0, size ?? 0)), at: place, now: now)
@@ -153,9 +148,9 @@ extension Volunteer {
         let needed = leases.flatMap(\.lists.values).reduce(0) { $0 + $1.remaining }
         if let known = user.accountID, known != position.accountID {
             // The cluster rejects this row, and flags the user as possibly renamed.
-            absorb(position.row(for: user, .unknown), of: lease.id, now: now)
+            handle(position.row(for: user, .unknown), of: lease.id, now: now)
         } else if position.size > lease.listService?.maxConnections ?? 0 {
-            absorb(position.row(for: user, .skipped), of: lease.id, now: now)
+            handle(position.row(for: user, .skipped), of: lease.id, now: now)
         } else if isPaying, !budget.admit(needed + position.size, now: now) {
             leases[place].giveUpList(of: user.screenName)
             say(.listGivenBack(screenName: user.screenName, "its \(position.size) users would exceed your limit"))
@@ -176,7 +171,7 @@ extension Volunteer {
         position.cursor = next
         leases[place].lists[user.screenName]?.position = position
         let row = position.row(for: user, .listed, ListPart(users, isLast: next == nil))
-        absorb(row, of: leases[place].id, now: now)
+        handle(row, of: leases[place].id, now: now)
     }
 }
 

@@ -83,7 +83,7 @@ package struct Volunteer: Sendable {
     var leaseListing = Retry()
     var leasing = Retry()
     /// Whether it is recovering from a `401`. Another `401` right after registering is fatal.
-    var isUnknown = false
+    var isRegisteringAgain = false
     /// The unanswered lease request. It is retried unchanged, with the same idempotency key.
     var leaseRequest: (request: LeaseRequest, key: String)?
     var leaseRequests = 0
@@ -91,24 +91,15 @@ package struct Volunteer: Sendable {
     var cap = Int.max
     /// The permanent error that stopped lease requests, if any.
     var noMoreLeases: String?
-    /// Failures of the checker since its last result.
-    var checkerFailures = 0
-    /// Those among them that may have cost money.
-    var chargedFailures = 0
-    /// Its results since it last failed.
-    var answers = 0
-    /// Whether the checker has given any result since the program started.
-    var hasCheckerWorked = false
-    /// The end of the checker's back-off after repeated failures.
-    var restUntil = -Double.infinity
+    var checker = CheckerHealth()
 
     /// The node's clock minus the local clock, in seconds.
     var clockOffset = 0.0
     var jitter: SplitMix64
-    var calls: [CallID: VolunteerCall] = [:]
-    var nextCall = 0
+    private var calls: [CallID: VolunteerCall] = [:]
+    private var nextCall = 0
     var effects: [VolunteerEffect] = []
-    var wakeAt: Double?
+    private var wakeAt: Double?
     /// The waits that were already announced. Progress clears them.
     var announcedWaits: Set<VolunteerNotice.Wait> = []
 
@@ -137,9 +128,9 @@ package struct Volunteer: Sendable {
         case .wake: wakeAt = nil
         case .answer(let id, let answer, let nodeTime):
             if let nodeTime { clockOffset = nodeTime.timeIntervalSince1970 - now }
-            if let call = calls.removeValue(forKey: id) { absorb(answer, to: call, now: now) }
-        case .found(let lease, let result): absorb(result, of: lease, now: now)
-        case .step(let lease, let step): absorb(step, of: lease, now: now)
+            if let call = calls.removeValue(forKey: id) { handle(answer, to: call, now: now) }
+        case .found(let lease, let result): handle(result, of: lease, now: now)
+        case .step(let lease, let step): handle(step, of: lease, now: now)
         case .runEnded(let lease, let failure): endRun(of: lease, failure: failure, now: now)
         case .remark(let lease, let text): remark(.checkerRemark(text), on: lease)
         case .skipped(let lease, let screenName): skip(screenName, of: lease)
@@ -247,4 +238,142 @@ package struct VolunteerTotals: Hashable, Sendable {
     package var leases = 0
     /// Failures of the checker.
     package var crashes = 0
+}
+
+extension Volunteer {
+    /// Handles the answer to a call.
+    private mutating func handle(_ answer: VolunteerAnswer, to call: VolunteerCall, now: Double) {
+        if case .failed(let error) = answer {
+            handle(error, to: call, now: now)
+            return
+        }
+        switch (call, answer) {
+        case (.register, .registered): registered(now: now)
+        case (.listServices, .services(let offered)): chooseServices(from: offered, now: now)
+        case (.listLeases, .leases(let listed)): handleLeaseList(listed, now: now)
+        case (.lease, .granted(let grant)): granted(grant, now: now)
+        case (.renew(let lease), .renewed(let renewal)): renewed(lease, renewal, now: now)
+        case (.report(let lease, let report), .received(let receipt)):
+            if isPaying {
+                paid.remove(report.results)
+                isWorkSaved = false
+            }
+            reported(lease, report, receipt)
+        case (.giveBack(let lease), .givenBack): remove(lease)
+        default: assertionFailure("an answer fits its call")
+        }
+    }
+
+    private mutating func handle(_ error: ClientError, to call: VolunteerCall, now: Double) {
+        if error.slug == "unauthenticated", call != .register {
+            registerAgain(after: call, now: now)
+            return
+        }
+        let retryAfter = error.retryAfter
+        switch call {
+        case .register: registrationFailed(error, now: now)
+        case .listServices: serviceListingFailed(error, now: now)
+        case .listLeases:
+            leaseListing.failed(retryAfter: retryAfter, now: now, jitter: &jitter)
+            say(waitingFor: .listing, "cannot list the leases held: \(error)")
+        case .lease: leasingFailed(error, now: now)
+        case .renew(let lease): renewalFailed(lease, error, now: now)
+        case .report(let lease, let report): reportFailed(lease, report, error, now: now)
+        case .giveBack(let lease):
+            if error.isTransient {
+                change(lease) { $0.report.failed(retryAfter: retryAfter, now: now, jitter: &$1) }
+            } else {
+                remove(lease)
+            }
+        }
+    }
+
+    /// Changes a lease, if it is still held.
+    mutating func change(_ lease: String, _ body: (inout HeldLease, inout SplitMix64) -> Void) {
+        guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
+        body(&leases[place], &jitter)
+    }
+
+    /// Removes a lease that ended normally.
+    mutating func remove(_ lease: String) {
+        guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
+        let ended = leases.remove(at: place)
+        disown(lease)
+        // A checker that has answered everything ends by itself.
+        if !ended.isChecked { abandonRun(of: lease) }
+    }
+
+    /// Removes a lost lease, reports the loss and cancels its checker run.
+    mutating func lose(_ lease: String, _ reason: String) {
+        guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
+        let lost = leases.remove(at: place)
+        say(.leaseLost(lease: lease, unreported: lost.unreported, reason))
+        disown(lease)
+        abandonRun(of: lease)
+    }
+
+    private mutating func disown(_ lease: String) {
+        ownLeases.remove(lease)
+        isWorkSaved = false
+    }
+
+    /// Schedules the next wake-up.
+    private mutating func planWake(now: Double) {
+        var moments: [Double] = []
+        switch phase {
+        case .registering: moments += [registration.readyAt].compactMap(\.self)
+        case .listingLeases: moments += [leaseListing.readyAt, serviceListing.readyAt].compactMap(\.self)
+        case .working: moments += workMoments(now: now)
+        case .stopping(let until, _):
+            moments += [until, until - Limits.lastReportSeconds] + leases.compactMap(\.report.readyAt)
+        case .finished: return
+        }
+        // Everything due now is already done, so only future times need a wake-up.
+        guard let next = moments.filter({ $0 > now && $0.isFinite }).min(), next != wakeAt else { return }
+        wakeAt = next
+        effects.append(.wake(at: next))
+    }
+
+    private func workMoments(now: Double) -> [Double] {
+        var moments: [Double] = []
+        for lease in leases {
+            if lease.needsRenewal, let ready = lease.renewal.readyAt {
+                moments.append(max(lease.renewAt, ready))
+            }
+            if let ready = lease.report.readyAt {
+                if lease.isChecked { moments.append(ready) }
+                if let due = lease.reportAt { moments.append(max(due, ready)) }
+            }
+            if case .none(let notBefore) = lease.run, !lease.waiting.isEmpty {
+                moments.append(max(notBefore, checker.restUntil))
+            }
+            moments += [lease.endsAt, lease.hangsAt].compactMap(\.self)
+        }
+        if leases.contains(where: { !$0.waiting.isEmpty && !$0.isInRun }), let opening = window.nextOpening(now: now) {
+            moments.append(opening)
+        }
+        if wantedLeases > 0, let ready = leasing.readyAt {
+            moments.append(max(ready, window.nextMoment(now: now), checker.restUntil))
+        }
+        moments += runs.values
+        if let reopening = budget.reopening(now: now) { moments.append(reopening) }
+        if let look = checkOtherLeasesAt, let ready = leaseListing.readyAt { moments.append(max(look, ready)) }
+        return moments
+    }
+}
+
+extension ClientError {
+    /// The retry delay that the node asked for.
+    var retryAfter: Double? {
+        if case .refused(let problem) = self { problem.retryAfterSeconds } else { nil }
+    }
+
+    /// Whether the error is transient, so that a retry may succeed.
+    package var isTransient: Bool {
+        switch self {
+        case .refused(let problem): problem.status == 429 || problem.status == 408 || problem.status >= 500
+        case .unreachable, .untrusted, .malformedAnswer, .cancelled: true
+        case .badInput: false
+        }
+    }
 }

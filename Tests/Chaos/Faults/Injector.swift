@@ -1,6 +1,7 @@
 import ChaosChecker
 import Foundation
 import LocalCluster
+import NIOHTTP1
 import SeededRandom
 
 /// Does one fault of a schedule to a cluster and undoes it.
@@ -150,5 +151,153 @@ struct Injector {
             }
         }
         return "\(names.joined(separator: ", ")) ready after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
+    }
+}
+
+extension Injector {
+    func add(waits: Bool = true) async throws -> String {
+        let began = ContinuousClock.now
+        let names = try await cluster.join(1)
+        let text = "\(names.joined(separator: ", ")) joined in \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
+        return waits ? text + (await settled()) : text
+    }
+
+    /// Replaces a node that lost its disk, as in the runbook: adds a new one and removes the old one.
+    func replace(_ name: String) async throws -> String {
+        await cluster.kill(name)
+        await cluster.withdraw(name)
+        return try await add(waits: false) + "; " + (await remove(name))
+    }
+
+    /// Replaces nodes that have noticed since that their files are damaged.
+    func replaceDamaged(_ say: (String) -> Void) async throws {
+        for name in await cluster.damagedNodes.sorted() {
+            say("  \(name) is damaged, and replaced: \(try await replace(name))")
+        }
+    }
+
+    /// The same, without throwing.
+    func replaceDamagedOrReport(_ say: (String) -> Void) async {
+        do {
+            try await replaceDamaged(say)
+        } catch {
+            await cluster.incident("a damaged node was not replaced: \(error)")
+        }
+    }
+
+    /// Keys change with each removal: two of them while one node hears nothing, which then has no key in common with the
+    /// others.
+    func rotateKeys(without name: String) async throws -> String {
+        await cluster.kill(name)
+        var parts: [String] = []
+        for _ in 0..<2 {
+            let passer = try await cluster.join(1)
+            for new in passer { parts.append(await remove(new, waits: false)) }
+        }
+        try await cluster.start(name)
+        parts.append(await back([name]))
+        return parts.joined(separator: "; ") + (await settled())
+    }
+
+    /// - Parameter waits: whether the cluster is to come to rest afterwards, which it cannot while a member is down.
+    func remove(_ name: String, waits: Bool = true) async -> String {
+        await cluster.withdraw(name)
+        let began = ContinuousClock.now
+        let deadline = began + .seconds(Limits.settleSeconds)
+        var last = "no answer"
+        while ContinuousClock.now < deadline {
+            // Refused while its shards have no majority elsewhere: asked again until it is not.
+            let reply = await operate.ask(.DELETE, "/v1/nodes/\(name)", within: 5)
+            last = reply?.detail ?? last
+            if let view = await operate.view(), !view.members.contains(where: { $0.name == name }) {
+                await cluster.forget(name)
+                let text = "\(name) removed in \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
+                return waits ? text + (await settled()) : text
+            }
+            // Removal is asynchronous, so poll.
+            try? await Task.sleep(for: .milliseconds(500))
+        }
+        await cluster.incident("\(name) was not removed in \(Int(Limits.settleSeconds)) s; last answer: \(last)")
+        await cluster.forget(name)
+        return "\(name) not removed"
+    }
+
+    func settled() async -> String {
+        if let took = await cluster.settled() { return ", settled \(tenths(took)) s later" }
+        await cluster.incident(
+            "the cluster was not settled \(Int(Limits.settleSeconds)) s after a change of its members")
+        return ", not settled"
+    }
+}
+
+extension Injector {
+    /// The volunteers' behaviour during this fault, and its description.
+    func misconduct(_ kind: FaultKind) -> (Misconduct, String) {
+        switch kind {
+        case .volunteersDie: (.dying, "ends in the middle of each submit and comes again")
+        case .lateSubmits: (.late, "keeps its results until the lease has expired")
+        case .strangers: (.stranger, "reports under the leases of others")
+        default: (.lying, "says that it is another and names leases and users that it was not given")
+        }
+    }
+
+    func misbehave(_ misconduct: Misconduct, _ seconds: Double) async throws -> String {
+        board.misconduct = misconduct
+        defer { board.misconduct = nil }
+        try await Task.sleep(for: .seconds(seconds))
+        return "they behave again"
+    }
+
+    /// The flood must be held back, and the others served as before, or nearly.
+    func flood(_ step: Schedule.Step) async -> String {
+        var flood = Flood(caller: operate.caller, directory: operate.directory, seed: step.draw)
+        guard await flood.register() else {
+            await cluster.incident("nobody took the client in that was to flood a node")
+            return "nobody took the client in"
+        }
+        let began = Date().timeIntervalSince1970
+        let answers = await flood.run(seconds: step.seconds)
+        let (calm, flooded) = (acknowledged(began - step.calm, began), acknowledged(began, began + step.seconds))
+        let sent = answers.values.reduce(0, +)
+        // Twice the rate limit, because the token bucket starts full.
+        let allowed = Double(2 * Limits.requestsPerSecond) * (step.seconds + 1)
+        if Double(sent) > allowed, answers[429] == nil {
+            await cluster.incident("a flood of \(sent) requests in \(tenths(step.seconds)) s was never refused")
+        }
+        let shares = "the others \(tenths(flooded)) acknowledgements a second, \(tenths(calm)) before it"
+        if flooded < Limits.shareInFlood * calm { await cluster.incident("a flood of one client left \(shares)") }
+        let shown = answers.sorted { $0.key < $1.key }.map {
+            "\($0.value) \($0.key == 0 ? "unanswered" : "with \($0.key)")"
+        }
+        return "\(sent) requests, answered: \(shown.joined(separator: ", ")); \(shares)"
+    }
+
+    /// How many calls of volunteers and operator were acknowledged in each second of that time.
+    private func acknowledged(_ from: Double, _ to: Double) -> Double {
+        Double(recorder.all.count { $0.outcome == .done && (from..<to).contains($0.end) }) / (to - from)
+    }
+}
+
+/// Actions that undo the active faults if the injector fails or is stopped. They may stop processes, but never start
+/// one.
+actor Remedies {
+    private var inForce: [(name: String, undo: @Sendable () async throws -> Void)] = []
+
+    func add(_ name: String, _ undo: @escaping @Sendable () async throws -> Void) { inForce.append((name, undo)) }
+
+    /// All of it was undone.
+    func forget() { inForce = [] }
+
+    /// Undoes the active faults in reverse order. Returns a line for each failure.
+    func apply() async -> [String] {
+        var complaints: [String] = []
+        while let (name, undo) = inForce.popLast() {
+            do {
+                try await undo()
+            } catch {
+                complaints.append("\(name) could not be undone: \(error)")
+            }
+        }
+        return complaints
     }
 }

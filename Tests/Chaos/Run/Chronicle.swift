@@ -1,4 +1,5 @@
 import ChaosChecker
+import Foundation
 import Synchronization
 
 /// The record of a run so far. It is always consistent, so an interrupted run can still be checked.
@@ -21,5 +22,88 @@ final class Chronicle: Sendable {
             seed: seed, settings: Circumstances.settings, calls: recorder.all, faults: faults.all,
             final: final ?? FinalState(), incidents: narrator.incidents)
         return Judgement(history, isComplete: final != nil)
+    }
+}
+
+/// The settings and incidents of a run, which the checker needs besides calls, faults and final state.
+struct Circumstances: Codable {
+    var seed: UInt64
+    var settings: Settings
+    var incidents: [String]
+
+    init(seed: UInt64, settings: Settings = Self.settings, incidents: [String] = []) {
+        self.seed = seed
+        self.settings = settings
+        self.incidents = incidents
+    }
+
+    /// Those of every run, as ``Limits`` has them.
+    static let settings = Settings(graceSeconds: Double(Limits.graceSeconds))
+}
+
+/// Prints and stores the events of a run.
+final class Narrator: Sendable {
+    private struct Kept {
+        var lines: [String] = []
+        var incidents: [String] = []
+    }
+
+    private let kept = Mutex(Kept())
+    private let began = ContinuousClock.now
+
+    var all: [String] { kept.withLock { $0.lines } }
+    /// Problems that the run noticed without the checker.
+    var incidents: [String] { kept.withLock { $0.incidents } }
+
+    func say(_ text: String) {
+        let elapsed = tenths((ContinuousClock.now - began) / .seconds(1))
+        let line =
+            "[\(String(repeating: " ", count: max(0, 6 - elapsed.count)))\(elapsed) s \(stamp(Date().timeIntervalSince1970))] \(text)"
+        kept.withLock { $0.lines.append(line) }
+        // A closed output is harmless, because the line is also stored.
+        try? FileHandle.standardOutput.write(contentsOf: Data("\(line)\n".utf8))
+    }
+
+    func incident(_ text: String) {
+        kept.withLock { $0.incidents.append("\(stamp(Date().timeIntervalSince1970)) \(text)") }
+        say("INCIDENT: \(text)")
+    }
+}
+
+/// Prints an error message.
+func complain(_ text: String) {
+    try? FileHandle.standardError.write(contentsOf: Data("dmcheck-chaos: \(text)\n".utf8))
+}
+
+/// A history and its violations.
+struct Judgement: Sendable {
+    let history: History
+    /// The final state was read.
+    let isComplete: Bool
+    let violations: [Violation]
+
+    /// An interrupted run has no final state, so the checks that need one are skipped.
+    init(_ history: History, isComplete: Bool) {
+        self.history = history
+        self.isComplete = isComplete
+        violations = Checker.violations(of: history).filter { isComplete || !$0.invariant.needsFinalState }
+    }
+
+    /// The figures and the verdict.
+    var lines: [String] {
+        let figures = Figures(history, violations).lines
+        guard !isComplete else { return figures }
+        let unchecked = Violation.Invariant.allCases.filter(\.needsFinalState).map(\.rawValue)
+        return figures.filter { line in !unchecked.contains { line.hasPrefix("\($0): ") } }
+            + ["not checked, as no final state was read: \(unchecked.joined(separator: ", "))"]
+    }
+}
+
+extension Violation.Invariant {
+    fileprivate var needsFinalState: Bool {
+        switch self {
+        case .i2, .i4, .i5, .i6, .i7, .i8, .i10, .relations, .revert: true
+        case .i1, .i3, .lone, .run: false
+        }
     }
 }

@@ -1,5 +1,8 @@
+import AsyncHTTPClient
 import ChaosChecker
+import CrawlModel
 import Foundation
+import NIOHTTP1
 
 /// One run: a cluster, load, faults, healing, the end of the work, and the check.
 struct Run: Sendable {
@@ -64,5 +67,153 @@ struct Run: Sendable {
             }
         }
         return await endings.first { _ in true } ?? .complete
+    }
+}
+
+/// The phases of a run.
+extension Run {
+    /// - Throws: if the cluster cannot be started. Later failures are recorded as incidents.
+    func proceed(
+        _ cluster: ChaosCluster, _ chronicle: Chronicle, _ board: Board, _ remedies: Remedies
+    ) async throws {
+        let operate = try await cluster.found()
+        try await cluster.join(size - 1)
+        guard let took = await cluster.settled() else { throw ChaosError.notSettled("the cluster was not settled") }
+        narrator.say("\(size) nodes, settled after \(tenths(took)) s: \(means.network.text)")
+        try await configure(operate)
+        let watch = Task { await cluster.watch() }
+        let crawl = CrawlLoad(operate: operate, seed: seed)
+        let load = Task { await work(operate, cluster, chronicle.recorder, board, crawl) }
+        let injector = Injector(
+            cluster: cluster, operate: operate, board: board, means: means, size: size, recorder: chronicle.recorder,
+            journal: chronicle.faults, remedies: remedies)
+        do {
+            try await injectFaults(injector, crawl)
+        } catch {
+            narrator.incident("the injector stopped: \(error)")
+        }
+        crawl.end()
+        await heal(injector)
+        chronicle.faults.end("broken off, then undone")
+        board.end()
+        narrator.say("the faults are over; the work goes on to its end")
+        await drain(operate, injector, crawl)
+        board.stop()
+        await load.value
+        for complaint in board.complaints { await cluster.incident(complaint) }
+        narrator.say("the work has ended; reading everything")
+        await read(operate, chronicle, crawl.record)
+        watch.cancel()
+        await watch.value
+        try await operate.caller.http.shutdown()
+    }
+
+    private func read(_ operate: Operator, _ chronicle: Chronicle, _ crawl: CrawlRecord) async {
+        let calls = chronicle.recorder.all
+        let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
+        let clients = Set(calls.compactMap(\.client))
+        do {
+            var final = try await FinalStateReader(operate: operate).read(users: users, clients: clients)
+            final.crawl = crawl
+            chronicle.came(to: final)
+        } catch {
+            narrator.incident("the final state was not read: \(error)")
+        }
+    }
+
+    private struct ServiceSettings: Encodable {
+        var bucketSize = Limits.bucketSize
+        var leaseSeconds = Limits.leaseSeconds
+        var graceSeconds = Limits.graceSeconds
+        var maxLeaseSeconds = Limits.maxLeaseSeconds
+        var coolDownSeconds = Limits.coolDownSeconds
+        var epochSeconds = Limits.epochSeconds
+    }
+
+    private struct ClusterSettings: Encodable {
+        // Volunteers crash on purpose here, and must not be throttled for it.
+        struct Malfunction: Encodable { var enabled = false }
+        var registrationsPerMinutePerSource = 10_000
+        // All volunteers call from this machine, and many never report.
+        var unreportedUsersPerSource = 1_000_000
+        var requestsPerSecondPerClient = Limits.requestsPerSecond
+        var malfunction = Malfunction()
+    }
+
+    private func configure(_ operate: Operator) async throws {
+        let service = await operate.ask(.PUT, "/v1/services/dmcheck", body: ServiceSettings())
+        let settings = await operate.ask(.PATCH, "/v1/settings", body: ClusterSettings())
+        guard service?.outcome == .done, settings?.outcome == .done else {
+            throw ChaosError.notSettled(
+                "the settings were not taken: \(service?.detail ?? "") \(settings?.detail ?? "")")
+        }
+    }
+
+    /// Runs all clients until the board stops them.
+    private func work(
+        _ operate: Operator, _ cluster: ChaosCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad
+    ) async {
+        await withTaskGroup(of: Void.self) { group in
+            for worker in Crawl.workers { group.addTask { await crawl.run(worker: worker, board) } }
+            for number in 1...Limits.volunteers {
+                group.addTask {
+                    var volunteer = Volunteer(
+                        number: number, seed: seed, caller: operate.caller, directory: cluster.directory,
+                        recorder: recorder, board: board)
+                    await volunteer.run()
+                }
+            }
+            group.addTask {
+                var load = OperatorLoad(operate: operate, recorder: recorder, board: board, seed: seed)
+                await load.run()
+            }
+        }
+    }
+
+    /// Injects faults until the time is up. Prints each fault's effect on the clients.
+    private func injectFaults(_ injector: Injector, _ crawl: CrawlLoad) async throws {
+        let deadline = ContinuousClock.now + .seconds(60 * minutes)
+        let crawlEnd = Task {
+            try await Task.sleep(for: .seconds(60 * minutes * Limits.crawlShare))
+            crawl.end()
+        }
+        defer { crawlEnd.cancel() }
+        for step in Schedule(seed: seed, kinds: kinds) {
+            try await Task.sleep(for: .seconds(step.calm))
+            if ContinuousClock.now >= deadline || injector.board.isOver { break }
+            // The fault is meant to hit a revert that has just begun.
+            crawl.requestRevert()
+            try await Task.sleep(for: .milliseconds(step.draw % Limits.revertLeadMilliseconds))
+            guard let fault = try await injector.perform(step, say: { narrator.say($0) }) else { continue }
+            // Late answers still count for this fault.
+            let seen = Recovery(fault, injector.recorder.all, until: Date().timeIntervalSince1970)
+            narrator.say("  clients: \(seen.summary)")
+        }
+    }
+
+    /// Undoes the remaining faults and restarts all stopped nodes.
+    private func heal(_ injector: Injector) async {
+        let cluster = injector.cluster
+        for complaint in await injector.remedies.apply() { await cluster.incident(complaint) }
+        await injector.replaceDamagedOrReport { narrator.say($0) }
+        await cluster.recover()
+        if let took = await cluster.settled() {
+            narrator.say("healed: settled after \(tenths(took)) s")
+        } else {
+            await cluster.incident("the cluster was not settled \(Int(Limits.settleSeconds)) s after the last fault")
+        }
+    }
+
+    /// Waits until no task waits any more, three times in a row: the operator may still be in its last call.
+    private func drain(_ operate: Operator, _ injector: Injector, _ crawl: CrawlLoad) async {
+        let deadline = ContinuousClock.now + .seconds(patience)
+        var empty = 0
+        while ContinuousClock.now < deadline {
+            await injector.replaceDamagedOrReport { narrator.say($0) }
+            empty = await operate.counts()?.waiting == 0 ? empty + 1 : 0
+            if empty >= 3, crawl.isFinished { return }
+            try? await Task.sleep(for: .milliseconds(500))
+        }
+        await injector.cluster.incident("the work had not ended \(Int(patience)) s after the last fault")
     }
 }

@@ -5,10 +5,10 @@ extension Volunteer {
         if let platform = configuration.platform { return startPlatformRun(platform, now: now) }
         for place in leases.indices {
             let lease = leases[place]
-            guard case .none(let notBefore) = lease.run, now >= max(notBefore, restUntil), now < lease.deadline,
+            guard case .none(let notBefore) = lease.run, now >= max(notBefore, checker.restUntil), now < lease.deadline,
                 !lease.waiting.isEmpty, !lease.releasing, runs[lease.id] == nil, runs.count < configuration.workers
             else { continue }
-            let wanted = min(lease.waiting.count, largestRun, budget.available(now: now))
+            let wanted = min(lease.waiting.count, checker.largestRun, budget.available(now: now))
             guard wanted > 0 else { break }
             let count = min(wanted, window.available(now: now))
             // Later leases wait too. Otherwise small leases could starve a large one.
@@ -40,18 +40,7 @@ extension Volunteer {
         }
     }
 
-    /// The most users that one run gets. A failed run may have looked up users without answering for them, so all of its users count
-    /// toward the platform's limit. To keep that cost small, a checker gets few users at a time until it has answered for a whole
-    /// window's.
-    private var largestRun: Int {
-        switch answers {
-        case 0: Limits.usersOfFirstRun
-        case ..<Limits.lookupsPerWindow: Limits.usersOfEarlyRun
-        default: .max
-        }
-    }
-
-    mutating func absorb(_ result: CheckResult, of lease: String, now: Double) {
+    mutating func handle(_ result: CheckResult, of lease: String, now: Double) {
         if isPaying, result.list == nil { paid.add(result, at: now) }
         if case .stopping = phase, !isPaying { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }), leases[place].isInRun else { return }
@@ -68,7 +57,7 @@ extension Volunteer {
             return remark(.checkerRemark("a result for \(leases[place].service) needs \(fields)"), on: lease)
         }
         // A checker that always crashes in the middle of a list does not work.
-        if result.isFinal { checkerSucceeded() }
+        if result.isFinal { checker.succeeded() }
         var result = result
         result.screenName = user.screenName
         if let service = leases[place].listService {
@@ -81,13 +70,6 @@ extension Volunteer {
         }
         if leases[place].beingChecked.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
         leases[place].run = .underWay(silentSince: now, isProductive: true)
-    }
-
-    mutating func checkerSucceeded() {
-        checkerFailures = 0
-        chargedFailures = 0
-        answers += 1
-        hasCheckerWorked = true
     }
 
     /// Shows only the first remarks per lease. A checker that logs to standard output would cause one per user.
@@ -120,7 +102,7 @@ extension Volunteer {
             leases[place].waiting += left
             say(.checkerFailed(failure))
             if checkerFailed(failure, now: now) {
-                let pause = Limits.firstPauseSeconds * Double(1 << min(2 * checkerFailures, 10))
+                let pause = Limits.firstPauseSeconds * Double(1 << min(2 * checker.failures, 10))
                 leases[place].run = .none(notBefore: now + pause)
             } else {
                 giveUp(at: place)
@@ -161,17 +143,14 @@ extension Volunteer {
     /// lease. If the checker has never worked, the volunteer stops instead. It stops at once if a retry would have to
     /// wait for the platform's limit.
     private mutating func checkerFailed(_ failure: String, now: Double) -> Bool {
-        checkerFailures += 1
-        answers = 0
+        checker.failed()
         totals.crashes += 1
         let isLastTry =
-            !hasCheckerWorked && runs.isEmpty && window.nextMoment(now: now) >= now + Limits.shownWaitSeconds
-        guard checkerFailures >= Limits.checkerFailures || isLastTry else { return true }
-        if hasCheckerWorked {
-            let doublings = min(checkerFailures - Limits.checkerFailures, 10)
-            let rest = min(Limits.longestRestSeconds, Limits.firstRestSeconds * Double(1 << doublings))
-            restUntil = now + rest
-            say(.resting(failures: checkerFailures, seconds: rest))
+            !checker.hasWorked && runs.isEmpty && window.nextMoment(now: now) >= now + Limits.shownWaitSeconds
+        guard checker.failures >= Limits.checkerFailures || isLastTry else { return true }
+        if checker.hasWorked {
+            let rest = checker.restAfterFailures(now: now)
+            say(.resting(failures: checker.failures, seconds: rest))
         } else {
             stop(.failed("the checker does not give a single result: \(failure); try it by hand on one user"), now: now)
         }
@@ -186,9 +165,52 @@ extension Volunteer {
     }
 }
 
-extension HeldLease {
-    /// Whether a checker run is active.
-    var isInRun: Bool {
-        if case .underWay = run { true } else { false }
+/// The checker's recent results and failures. They decide how many users it gets, and when.
+struct CheckerHealth: Sendable {
+    /// Failures since its last result.
+    private(set) var failures = 0
+    /// Those among them that may have cost money.
+    var chargedFailures = 0
+    /// Whether it has given any result since the program started.
+    private(set) var hasWorked = false
+    /// No run starts before this time.
+    private(set) var restUntil = -Double.infinity
+    /// Results since its last failure.
+    private var results = 0
+
+    /// The most users that one run gets. All users of a failed run count toward the platform's limit, so runs stay
+    /// small until the checker has answered for a whole window of users.
+    var largestRun: Int {
+        switch results {
+        case 0: Limits.usersOfFirstRun
+        case ..<Limits.lookupsPerWindow: Limits.usersOfEarlyRun
+        default: .max
+        }
+    }
+
+    mutating func succeeded() {
+        (failures, chargedFailures, hasWorked) = (0, 0, true)
+        results += 1
+    }
+
+    mutating func failed() {
+        failures += 1
+        results = 0
+    }
+
+    mutating func rest(_ seconds: Double, now: Double) { restUntil = max(restUntil, now + seconds) }
+
+    /// Starts a pause that doubles with each failure beyond ``Limits/checkerFailures``. Returns its length.
+    mutating func restAfterFailures(now: Double) -> Double {
+        let doublings = min(failures - Limits.checkerFailures, 10)
+        let seconds = min(Limits.longestRestSeconds, Limits.firstRestSeconds * Double(1 << doublings))
+        restUntil = now + seconds
+        return seconds
+    }
+
+    /// Counts a failed request to a platform, and pauses for 1, 2, 4, ... seconds.
+    mutating func backOff(now: Double) {
+        rest(min(Limits.longestRestSeconds, Double(1 << min(failures, 10))), now: now)
+        failures += 1
     }
 }

@@ -1,0 +1,360 @@
+import Foundation
+
+/// How a volunteer registers, and how it takes, renews and reports leases.
+extension Volunteer {
+    mutating func registered(now: Double) {
+        registration.succeeded()
+        announcedWaits.remove(.registering)
+        say(.registered)
+        guard case .registering = phase else { return }
+        phase = .listingLeases
+    }
+
+    mutating func registrationFailed(_ error: ClientError, now: Double) {
+        guard case .registering = phase else { return }
+        let isHopeless =
+            switch error {
+            case .untrusted, .malformedAnswer: leases.isEmpty
+            default: !error.isTransient
+            }
+        if isHopeless {
+            stop(.failed("cannot register: \(error)"), now: now)
+        } else {
+            registration.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
+            say(waitingFor: .registering, "cannot register yet: \(error)")
+        }
+    }
+
+    /// Handles a `401`: registers again, then lists the leases that remain.
+    mutating func registerAgain(after call: VolunteerCall, now: Double) {
+        switch call {
+        case .lease: leasing.pause(0, now: now)
+        case .listServices: serviceListing.pause(0, now: now)
+        case .listLeases: leaseListing.pause(0, now: now)
+        case .renew(let lease): change(lease) { lease, _ in lease.renewal.pause(0, now: now) }
+        case .report(let lease, _), .giveBack(let lease):
+            change(lease) { lease, _ in
+                lease.takeBackRows()
+                lease.report.pause(0, now: now)
+            }
+        case .register: break
+        }
+        // A retry with the same key would replay leases that ended with the old registration.
+        if !leasing.inFlight { leaseRequest = nil }
+        switch phase {
+        case .registering, .finished: return
+        case .stopping(_, let outcome): finish(outcome)
+        case .listingLeases, .working:
+            guard !isRegisteringAgain else {
+                stop(
+                    .failed("the cluster refuses this client's token right after registering it; use another profile"),
+                    now: now)
+                return
+            }
+            isRegisteringAgain = true
+            say(.registeringAgain)
+            phase = .registering
+        }
+    }
+
+    /// Handles the list of the client's leases, to resume work after a restart or a new registration.
+    mutating func handleLeaseList(_ listed: [Lease], now: Double) {
+        leaseListing.succeeded()
+        switch phase {
+        case .listingLeases:
+            isRegisteringAgain = false
+            phase = .working
+            let listedIDs = Set(listed.map(\.id))
+            for lease in leases where !listedIDs.contains(lease.id) && lease.reporting.isEmpty {
+                lose(lease.id, "it is not among the client's leases any more")
+            }
+            resume(listed, now: now)
+            ownLeases.formIntersection(leases.map(\.id))
+            isWorkSaved = false
+        case .working: resume(listed, now: now)
+        case .registering, .stopping, .finished: break
+        }
+    }
+
+    /// Resumes this process's own leases and adopts leases past their deadline. A live process with the same profile
+    /// would have renewed or returned those. Other leases are checked again at their deadlines.
+    private mutating func resume(_ listed: [Lease], now: Double) {
+        let heldIDs = Set(leases.map(\.id))
+        let others = listed.filter { !heldIDs.contains($0.id) && services.names.contains($0.service) }
+        let own = others.filter { ownLeases.contains($0.id) }
+        let neglected = others.filter { !ownLeases.contains($0.id) && $0.state == "dead" }
+        for lease in own { hold(lease, now: now) }
+        let taken = neglected.prefix(wantedLeases)
+        for lease in taken { hold(lease, now: now) }
+        let resumed = own + taken
+        if !resumed.isEmpty {
+            say(.resumed(leases: resumed.count, users: resumed.reduce(0) { $0 + $1.users.count }))
+        }
+        let left = others.filter { lease in !resumed.contains { $0.id == lease.id } }
+        let next = left.map { lease in
+            let deadline = lease.deadline.timeIntervalSince1970 - clockOffset
+            // A dead lease is waiting for a free worker, so check again soon.
+            return deadline > now ? deadline : now + max(1, lease.deadline.timeIntervalSince(lease.grantedAt) / 20)
+        }.min()
+        // Add jitter, so that one process renews the lease first and the others see that.
+        checkOtherLeasesAt = next.map { now + ($0 - now) * Double.random(in: 1...1.01, using: &jitter) }
+        if !left.isEmpty {
+            say(
+                waitingFor: .others,
+                "\(left.count) of this client's leases belong to another process with the same profile; "
+                    + "this process takes them over if they are not renewed")
+        }
+    }
+
+    /// Lists the leases again when due, because other processes with this profile may have ended.
+    mutating func checkOtherLeases(now: Double) {
+        guard let look = checkOtherLeasesAt, now >= look, leaseListing.isReady(now) else { return }
+        leaseListing.begin()
+        call(.listLeases)
+    }
+
+    private mutating func hold(_ lease: Lease, now: Double) {
+        let deadline = lease.deadline.timeIntervalSince1970 - clockOffset
+        // A platform's checker takes no service whose direction is unknown.
+        let direction = configuration.direction(of: lease.service) ?? .followings
+        var held = HeldLease(lease, direction: direction, deadline: deadline, now: now)
+        // If all its users were deleted, the next report ends the lease.
+        held.releasing = lease.users.isEmpty
+        reusePaidResults(in: &held, now: now)
+        if configuration.platform != nil, let saved = configuration.saved.lists?[lease.id] {
+            held.restore(saved, now: now)
+        }
+        leases.append(held)
+        ownLeases.insert(lease.id)
+        isWorkSaved = false
+        totals.leases += 1
+    }
+
+    /// Leases worth asking for: one for each worker that will soon have nothing to do.
+    var wantedLeases: Int {
+        guard noMoreLeases == nil else { return 0 }
+        let supplied = leases.count {
+            // A single list may take hours.
+            !$0.waiting.isEmpty || $0.beingChecked.count > ($0.hasLists ? 0 : Limits.usersBeforeNextLease)
+        }
+        return max(0, min(configuration.workers - supplied, min(cap, configuration.workers * 2) - leases.count))
+    }
+
+    mutating func askForLeases(now: Double) {
+        guard leasing.isReady(now), wantedLeases > 0, now >= checker.restUntil, canAffordLease(now: now) else { return }
+        guard window.available(now: now) > 0 else {
+            announceWindowWait(now: now)
+            return
+        }
+        if leaseRequest == nil {
+            leaseRequests += 1
+            let service = configuration.platform == nil ? configuration.service : services.names.first
+            // Waiting at one service would keep the volunteer from the others.
+            let wait = services.names.count > 1 ? 0 : Limits.leaseWaitSeconds
+            leaseRequest = (
+                LeaseRequest(service: service, count: wantedLeases, waitSeconds: wait),
+                "\(configuration.keyPrefix)-\(leaseRequests)"
+            )
+        }
+        guard let leaseRequest else { return }
+        leasing.begin()
+        call(.lease(leaseRequest.request, key: leaseRequest.key))
+    }
+
+    mutating func granted(_ grant: Grant, now: Double) {
+        leasing.succeeded()
+        leaseRequest = nil
+        cap = max(1, grant.cap)
+        let heldIDs = Set(leases.map(\.id))
+        let new = grant.leases.filter { !heldIDs.contains($0.id) }
+        for lease in new { hold(lease, now: now) }
+        let pause = services.advance(wasGranted: !new.isEmpty, pause: grant.retryAfterSeconds ?? 1)
+        if !new.isEmpty {
+            announcedWaits = []
+            say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
+        } else if let pause {
+            leasing.pause(pause, now: now)
+            if leases.isEmpty { announceNoGrant(grant, pause) }
+        }
+    }
+
+    /// Explains to the user why no lease was granted.
+    private mutating func announceNoGrant(_ grant: Grant, _ pause: Double) {
+        if pause >= Limits.shownWaitSeconds {
+            say(
+                waitingFor: .cluster,
+                "the cluster has no users for this client now; asking again in \(VolunteerNotice.duration(pause))")
+        } else if grant.outstanding >= grant.cap {
+            say(
+                waitingFor: .others,
+                "this client holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
+            )
+        } else {
+            let checker = configuration.platform.map { " by --checker \($0.name)" } ?? ""
+            say(
+                waitingFor: .work,
+                "nothing to do: no users wait to be checked\(checker); continuing when there are some")
+        }
+    }
+
+    /// Announces a wait for the platform's limit, unless the wait is short.
+    mutating func announceWindowWait(now: Double) {
+        let pause = window.nextMoment(now: now) - now
+        guard pause >= Limits.shownWaitSeconds else { return }
+        let length = VolunteerNotice.duration(window.seconds)
+        say(
+            waitingFor: .window,
+            "the platform's limit of \(window.capacity) users in \(length) is used up; continuing in "
+                + VolunteerNotice.duration(pause))
+    }
+
+    mutating func leasingFailed(_ error: ClientError, now: Double) {
+        if case .stopping = phase, error.isTransient {
+            // The outcome is unknown. If a lease was granted, it will expire.
+            leasing.succeeded()
+            return
+        }
+        switch error.slug {
+        case "quarantined":
+            leasing.pause(Limits.quarantinePauseSeconds, now: now)
+            say(waitingFor: .quarantine, "\(error)")
+        case "idempotency-mismatch":
+            leaseRequest = nil
+            leasing.failed(retryAfter: nil, now: now, jitter: &jitter)
+        default:
+            if error.isTransient {
+                leasing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
+                say(waitingFor: .leasing, "no lease yet: \(error)")
+            } else {
+                leasing.succeeded()
+                if !services.drop(leaseRequest?.request.service) { noMoreLeases = "no more leases: \(error)" }
+                leaseRequest = nil
+            }
+        }
+    }
+
+    mutating func renewLeases(now: Double) {
+        for place in leases.indices {
+            let lease = leases[place]
+            guard lease.needsRenewal, now >= lease.renewAt, lease.renewal.isReady(now) else { continue }
+            leases[place].renewal.begin()
+            call(.renew(lease: lease.id))
+        }
+    }
+
+    mutating func renewed(_ lease: String, _ renewal: Renewal, now: Double) {
+        let deadline = renewal.deadline.timeIntervalSince1970 - clockOffset
+        change(lease) { lease, _ in
+            lease.renewal.succeeded()
+            // The lease has reached its maximum duration, so further renewals are useless.
+            if deadline < lease.deadline + 1, lease.deadline > now { lease.renewable = false }
+            lease.extend(to: deadline, now: now)
+        }
+    }
+
+    mutating func renewalFailed(_ lease: String, _ error: ClientError, now: Double) {
+        if error.slug == "conflict" {
+            change(lease) { lease, _ in
+                lease.renewal.succeeded()
+                lease.renewable = false
+            }
+        } else if error.isTransient {
+            change(lease) { $0.renewal.failed(retryAfter: error.retryAfter, now: now, jitter: &$1) }
+        } else {
+            lose(lease, "\(error)")
+        }
+    }
+
+    /// Sends the reports that are due: by count, by age, when a lease is checked, and everything when stopping.
+    mutating func reportLeases(now: Double, stopping: Bool) {
+        for place in leases.indices {
+            let lease = leases[place]
+            guard lease.report.isReady(now), lease.isReportDue(now: now, stopping: stopping) else { continue }
+            if case .stopping(let until, _) = phase, isPaying, lease.isInRun, now < until - Limits.lastReportSeconds {
+                continue
+            }
+            let count = lease.rowsOfNextReport
+            let givesBack = stopping || (lease.isChecked && (lease.releasing || lease.unanswered > 0))
+            let release = givesBack && count == lease.rows.count
+            if stopping, lease.rows.isEmpty {
+                leases[place].report.begin()
+                call(.giveBack(lease: lease.id))
+                continue
+            }
+            guard !lease.rows.isEmpty || release else { continue }
+            leases[place].reporting = Array(lease.rows.prefix(count))
+            leases[place].rows.removeFirst(count)
+            leases[place].report.begin()
+            call(.report(lease: lease.id, Report(results: leases[place].reporting.map(\.result), release: release)))
+        }
+    }
+
+    mutating func reported(_ lease: String, _ report: Report, _ receipt: Receipt) {
+        let rejected = Set(receipt.rejected.map(\.index))
+        var unfinished = 0
+        for (index, row) in report.results.enumerated() {
+            guard let list = row.list else { continue }
+            if rejected.contains(index) {
+                change(lease) { lease, _ in lease.giveUpList(of: row.screenName) }
+            } else {
+                totals.relations += list.related.count
+                if !list.isLast { unfinished += 1 }
+            }
+        }
+        totals.accepted += max(0, receipt.accepted + receipt.replayed - unfinished)
+        totals.refused += receipt.rejected.count
+        for row in receipt.rejected.prefix(Limits.shownRemarks) {
+            say(.rowRefused(screenName: row.screenName, reason: row.explanation))
+        }
+        if receipt.rejected.count > Limits.shownRemarks {
+            say(.moreRefused(rows: receipt.rejected.count - Limits.shownRemarks))
+        }
+        announcedWaits.remove(.reporting)
+        say(.reported(accepted: max(0, receipt.accepted - unfinished), remaining: receipt.remaining))
+        change(lease) { lease, _ in
+            lease.report.succeeded()
+            lease.reporting = []
+            // All results are sent. If the lease is still open, give back its remaining users.
+            if lease.isChecked, lease.rows.isEmpty { lease.releasing = true }
+        }
+        if receipt.state != "open" { remove(lease) }
+    }
+
+    mutating func reportFailed(_ lease: String, _ report: Report, _ error: ClientError, now: Double) {
+        if error.isTransient {
+            change(lease) { lease, jitter in
+                lease.takeBackRows()
+                lease.report.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
+            }
+            say(waitingFor: .reporting, "cannot report yet: \(error)")
+            return
+        }
+        switch error {
+        case .refused(let problem) where [400, 413, 415, 422].contains(problem.status) && !report.results.isEmpty:
+            say(.reportRefused(rows: report.results.count, "\(error)"))
+            change(lease) { lease, _ in
+                lease.report.succeeded()
+                for row in report.results {
+                    if lease.hasLists { lease.giveUpList(of: row.screenName) } else { lease.unanswered += 1 }
+                }
+                lease.reporting = []
+            }
+        default: lose(lease, "\(error)")
+        }
+    }
+
+    /// Stops: what the checker has now is dropped unless it is paid for, what it found is reported, the rest is
+    /// given back.
+    mutating func stop(_ outcome: VolunteerOutcome, now: Double) {
+        switch phase {
+        case .stopping(let until, let first):
+            // A second signal stops at once, unless it is a duplicate, as when a process group is signalled.
+            if now >= until - Limits.stopSeconds + Limits.secondStopSeconds { finish(first) }
+        case .finished: break
+        case .registering, .listingLeases, .working:
+            for lease in leases { abandonRun(of: lease.id) }
+            if !leasing.inFlight { leaseRequest = nil }
+            phase = .stopping(until: now + Limits.stopSeconds, outcome)
+        }
+    }
+}
