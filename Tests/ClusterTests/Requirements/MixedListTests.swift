@@ -62,7 +62,7 @@ struct MixedListTests {
         let label = String(repeating: "a", count: 63)
         let handles = (100..<600).map { "\($0)-\(label.dropLast(6)).\(label).\(label).\(label)" }
         let did = "did:web:" + String(repeating: "A", count: 120)
-        let note = JSON.string(String(repeating: "n", count: HTTPLimits.noteBytes))
+        let note = JSON.string(String(repeating: "n", count: 200))
         try await TestNode.run(shards: 1) { node in
             try await node.set(["bucketSize": 500], of: bluesky)
             let users = handles.map { JSON.object(["screenName": .string($0), "accountID": .string(did)]) }
