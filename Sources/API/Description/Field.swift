@@ -35,11 +35,11 @@ public struct Annotated<Role, Value: Codable & Hashable & Sendable>: Codable, Ha
 
 /// The roles of a field. They are types, because a decoded field keeps nothing but its type and its value.
 public enum Roles {
-    /// See ``API/Field``.
+    /// See ``/API/Field``.
     public enum Field {}
-    /// See ``API/Nullable``.
+    /// See ``/API/Nullable``.
     public enum Nullable {}
-    /// See ``API/Always``.
+    /// See ``/API/Always``.
     public enum Always {}
     package enum Path {}
     package enum Query {}

@@ -90,8 +90,6 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
         case word([String])
     }
 
-    /// The name in JSON.
-    package var field: StaticString { definition.field }
     package var form: Form { definition.form }
     /// The state version that brought the setting.
     package var stateVersion: UInt32 { definition.since }
@@ -108,30 +106,28 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
 
     private static let year = 366 * 86_400
 
-    fileprivate typealias Definition = (
-        field: StaticString, property: WritableKeyPath<ServiceSettings, Int>, form: Form, since: UInt32
-    )
+    fileprivate typealias Definition = (property: WritableKeyPath<ServiceSettings, Int>, form: Form, since: UInt32)
 
     fileprivate var definition: Definition {
         switch self {
-        case .bucketSize: ("bucketSize", \.bucketSize, .integer(1...Limits.rowsPerEntry), 1)
-        case .leaseSeconds: ("leaseSeconds", \.leaseSeconds, .integer(1...Self.year), 1)
-        case .graceSeconds: ("graceSeconds", \.graceSeconds, .integer(0...Self.year), 1)
-        case .maxLeaseSeconds: ("maxLeaseSeconds", \.maxLeaseSeconds, .integer(1...Self.year), 1)
-        case .maxOutstanding: ("maxOutstanding", \.maxOutstanding, .integer(1...1000), 1)
-        case .maxAttempts: ("maxAttempts", \.maxAttempts, .integer(1...100), 1)
-        case .maxWaitSeconds: ("maxWaitSeconds", \.maxWaitSeconds, .integer(1...Self.year), 1)
-        case .epochSeconds: ("epochSeconds", \.epochSeconds, .integer(1...Self.year), 1)
-        case .coolDownSeconds: ("coolDownSeconds", \.coolDownSeconds, .integer(0...Self.year), 1)
-        case .redundancy: ("redundancy", \.redundancy, .integer(1...16), 1)
-        case .maxDepth: ("maxDepth", \.maxDepth, .integer(0...1_000_000_000), 1)
-        case .dailyBudget: ("dailyBudget", \.dailyBudget, .integer(1...1_000_000_000), 1)
-        case .maxConnections: ("maxConnections", \.maxConnections, .integer(1...1_000_000_000), 1)
-        case .trust: ("trust", \.storedTrust, .word(ServiceSettings.Trust.allCases.map(\.rawValue)), 3)
-        case .trustAfter: ("trustAfter", \.trustAfter, .integer(1...1_000_000_000), 3)
-        case .spotCheckShare: ("spotCheckShare", \.spotCheckShare, .share, 3)
-        case .minimumAgreement: ("minimumAgreement", \.minimumAgreement, .share, 3)
-        case .distinctNetworks: ("distinctNetworks", \.storedDistinctNetworks, .flag, 3)
+        case .bucketSize: (\.bucketSize, .integer(1...Limits.rowsPerEntry), 1)
+        case .leaseSeconds: (\.leaseSeconds, .integer(1...Self.year), 1)
+        case .graceSeconds: (\.graceSeconds, .integer(0...Self.year), 1)
+        case .maxLeaseSeconds: (\.maxLeaseSeconds, .integer(1...Self.year), 1)
+        case .maxOutstanding: (\.maxOutstanding, .integer(1...1000), 1)
+        case .maxAttempts: (\.maxAttempts, .integer(1...100), 1)
+        case .maxWaitSeconds: (\.maxWaitSeconds, .integer(1...Self.year), 1)
+        case .epochSeconds: (\.epochSeconds, .integer(1...Self.year), 1)
+        case .coolDownSeconds: (\.coolDownSeconds, .integer(0...Self.year), 1)
+        case .redundancy: (\.redundancy, .integer(1...16), 1)
+        case .maxDepth: (\.maxDepth, .integer(0...1_000_000_000), 1)
+        case .dailyBudget: (\.dailyBudget, .integer(1...1_000_000_000), 1)
+        case .maxConnections: (\.maxConnections, .integer(1...1_000_000_000), 1)
+        case .trust: (\.storedTrust, .word(ServiceSettings.Trust.allCases.map(\.rawValue)), 3)
+        case .trustAfter: (\.trustAfter, .integer(1...1_000_000_000), 3)
+        case .spotCheckShare: (\.spotCheckShare, .share, 3)
+        case .minimumAgreement: (\.minimumAgreement, .share, 3)
+        case .distinctNetworks: (\.storedDistinctNetworks, .flag, 3)
         }
     }
 }

@@ -1,3 +1,5 @@
+import Cryptography
+
 /// A parsed JSON text (RFC 8259): its bytes and a flat list of its values in document order.
 ///
 /// Foundation's decoder is unsuitable for untrusted input. It accepts duplicate keys, may round integers above 2^53,
@@ -58,4 +60,205 @@ package enum JSONLimits {
     package static let bytes = Int(UInt32.max)
     /// Members of an object up to which keys are compared pairwise rather than through a set.
     static let pairwiseKeys = 16
+}
+
+/// A value in a ``JSONDocument``; as cheap to pass around as two words.
+package struct JSONValue: Sendable {
+    let document: JSONDocument
+    let index: Int
+
+    var node: JSONNode { document.nodes[index] }
+
+    package var kind: JSONKind { node.kind }
+
+    /// The text of a string, escapes resolved; `nil` for anything else. Up to 15 bytes need no allocation.
+    package var string: String? {
+        guard node.kind == .string else { return nil }
+        return document.bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }
+    }
+
+    package var boolean: Bool? {
+        switch node.kind {
+        case .true: true
+        case .false: false
+        default: nil
+        }
+    }
+
+    package var number: JSONNumber? {
+        guard node.kind == .number else { return nil }
+        return document.bytes.withUnsafeBufferPointer {
+            JSONNumber(text: JSONText.decoded(node, in: $0))
+        }
+    }
+
+    /// Elements of an array or members of an object.
+    package var count: Int {
+        switch node.kind {
+        case .array, .object: Int(node.length)
+        default: 0
+        }
+    }
+
+    /// The elements of an array in order; empty for anything else.
+    package var elements: JSONElements {
+        let holds = node.kind == .array ? Int(node.length) : 0
+        return JSONElements(document: document, position: index + 1, remaining: holds)
+    }
+
+    /// The members of an object in document order; empty for other types.
+    package var members: JSONMembers {
+        let holds = node.kind == .object ? Int(node.length) : 0
+        return JSONMembers(document: document, position: index + 1, remaining: holds)
+    }
+
+    /// The member with a key that is known only at run time.
+    package func member(_ name: String) -> JSONValue? { members.first { $0.key.equals(name) }?.value }
+
+    /// The member with that key, in time linear in the number of members.
+    package subscript(key: StaticString) -> JSONValue? {
+        guard node.kind == .object else { return nil }
+        var next = index + 1
+        for _ in 0..<Int(node.length) {
+            if document.key(at: next, equals: key) { return JSONValue(document: document, index: next + 1) }
+            next = Int(document.nodes[next + 1].end)
+        }
+        return nil
+    }
+}
+
+extension JSONDocument {
+    func key(at index: Int, equals key: StaticString) -> Bool {
+        let node = nodes[index]
+        if node.isEscaped {
+            // An escape takes at most six bytes (`\u0041`). A longer key cannot match, so skip decoding it.
+            guard Int(node.length) <= 6 * key.utf8CodeUnitCount else { return false }
+            return bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }.isExactly("\(key)")
+        }
+        guard Int(node.length) == key.utf8CodeUnitCount else { return false }
+        let start = Int(node.start)
+        for offset in 0..<key.utf8CodeUnitCount where bytes[start + offset] != key.utf8Start[offset] {
+            return false
+        }
+        return true
+    }
+}
+
+package struct JSONElements: Sequence, IteratorProtocol, Sendable {
+    let document: JSONDocument
+    var position: Int
+    var remaining: Int
+
+    package var underestimatedCount: Int { remaining }
+
+    package mutating func next() -> JSONValue? {
+        guard remaining > 0 else { return nil }
+        remaining -= 1
+        defer { position = Int(document.nodes[position].end) }
+        return JSONValue(document: document, index: position)
+    }
+}
+
+package struct JSONMembers: Sequence, IteratorProtocol, Sendable {
+    let document: JSONDocument
+    var position: Int
+    var remaining: Int
+
+    package mutating func next() -> (key: JSONKey, value: JSONValue)? {
+        guard remaining > 0 else { return nil }
+        remaining -= 1
+        defer { position = Int(document.nodes[position + 1].end) }
+        return (JSONKey(document: document, index: position), JSONValue(document: document, index: position + 1))
+    }
+}
+
+/// The key of a member; compared in place.
+package struct JSONKey: Sendable {
+    let document: JSONDocument
+    let index: Int
+
+    package var text: String { JSONValue(document: document, index: index).string ?? "" }
+
+    /// An escape takes at most six bytes, so a longer key is not decoded.
+    func equals(_ name: String) -> Bool { document.nodes[index].length <= 6 * name.utf8.count && text.isExactly(name) }
+
+    package static func == (key: JSONKey, text: StaticString) -> Bool {
+        key.document.key(at: key.index, equals: text)
+    }
+}
+
+extension JSONValue {
+    /// SHA-256 of the canonical form. White space, key order, escapes and the spelling of numbers do not affect it.
+    package var canonicalDigest: [UInt8] {
+        var writer = JSONWriter()
+        write(canonicallyTo: &writer)
+        return Array(SHA256.hash(writer.bytes))
+    }
+
+    private func write(canonicallyTo writer: inout JSONWriter) {
+        switch kind {
+        case .null: writer.null()
+        case .false: writer.value(false)
+        case .true: writer.value(true)
+        case .number: writer.raw((number?.canonicalText ?? "").utf8)
+        case .string: writer.value(string ?? "")
+        case .array: writer.array { for element in elements { element.write(canonicallyTo: &$0) } }
+        case .object:
+            let sorted = members.map { (key: $0.key.text, value: $0.value) }
+                .sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
+            writer.object {
+                for member in sorted {
+                    $0.key(named: member.key)
+                    member.value.write(canonicallyTo: &$0)
+                }
+            }
+        }
+    }
+}
+
+/// A number as it was written. An integer is read from its digits, so that 64 bits survive.
+package struct JSONNumber: Equatable, Sendable {
+    package let text: String
+
+    /// The value as an integer: `nil` when it has a fraction or does not fit. `3.0` and `3e0` are 3.
+    package var integer: Int? {
+        if let plain = Int(text) { return plain }
+        let normal = normalized
+        guard normal.exponent >= 0, normal.exponent < 20 else { return nil }
+        return Int(normal.sign + normal.digits + String(repeating: "0", count: normal.exponent))
+    }
+
+    package var double: Double? { Double(text).flatMap { $0.isFinite ? $0 : nil } }
+
+    /// One spelling for each value: `1`, `1.0`, `10e-1` are the same number in a parsed body.
+    package var canonicalText: String {
+        let normal = normalized
+        return normal.digits == "0" ? "0" : normal.sign + normal.digits + "e" + String(normal.exponent)
+    }
+
+    /// The exact value as a sign, digits without leading or trailing zeros, and a power of ten. It must take linear
+    /// time, because the input is untrusted.
+    private var normalized: (sign: String, digits: String, exponent: Int) {
+        let bytes = Array(text.utf8)
+        let mantissa = bytes.prefix { $0 | 0x20 != UInt8(ascii: "e") }
+        let fraction = mantissa.firstIndex(of: UInt8(ascii: ".")).map { mantissa.endIndex - $0 - 1 } ?? 0
+        let digits = mantissa.filter { $0 &- UInt8(ascii: "0") < 10 }
+        let isZero = { (digit: UInt8) in digit == UInt8(ascii: "0") }
+        let significant = digits.drop(while: isZero)
+        guard !significant.isEmpty else { return ("", "0", 0) }
+        let zeros = significant.reversed().prefix(while: isZero).count
+        return (
+            bytes.first == UInt8(ascii: "-") ? "-" : "",
+            String(decoding: significant.dropLast(zeros), as: UTF8.self),
+            Self.exponent(bytes[mantissa.endIndex...].dropFirst()) - fraction + zeros
+        )
+    }
+
+    /// Parses an exponent and clamps it to avoid overflow.
+    private static func exponent(_ written: ArraySlice<UInt8>) -> Int {
+        let limit = 1 << 40
+        guard !written.isEmpty else { return 0 }
+        let value = Int(String(decoding: written, as: UTF8.self))
+        return min(max(value ?? (written.first == UInt8(ascii: "-") ? -limit : limit), -limit), limit)
+    }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import Foundation
 import Node
 
 struct BackupCommand: AsyncParsableCommand {
@@ -48,5 +49,93 @@ struct BackupCommand: AsyncParsableCommand {
             "shards": .integer(Int64(manifest.shards)), "bytes": .integer(Int64(bytes)),
         ])
         Terminal.output((try? answer.line) ?? "")
+    }
+}
+
+/// Downloads shard snapshots for a backup. It contacts only the nodes that the operator named, so the token goes to no
+/// other address. They forward the calls to each shard's leader.
+struct ShardSource {
+    /// Attempts per shard. With the pauses, they outlast an election or a node's restart.
+    private static let attempts = 60
+    private static let pause = Duration.milliseconds(500)
+
+    let client: ClusterClient
+
+    /// Copies one shard into the backup. Starts over if its leader changes.
+    func copy(shard: Int, to writer: BackupWriter) async throws {
+        var last: any Error = BackupError.cutShort(shard: String(shard))
+        for round in 0..<Self.attempts {
+            if round > 0 { try await Task.sleep(for: Self.pause) }
+            do {
+                return try await attempt(shard, writer)
+            } catch let error as ClientError where Self.isRetryable(error) {
+                last = error
+            } catch let error as BackupError where error == .cutShort(shard: String(shard)) {
+                last = error
+            }
+        }
+        throw last
+    }
+
+    private func attempt(_ shard: Int, _ writer: BackupWriter) async throws {
+        let snapshot = try await client.send(.takeSnapshot(ofShard: shard))
+        try writer.begin(shard: shard, bytes: snapshot.bytes, sha256: snapshot.sha256)
+        do {
+            var offset = 0
+            while offset < snapshot.bytes {
+                let piece = try await client.piece(of: snapshot, ofShard: shard, at: offset)
+                guard !piece.isEmpty else { throw BackupError.cutShort(shard: String(shard)) }
+                try writer.append(piece)
+                offset += piece.count
+            }
+        } catch {
+            try writer.rewind()
+            throw error
+        }
+    }
+
+    /// Whether a retry may succeed: no node answered, or the shard's leader changed.
+    private static func isRetryable(_ error: ClientError) -> Bool {
+        switch error {
+        case .unreachable: true
+        case .refused(let problem): [404, 503, 504].contains(problem.status)
+        case .untrusted, .malformedAnswer, .badInput, .cancelled: false
+        }
+    }
+}
+
+struct RestoreCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore", abstract: "Restore a backup as a new cluster of one node.",
+        discussion: """
+            The folder must be empty. Users, results, services, settings, clients and live leases come from the \
+            backup. The authority, the certificates and the operator token are new. Start the node with dmcheck \
+            start --data DIR, then add nodes as usual.
+            """)
+
+    @Argument(help: ArgumentHelp("A file written by dmcheck backup.", valueName: "file"), completion: .file())
+    var file: String
+
+    @Option(help: ArgumentHelp("The new data folder.", valueName: "dir"), completion: .directory)
+    var data: String
+
+    @Flag(help: "Print JSON.")
+    var json = false
+
+    func run() throws {
+        let report: RestoreReport
+        do {
+            report = try Restore.run(file, into: data)
+        } catch {
+            throw CommandFailure("\(error)")
+        }
+        guard !json else { return Terminal.output(String(decoding: try JSONCoding.encode(report), as: UTF8.self)) }
+        Terminal.output(
+            """
+            \(data): cluster \(report.cluster) with the \(report.shards) shards that cluster \(report.from) had at \
+            \(report.takenAt)
+            next, as the folder's owner: dmcheck start --data \(data); the operator's token is \(data)/operator.token, clients need \
+            \(data)/certs/ca.pem
+            """)
     }
 }

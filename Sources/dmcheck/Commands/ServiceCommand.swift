@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import Node
 
 struct ServiceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -67,12 +68,13 @@ struct ServiceCommand: AsyncParsableCommand {
             var change = ServiceChange(schema: schema, platform: platform)
             for setting in settings {
                 let name = setting.path.joined(separator: ".")
-                switch (name, setting.value) {
-                case ("discoverFor", let value):
+                let shape = ServiceChange.schemaFields.expanded.first { $0.name == name }?.shape
+                switch (shape, setting.value) {
+                case (.optional(.list), let value):
                     let names = value.text.split { !$0.isLetter && !$0.isNumber && !"-_.".contains($0) }
                     change.settings[name] = .array(names.map { .string(String($0)) })
-                case ("schema", let value), ("platform", let value), ("trust", let value): change.settings[name] = value
-                case ("distinctNetworks", .string): throw ValidationError("\(name) takes true or false.")
+                case (.optional(.text), let value): change.settings[name] = value
+                case (.optional(.flag), .string): throw ValidationError("\(name) takes true or false.")
                 case (_, .string): throw ValidationError("\(name) takes a number.")
                 case (_, let value): change.settings[name] = value
                 }

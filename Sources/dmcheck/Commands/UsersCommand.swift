@@ -138,3 +138,122 @@ struct UsersCommand: AsyncParsableCommand {
         func run() async throws { try await cluster.perform(.unblockUser(name), "\(name) may be added again") }
     }
 }
+
+struct UsersShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Show a user's tasks, verdicts and newest relations.")
+
+    @Argument(help: "The screen name.")
+    var name: String
+
+    @Option(help: PointInTime.help("Show the state at this time"))
+    var asOf: PointInTime?
+
+    @Flag(help: "Everything that happened to the user, in order.")
+    var events = false
+
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        guard !events || asOf == nil else { throw ValidationError("--events shows all times; leave --as-of out.") }
+    }
+
+    func run() async throws {
+        if events {
+            try await cluster.list(.userEvents(name), TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
+        } else {
+            try await cluster.show(.user(name, asOf: asOf?.text), Self.text)
+        }
+    }
+
+    private static func text(_ user: UserRecord) -> String {
+        var facts = [
+            ("name", user.screenName), ("account", user.accountID ?? "-"), ("added", Wording.time(user.addedAt)),
+        ]
+        if let depth = user.depth, depth > 0 { facts.append(("discovered", "at depth \(depth)")) }
+        for mismatch in user.accountMismatches ?? [] {
+            facts.append(
+                (
+                    "account mismatch",
+                    "client \(mismatch.client) found \(mismatch.accountID) under this name, \(Wording.time(mismatch.at))"
+                ))
+        }
+        if user.accountMismatches?.isEmpty == false {
+            facts.append(("", "if that is right: add the user again with its id and --replace-ids"))
+        }
+        for task in user.tasks {
+            let details = [task.priority, task.attempt.map { "attempt \($0)" }, task.reason].compactMap(\.self)
+            facts.append(("task", ([task.service, task.state] + details).joined(separator: ", ")))
+        }
+        for verdict in user.verdicts {
+            let until = verdict.validTo.map(Wording.time) ?? "now"
+            facts.append(
+                (
+                    verdict.conditional ? "conditional" : "verdict",
+                    "\(verdict.service): \(verdict.verdict), \(Wording.time(verdict.validFrom)) to \(until), "
+                        + "by \(verdict.clients.joined(separator: " "))"
+                ))
+        }
+        var lines = [TextTable.facts(facts.map { (name: $0.0, value: $0.1) })]
+        if let relations = user.relations, !relations.isEmpty {
+            var table = Relation.table
+            lines += [""] + table.lines(relations.map(\.cells))
+            if relations.count >= 100 {
+                lines.append("these are the newest; for all: dmcheck users relations \(user.screenName)")
+            }
+        }
+        return lines.joined(separator: "\n")
+    }
+}
+
+struct RelationsCommand: AsyncParsableCommand {
+    enum Direction: String, ExpressibleByArgument, CaseIterable {
+        case out
+        case `in`
+    }
+
+    static let configuration = CommandConfiguration(
+        commandName: "relations", abstract: "List a user's relations.",
+        discussion: "Closed relations are included. For the current ones only, give --as-of now.")
+
+    @Argument(help: "The screen name or handle.")
+    var name: String
+
+    @Option(help: "Only the relations of this service.")
+    var service: String?
+
+    @Option(help: "out: the users in this user's lists; in: the users whose lists have this user.")
+    var direction: Direction?
+
+    @Option(help: PointInTime.help("Only those that were valid at this time"))
+    var asOf: PointInTime?
+
+    @OptionGroup var rows: RowLimit
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let call = Call.relations(of: name, service: service, direction: direction?.rawValue, asOf: asOf?.text)
+        try await cluster.list(call, limit: rows.limit, Relation.table, \.cells)
+    }
+}
+
+extension Relation {
+    fileprivate static let table = TextTable("RELATION", "NAME", "SERVICE", "FROM", "TO", "CLIENT")
+
+    fileprivate var cells: [String] {
+        [verb, screenName, service, Wording.time(validFrom), validTo.map(Wording.time) ?? "now", client]
+    }
+
+    private var verb: String {
+        let isOwnList = direction == "out"
+        guard let list = ListDirection(service: service) else { return isOwnList ? "lists" : "listed by" }
+        return isOwnList == (list == .followings) ? "follows" : "followed by"
+    }
+}
+
+extension Event {
+    /// The cells of a log's table.
+    static func cells(_ event: Event) -> [String] {
+        [Wording.time(event.at), event.kind, JSONValue.object(event.fields).text]
+    }
+}

@@ -21,6 +21,18 @@ struct OperationTests {
         }
     }
 
+    @Test("a lease is written with exactly the fields of its model")
+    func leaseFields() async throws {
+        let answer = try await TestServer.run {
+            try await $0.send("GET", "/v1/leases", token: StandInCoordinator.clientToken)?.body
+        }
+        let page = try JSONDocument(parsing: try #require(answer)).root
+        let lease = try #require(page["items"].flatMap { Array($0.elements).first })
+        let user = try #require(lease["users"].flatMap { Array($0.elements).first })
+        #expect(Set(lease.members.map(\.key.text)) == Set(Lease.schemaFields.map(\.name)))
+        #expect(Set(user.members.map(\.key.text)) == Set(Lease.User.schemaFields.map(\.name)))
+    }
+
     /// A row of each form, with all declared fields.
     private static func fullRows(of shape: Shape) -> [API.JSONValue] {
         guard case .either(let forms) = shape else { return [sample(FieldDescription("", shape))] }

@@ -22,8 +22,10 @@ enum StandInRecords {
     static let clients = [ClientID("7")].compactMap { $0 }.map { client($0, "someone") }
 
     static let leases = [LeaseID("AAEAAAAAAAAAAAAAAAAAAAAA")].compactMap { $0 }.map { id in
-        LeaseRecord(
+        var lease = LeaseRecord(
             id: id, service: .dmcheck, grantedAt: now, deadline: now, attempt: 1, reported: false, users: users)
+        lease.lists = ListTerms(maxConnections: 1000, nextParts: [1])
+        return lease
     }
 
     static let users = [name].compactMap { $0 }.map { UserReference(screenName: $0, accountID: AccountID("12")) }

@@ -60,6 +60,8 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
         case ObjectIdentifier(UInt32.self): value = number?.integer.flatMap { UInt32(exactly: $0) }
         case ObjectIdentifier(Double.self): value = number?.double
         case ObjectIdentifier(Date.self): value = Timestamp(field: text ?? json?.string)?.date
+        // A short cut: lists of names can be long.
+        case ObjectIdentifier([String].self): value = json?.elements.compactMap { $0.string }
         default: return try Value(from: self)
         }
         guard let value = value as? Value else { throw JSONFieldError(.wrongType, "has a field of the wrong type") }

@@ -55,7 +55,7 @@ extension QueryParameter {
 
 extension [FieldDescription] {
     /// The fields as they appear in JSON: with each setting of a service as a field of its own.
-    var expanded: [FieldDescription] {
+    package var expanded: [FieldDescription] {
         flatMap { if case .serviceSettings = $0.rule { ServiceSettings.fields } else { [$0] } }
     }
 }

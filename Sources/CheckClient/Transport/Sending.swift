@@ -1,0 +1,259 @@
+import API
+import AsyncHTTPClient
+import Foundation
+import NIOCore
+import NIOHTTP1
+import Synchronization
+
+/// An answer with the node's time.
+package struct Reply<Answer: Sendable>: Sendable {
+    package let answer: Answer
+    /// The `Date` header, if present. It has whole seconds, so half a second is added.
+    package let nodeTime: Date?
+}
+
+extension ClusterClient {
+    /// Makes a call and reads its answer.
+    ///
+    /// - Throws: ``ClientError``. After ``ClientError/unreachable(_:)`` and ``ClientError/cancelled`` it is not known
+    ///   whether the call was carried out; the same call again is safe.
+    public func send<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Answer {
+        try await exchange(call).answer
+    }
+
+    package func exchange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Reply<Answer> {
+        var call = call
+        if call.takesIdempotencyKey, call.idempotencyKey == nil {
+            call.idempotencyKey = UUID().uuidString
+        }
+        let body = try encoded(call.body)
+        let timeout = Limits.attemptSeconds + Double(call.waitSeconds)
+        let final = call
+        return try await failingOver { (node) async throws(AttemptError) in
+            let request = self.request(final, at: node, body: body)
+            let route = self.route(to: node)
+            let answer: (response: HTTPClientResponse, bytes: [UInt8])
+            do {
+                answer = try await withDeadline(seconds: timeout) {
+                    let response = try await route.http.execute(request, timeout: .milliseconds(Int64(timeout * 1000)))
+                    return (response, try await response.collected())
+                }
+            } catch {
+                let attempt = AttemptError(error, at: node, by: route.proxy)
+                if case .untrusted = attempt.error { self.sawUntrustedNode.store(true, ordering: .relaxed) }
+                throw attempt
+            }
+            return try Self.read(Answer.self, answer.response, answer.bytes)
+        }
+    }
+
+    private func encoded(_ body: (any Encodable & Sendable)?) throws(ClientError) -> [UInt8]? {
+        guard let body else { return nil }
+        do {
+            return try JSONCoding.encode(body)
+        } catch {
+            throw .badInput("the request cannot be written as JSON: \(error)")
+        }
+    }
+
+    private func request<Answer>(_ call: Call<Answer>, at node: NodeAddress, body: [UInt8]?) -> HTTPClientRequest {
+        let alias = aliases[node]
+        var request = HTTPClientRequest(url: (alias?.url ?? node.description) + call.target)
+        request.method = HTTPMethod(rawValue: call.method.rawValue)
+        request.headers.add(name: "accept", value: "application/json, application/problem+json")
+        request.tlsConfiguration = tlsConfiguration
+        if let host = alias?.host ?? node.host { request.headers.add(name: "host", value: host) }
+        if let credential { request.headers.add(name: "authorization", value: credential.authorization) }
+        if let key = call.idempotencyKey { request.headers.add(name: "idempotency-key", value: key) }
+        if let body {
+            request.headers.add(name: "content-type", value: "application/json")
+            request.body = .bytes(ByteBuffer(bytes: body))
+        }
+        return request
+    }
+
+    private static func read<Answer: Decodable>(
+        _: Answer.Type, _ response: HTTPClientResponse, _ bytes: [UInt8]
+    ) throws(AttemptError) -> Reply<Answer> {
+        guard (200..<300).contains(response.status.code) else { throw AttemptError(response, bytes) }
+        do {
+            let answer = try JSONCoding.decode(Answer.self, from: bytes.isEmpty ? Array("{}".utf8) : bytes)
+            return Reply(
+                answer: answer,
+                nodeTime: response.headers.first(name: "date").flatMap(HTTPDate.moment)?.addingTimeInterval(0.5))
+        } catch {
+            throw AttemptError(failure: nil, error: .malformedAnswer("\(response.url?.path ?? ""): \(error)"))
+        }
+    }
+
+    /// Runs `attempt` against successive nodes, as ``FailOver`` directs.
+    private func failingOver<Result: Sendable>(
+        _ attempt: (NodeAddress) async throws(AttemptError) -> Result
+    ) async throws(ClientError) -> Result {
+        let clock = ContinuousClock()
+        let start = clock.now
+        func now() -> Double { (clock.now - start) / .seconds(1) }
+        var failOver = FailOver(
+            nodes: nodes.count, first: preferred.load(ordering: .relaxed), now: 0, patience: patience)
+        // Prefer an error with a Retry-After, because it is more informative.
+        var told: ClientError?
+        while true {
+            let failed: AttemptError
+            do {
+                let result = try await attempt(nodes[failOver.node])
+                preferred.store(failOver.node, ordering: .relaxed)
+                return result
+            } catch {
+                failed = error
+            }
+            guard !Task.isCancelled else { throw .cancelled }
+            guard let failure = failed.failure else { throw failed.error }
+            if failed.error.retryAfter != nil { told = failed.error }
+            switch failOver.after(failure, now: now()) {
+            case .send: continue
+            case .giveUp: throw told ?? failed.error
+            case .wait(let seconds, _):
+                told = nil
+                do {
+                    try await clock.sleep(for: .seconds(seconds))
+                } catch {
+                    throw .cancelled
+                }
+            }
+        }
+    }
+}
+
+/// All items of a listing, fetched on demand. At most one page is in memory.
+public struct Listing<Item: Decodable & Sendable>: AsyncSequence, Sendable {
+    /// One item of the listing.
+    public typealias Element = Item
+
+    let client: ClusterClient
+    let call: Call<Page<Item>>
+
+    /// Reads the listing from its beginning.
+    public func makeAsyncIterator() -> Iterator { Iterator(client: client, call: call) }
+
+    /// An iterator over a listing.
+    public struct Iterator: AsyncIteratorProtocol {
+        let client: ClusterClient
+        let call: Call<Page<Item>>
+        private var items: ArraySlice<Item> = []
+        private var cursor: String?
+        private var ended = false
+
+        init(client: ClusterClient, call: Call<Page<Item>>) {
+            self.client = client
+            self.call = call
+        }
+
+        /// The next item; asks for the next page when one is used up.
+        public mutating func next() async throws -> Item? {
+            while items.isEmpty, !ended {
+                let page = try await client.send(call.asking("cursor", cursor))
+                items = page.items[...]
+                ended = page.nextCursor == nil || page.nextCursor == cursor
+                cursor = page.nextCursor
+            }
+            return items.popFirst()
+        }
+    }
+}
+
+extension ClusterClient {
+    /// All items of a listing.
+    public func items<Item>(of call: Call<Page<Item>>) -> Listing<Item> {
+        Listing(client: self, call: call.asking("limit", Limits.pageItems))
+    }
+}
+
+/// The format of a stream of users.
+public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
+    /// One JSON object a line.
+    case ndjson
+    /// Comma-separated values with a header.
+    case csv
+
+    package var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
+}
+
+extension ClusterClient {
+    /// Uploads a stream of users of any length, in bounded memory.
+    ///
+    /// The stream is read once, and only after a node has been reached. If the upload breaks off, the stored rows
+    /// remain and it is safe to send everything again.
+    ///
+    /// - Throws: ``ClientError``.
+    public func importUsers<Pieces: AsyncSequence & Sendable>(
+        _ pieces: Pieces, format: StreamFormat, mark: Mark?, replaceAccountIDs: Bool = false
+    ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
+        let node = try await readyNode()
+        let call = Call.importUsers(mark: mark, replaceAccountIDs: replaceAccountIDs)
+        var request = request(call, at: node, body: nil)
+        request.headers.add(name: "content-type", value: format.contentType)
+        request.body = .stream(pieces.map { ByteBuffer(bytes: $0) }, length: .unknown)
+        do {
+            let response = try await route(to: node).http
+                .execute(request, timeout: .seconds(Int64(Limits.streamSeconds)))
+            let bytes = try await response.collected()
+            return try Self.read(Verbatim<ImportOutcome>.self, response, bytes).answer
+        } catch let failed as AttemptError {
+            throw failed.error
+        } catch {
+            throw AttemptError(error, at: node, by: self.route(to: node).proxy).error
+        }
+    }
+
+    /// Streams a service's users or relations, in bounded memory.
+    ///
+    /// - Parameter asOf: Only the relations that were valid at this time (RFC 3339).
+    /// - Throws: ``ClientError`` before the first piece. The sequence throws if the stream breaks off.
+    public func export(
+        _ what: ExportContent? = nil, service: String? = nil, format: ExportFormat, asOf: String? = nil
+    ) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error> & Sendable {
+        let call = Call.export(what, service: service, format: format, asOf: asOf)
+        let response = try await download(call, seconds: Limits.streamSeconds) { $0 }
+        return response.body.map { Array(buffer: $0) }
+    }
+
+    /// Downloads the piece of a snapshot at `offset`. The node chooses its size.
+    ///
+    /// - Throws: ``ClientError``, with `not-found` if the snapshot is gone.
+    package func piece(
+        of snapshot: ShardSnapshot, ofShard shard: Int, at offset: Int
+    ) async throws(ClientError) -> [UInt8] {
+        let call = Call.piece(of: snapshot, ofShard: shard, at: offset)
+        return try await download(call, seconds: Limits.attemptSeconds) { try await $0.collected() }
+    }
+
+    /// Makes a call whose answer is not JSON. If `read` fails, the next node is tried.
+    private func download<Result: Sendable>(
+        _ call: Call<Done>, seconds: Double, read: (HTTPClientResponse) async throws -> Result
+    ) async throws(ClientError) -> Result {
+        try await failingOver { (node) async throws(AttemptError) in
+            let route = self.route(to: node)
+            var request = self.request(call, at: node, body: nil)
+            request.headers.replaceOrAdd(name: "accept", value: "*/*")
+            do {
+                let response = try await route.http.execute(request, timeout: .seconds(Int64(seconds)))
+                guard response.status == .ok else { throw AttemptError(response, try await response.collected()) }
+                return try await read(response)
+            } catch {
+                throw error as? AttemptError ?? AttemptError(error, at: node, by: route.proxy)
+            }
+        }
+    }
+
+    /// Finds a responsive node. An upload cannot fail over, because its stream can be read only once.
+    private func readyNode() async throws(ClientError) -> NodeAddress {
+        _ = try await exchange(.health)
+        return nodes[preferred.load(ordering: .relaxed) % nodes.count]
+    }
+}
+
+extension HTTPClientResponse {
+    fileprivate func collected() async throws -> [UInt8] {
+        Array(buffer: try await body.collect(upTo: Limits.answerBytes))
+    }
+}
