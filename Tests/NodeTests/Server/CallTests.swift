@@ -53,7 +53,7 @@ struct CallTests {
             }
             #expect(try await server.send("DELETE", "/v1/operators/Ann", token: token)?.status == 404)
             let asked = server.coordinator.requests.dropFirst(before)
-            #expect(!asked.contains { if case .changeOperator = $0 { true } else { false } })
+            #expect(!asked.contains { if case .changeRegistry = $0 { true } else { false } })
             #expect(try await server.send("DELETE", "/v1/operators/ann", token: token)?.status == 204)
         }
     }
