@@ -219,6 +219,8 @@ struct NodeContext: Sendable {
 
     // MARK: The cluster
 
+    func leadsRegistry(in term: Term) -> Bool { node.isEstablishedLeader(.registry, term: term) }
+    mutating func raise(_ alarm: Alarm) { node.agenda.raise(alarm) }
     var report: NodeReport { node.report }
     func health(of member: NodeID) -> ClusterView.Health { node.peers.health(of: member) }
     func view(from survey: ReportSurvey, digested: Set<ShardID>) -> ClusterView {

@@ -62,14 +62,7 @@ extension NodeState {
     }
 
     private mutating func moveIfChanged() {
-        if let moved = unreportedMove { propose(.putMember(moved), ticket: nil) }
-    }
-
-    /// This node's member record if the registry's copy is outdated, for example after a start at a new address.
-    var unreportedMove: Registry.Member? {
-        guard let known = registry.member(identity.node) else { return nil }
-        let own = registry.updated(known, by: Registry.Member(identity))
-        return own == known ? nil : own
+        if let moved = registry.unreportedMove(of: identity) { propose(.putMember(moved), ticket: nil) }
     }
 
     /// Raises the state version when all members support it. This includes members that are down, because they must
@@ -80,17 +73,28 @@ extension NodeState {
     }
 }
 
+extension Registry {
+    /// The node's member record if the registry's copy is outdated, for example after a start at a new address.
+    func unreportedMove(of identity: NodeIdentity) -> Member? {
+        guard let known = member(identity.node) else { return nil }
+        let own = updated(known, by: Member(identity))
+        return own == known ? nil : own
+    }
+}
+
 /// Reports this node's changed addresses to the registry.
-struct AddressReport: Duty {
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+struct AddressReport: Operation {
+    let delivery = DeliveryOutcome.unknown
+
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
         case .begin, .due:
-            guard let moved = node.unreportedMove else { return .finished }
-            node.propose(.putMember(moved), ticket: node.agenda.ticket())
+            guard let moved = node.registry.unreportedMove(of: node.identity) else { return .finished }
+            node.propose(.putMember(moved))
             return .running
         case .registry(_, .success): return .finished
         case .registry(_, .failure):
-            node.agenda.wake(after: Limits.recoveryRetry)
+            node.wake(after: Limits.recoveryRetry)
             return .running
         default: return .running
         }

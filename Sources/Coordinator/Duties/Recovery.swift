@@ -16,7 +16,7 @@ struct RegistryRecovery: Duty {
             } else if node.registry.shardCount == 0 {
                 // A data folder from a version without clusters has no layout.
                 node.propose(.layOut(Layout(node.identity)), ticket: node.agenda.ticket())
-            } else if let moved = node.unreportedMove {
+            } else if let moved = node.registry.unreportedMove(of: node.identity) {
                 node.propose(.putMember(moved), ticket: node.agenda.ticket())
             } else {
                 return serve(in: &node)
@@ -77,19 +77,20 @@ struct ShardRecovery: Duty {
 
 /// Checks once a minute for tasks that have waited longer than `maxWaitSeconds` (N8), and raises an alarm per service.
 /// Runs on the registry's leader. It only reads, so an idle cluster writes nothing.
-struct WaitWatch: Duty {
+struct WaitWatch: Operation {
+    let delivery = DeliveryOutcome.unknown
     let term: Term
     private var totals = ShardStatistics()
     private var outstanding = 0
 
     init(term: Term) { self.term = term }
 
-    mutating func perform(_ event: Event, in node: inout NodeState) -> Progress {
+    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
-        case .begin: node.agenda.wake(after: Limits.waitWatch)
+        case .begin: node.wake(after: Limits.waitWatch)
         case .due:
-            guard node.isEstablishedLeader(.registry, term: term) else { return .finished }
-            node.agenda.wake(after: Limits.waitWatch)
+            guard node.leadsRegistry(in: term) else { return .finished }
+            node.wake(after: Limits.waitWatch)
             if outstanding == 0 { look(in: &node) }
         case .answer(_, let result):
             outstanding -= 1
@@ -101,19 +102,19 @@ struct WaitWatch: Duty {
     }
 
     /// Asks each shard once, however many services there are.
-    private mutating func look(in node: inout NodeState) {
+    private mutating func look(in node: inout NodeContext) {
         totals = ShardStatistics()
         outstanding = node.shards.count
-        for shard in node.shards { node.ask(.statistics, of: shard, ticket: node.agenda.ticket()) }
+        for shard in node.shards { node.ask(.statistics, of: shard) }
     }
 
-    private func judge(in node: inout NodeState) {
+    private func judge(in node: inout NodeContext) {
         for part in totals.services {
             guard let service = node.registry.service(part.service), service.state == .active,
                 let waiting = part.counts.oldestWaiting,
                 waiting.adding(seconds: service.settings.maxWaitSeconds) < node.now.wall
             else { continue }
-            node.agenda.raise(.waitExceeded(service.name, oldest: waiting))
+            node.raise(.waitExceeded(service.name, oldest: waiting))
         }
     }
 }
