@@ -83,7 +83,7 @@ struct Run {
             guard FileManager.default.fileExists(atPath: node.authority), let connection = try? await connect(node)
             else { return false }
             defer { connection.abandon() }
-            return (try? await connection.call("GET", "/readyz")) != nil
+            return (try? await connection.call("GET", "/readyz", patience: .seconds(2))) != nil
         }
     }
 
