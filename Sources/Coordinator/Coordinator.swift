@@ -14,6 +14,8 @@ import HashRing
 package struct Coordinator: Sendable {
     private var context: NodeContext
     private var operations: [OperationID: any Operation] = [:]
+    /// The table that was published last.
+    private var leaders: LeaderTable
 
     /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
     /// Call ``start(now:using:)`` next.
@@ -25,6 +27,7 @@ package struct Coordinator: Sendable {
         precondition(keys.first == .registry && keys == keys.sorted(), "a node holds group 0 and shards, in order")
         let seeds = restored.groups.map { _ in random.next() as UInt64 }
         let node = NodeState(restored, rules: rules, seeds: seeds, gossipSeed: random.next(), now: now)
+        leaders = LeaderTable(node.shards.map { _ in .unknown }, placement: node.identity.placement)
         context = NodeContext(leasing: LeasingContext(node: node))
     }
 
@@ -33,7 +36,8 @@ package struct Coordinator: Sendable {
     package mutating func start(now: Moment, using random: inout some RandomNumberGenerator) -> [Effect] {
         context.node.agenda.clocks.read(now)
         context.node.start()
-        return work(using: &random)
+        let first = leaders
+        return [.leadersChanged(first)] + work(using: &random)
     }
 
     /// Handles one input.
@@ -80,7 +84,6 @@ package struct Coordinator: Sendable {
     /// Runs operations and Raft groups until neither has work left.
     private mutating func work(using random: inout some RandomNumberGenerator) -> [Effect] {
         repeat {
-            context.node.beginReleased()
             while let event = context.node.agenda.takeEvent(for: &operations) {
                 let id = context.node.agenda.current
                 context.node.agenda.entropy.fill(using: &random)
@@ -92,9 +95,10 @@ package struct Coordinator: Sendable {
                 }
             }
             context.node.flush(using: &random)
-        } while context.node.agenda.hasWork || context.node.requests.hasReleased
+        } while context.node.agenda.hasWork
         context.leasing.node.peers.sendPosted(in: &context.leasing.node.agenda)
-        return context.node.agenda.takeEffects()
+        let effects = context.node.agenda.takeEffects()
+        return leaders.update(from: context.node) ? [.leadersChanged(leaders)] + effects : effects
     }
 }
 

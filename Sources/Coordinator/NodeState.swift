@@ -107,7 +107,7 @@ struct NodeState: Sendable {
         switch input {
         case .tick: break
         case .request(let id, let request): begin(id, request)
-        case .forwarded(let id, let request): begin(id, request, isForwarded: true)
+        case .forwarding(let shard): groups[shard.index + 1].watchLeader(in: &agenda)
         case .abandoned(let request): requests.abandon(request, in: &agenda)
         case .persisted(let ticket): handlePersisted(through: ticket)
         case .applied(let shard, let batch): handleApplied(batch, of: shard)
@@ -158,7 +158,6 @@ struct NodeState: Sendable {
         case .call(let id): giveUp(id)
         case .abandonedCall(let id, let place): giveUp(id, at: place)
         case .parkedCall(let id): giveUpParked(id)
-        case .parkedRequest(let id, let position): requests.giveUpParked(id, at: position, in: &agenda)
         case .awaitedVersion: registryReplica.giveUpAwaitedVersions(in: &agenda)
         case .announcement: announceAll()
         case .succession(let key): groups[key.position].campaignIfLeaderless(in: &agenda)

@@ -12,6 +12,7 @@ private final class Call {
     let actor: Int?
     /// Until this time the call is resubmitted if it gets lost inside the cluster.
     let deadline: Duration
+    var isAbandoned = false
 
     init(id: RequestID, request: Request, entry: SimulatedNode, actor: Int?, deadline: Duration) {
         self.id = id
@@ -32,6 +33,8 @@ private struct Hop {
     let call: Call
     let node: SimulatedNode
     let isForwarded: Bool
+    /// Whether the node waits for a leader and has not seen the request yet.
+    var isWaiting = false
 }
 
 /// The open calls, and the answers that have not been fetched.
@@ -74,6 +77,7 @@ extension SimulatedCluster {
 
     /// Tells the nodes that the client has hung up. An answer that they still give is delivered.
     package func abandon(_ id: RequestID) {
+        calls.open[id]?.isAbandoned = true
         for (hopID, hop) in calls.hops(where: { $0.call.id == id }) { hop.node.feed([.abandoned(hopID)]) }
     }
 
@@ -109,7 +113,31 @@ extension SimulatedCluster {
     private func deliver(_ call: Call) {
         let hop = calls.nextID()
         calls.hops[hop] = Hop(call: call, node: call.entry, isForwarded: false)
-        call.entry.feed([.request(hop, call.request)])
+        call.entry.perform { [unowned self] _ in route(hop) }
+    }
+
+    /// Decides with the node's table of leaders, as the HTTP layer does.
+    private func route(_ id: RequestID) {
+        guard let hop = calls.hops[id], let leaders = hop.node.process?.leaders else { return }
+        calls.hops[id]?.isWaiting = false
+        switch leaders.decide(hop.call.request.owner, isForwarded: hop.isForwarded) {
+        case .serve:
+            // While the body is decoded, the table may become outdated.
+            guard nodes.count > 1, hop.call.request.owner != nil else { return serve(id) }
+            hop.node.schedule(after: draw(0...1)) { [unowned self] _ in serve(id) }
+        case .forward(let shard, let name):
+            forward(id, to: name)
+            hop.node.feed([.forwarding(shard)])
+        case .wait(let shard):
+            calls.hops[id]?.isWaiting = true
+            hop.node.feed([.request(id, .awaitLeader(shard))])
+        case .turnAway: respond(id, nil)
+        }
+    }
+
+    private func serve(_ id: RequestID) {
+        guard let hop = calls.hops[id] else { return }
+        hop.node.feed([.request(id, hop.call.request)] + (hop.call.isAbandoned ? [.abandoned(id)] : []))
     }
 
     private func timeOut(_ call: Call) {
@@ -131,34 +159,42 @@ extension SimulatedCluster {
     // MARK: Replies and forwarding
 
     func handleReply(_ id: RequestID, _ answer: Result<Response, Refusal>) {
+        guard let hop = calls.hops[id], hop.isWaiting else { return respond(id, answer) }
+        switch answer {
+        case .success: hop.node.schedule(after: .zero) { [unowned self] _ in route(id) }
+        case .failure: respond(id, hop.isForwarded ? nil : answer)
+        }
+    }
+
+    /// Ends a hop. Without an answer, the node has turned the call away.
+    private func respond(_ id: RequestID, _ answer: Result<Response, Refusal>?) {
         guard let hop = calls.hops.removeValue(forKey: id) else { return }
         guard hop.isForwarded else {
-            if case .failure(.elsewhere) = answer { hop.node.report("a client was answered `elsewhere`") }
-            return finish(hop.call, answer)
+            return finish(hop.call, answer ?? .failure(.unavailable(.notApplied, retryAfterSeconds: 1)))
         }
         // Without a link, the answer is lost on its way back.
         let direction = Direction(from: hop.call.entry.number, to: hop.node.number)
         guard network.links[direction]?.state == .up else { return handleUnknownOutcome(hop.call) }
         hop.call.entry.schedule(after: draw(latencies.message) + network.extraDelay(on: direction.reversed)) {
             [unowned self] _ in
-            if case .failure(.elsewhere) = answer { resubmit(hop.call) } else { finish(hop.call, answer) }
+            if let answer { finish(hop.call, answer) } else { resubmit(hop.call) }
         }
     }
 
     /// Forwards a call from its entry node to `target`.
-    func forward(_ id: RequestID, to target: NodeID) {
+    private func forward(_ id: RequestID, to target: NodeName) {
         guard let hop = calls.hops.removeValue(forKey: id) else { return }
-        if hop.isForwarded { hop.node.report("a request that was passed on is passed on again") }
+        if hop.isForwarded { hop.node.report("a call was forwarded twice") }
         counters.forwardedCalls += 1
         let call = hop.call
-        guard let node = node(target),
+        guard let peer = NodeID(target), let node = node(peer),
             network.links[Direction(from: call.entry.number, to: node.number)]?.state == .up
         else { return resubmit(call) }
         let forwarded = calls.nextID()
         calls.hops[forwarded] = Hop(call: call, node: node, isForwarded: true)
         let direction = Direction(from: call.entry.number, to: node.number)
-        node.schedule(after: draw(latencies.message) + network.extraDelay(on: direction)) { [unowned self] node in
-            if calls.hops[forwarded] != nil { node.feed([.forwarded(forwarded, call.request)]) }
+        node.schedule(after: draw(latencies.message) + network.extraDelay(on: direction)) { [unowned self] _ in
+            route(forwarded)
         }
     }
 
@@ -216,6 +252,19 @@ extension SimulatedCluster {
 }
 
 extension Request {
+    /// The owner that the request's HTTP route declares.
+    fileprivate var owner: Owner? {
+        switch self {
+        case .register(let client, _, _), .lease(.client(let client, _), _), .leases(.client(let client, _)),
+            .client(.client(let client, _), _), .unregister(.client(let client, _), _), .client(_, let client),
+            .unregister(_, let client), .reset(_, let client):
+            .client(client)
+        case .showLease(_, let lease), .renew(_, let lease), .giveBack(_, let lease), .report(_, let lease, _, _, _):
+            .shard(lease.shard)
+        default: nil
+        }
+    }
+
     /// How long the client is willing to wait for work.
     fileprivate var longPollSeconds: Int {
         if case .lease(_, let order) = self { order.waitSeconds } else { 0 }

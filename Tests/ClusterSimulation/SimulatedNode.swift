@@ -155,7 +155,7 @@ package final class SimulatedNode {
     }
 
     /// Runs the action now, or when the process resumes.
-    private func perform(_ action: @escaping (SimulatedNode) throws -> Void) rethrows {
+    func perform(_ action: @escaping (SimulatedNode) throws -> Void) rethrows {
         if isPaused {
             process?.postponed.append(action)
         } else {
@@ -188,7 +188,7 @@ package final class SimulatedNode {
         case .discardReceived(let path): process?.received[path] = nil
         case .reply(let id, let answer): cluster.handleReply(id, answer)
         case .silent(let peer): cluster.handleSilentPeer(peer, self)
-        case .forward(let id, let target): cluster.forward(id, to: target)
+        case .leadersChanged(let table): process?.leaders = table
         case .send(let peer, let messages): cluster.network.send(messages, from: self, to: peer)
         case .datagram(let datagram, let address): cluster.network.send(datagram, from: self, to: address)
         case .peers(let peers): cluster.network.updateLinks(of: self, to: peers)
@@ -284,6 +284,7 @@ struct NodeProcess {
     /// The events that became due during the pause.
     var postponed: [(SimulatedNode) throws -> Void] = []
     var isDrained = false
+    var leaders = LeaderTable()
 
     init(boot: Int, coordinator: Coordinator, origin: Duration) {
         self.boot = boot

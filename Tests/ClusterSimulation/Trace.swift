@@ -23,12 +23,12 @@ package final class Trace {
 
     private func log(_ input: Input, to node: SimulatedNode) {
         switch input {
-        case .tick, .persisted, .applied, .answered, .checkpointed, .datagram: return
+        case .tick, .persisted, .applied, .answered, .checkpointed, .datagram, .forwarding: return
         case .peer(let peer, let message):
             for line in lines(message, peer: node.cluster.name(of: peer)) { log(node, "<- \(line)") }
         case .connected(let peer): log(node, "connected to \(node.cluster.name(of: peer))")
         case .disconnected(let peer): log(node, "disconnected from \(node.cluster.name(of: peer))")
-        case .request(let id, let request), .forwarded(let id, let request):
+        case .request(let id, let request):
             log(node, "request \(id.rawValue) \("\(request)".prefix(120))")
         default: log(node, "<- \("\(input)".prefix(200))")
         }

@@ -48,8 +48,8 @@ package enum Input: Sendable {
     /// Time passed; due by ``Coordinator/nextDeadline`` at the latest.
     case tick
     case request(RequestID, Request)
-    /// A client's request that another node forwarded to this node as the shard's leader.
-    case forwarded(RequestID, Request)
+    /// A call was forwarded to the shard's leader. The coordinator watches that node and may emit ``Effect/silent(_:)``.
+    case forwarding(ShardID)
     /// The caller no longer waits. A long poll is dropped; a mutation that has started continues.
     case abandoned(RequestID)
     /// Everything up to and including this ticket is on disk.
@@ -108,8 +108,8 @@ package enum Effect: Sendable {
     /// ``Input/drain`` has finished: no request is pending.
     case drained
 
-    /// Forward the request to the shard's leader. Submit it here again if that node answers ``Refusal/elsewhere``.
-    case forward(RequestID, to: NodeID)
+    /// Decide with this table from now on. It comes before the replies that depend on it.
+    case leadersChanged(LeaderTable)
     /// The node has been silent for too long. Requests forwarded to it have an unknown outcome.
     case silent(NodeID)
     /// Send these messages in order. They are dropped if the link is down.

@@ -87,12 +87,14 @@ package enum Request: Sendable {
     /// Makes the named node the shard's leader, after adding a replica there if needed.
     case moveShard(Caller, ShardID, to: String)
 
-    /// Only checks that the caller is an operator and that this node leads the shard, so a snapshot may be taken.
+    /// Only checks that the caller is an operator and that the shard exists.
     case backUp(Caller, ShardID)
     case cluster(Caller, digest: Bool)
     case statistics(Caller)
     /// Whether every shard has a leader that this node reaches; open to anyone.
     case readiness
+    /// Answered when the shard has a reachable leader, or refused after ``Limits/leaderWait``.
+    case awaitLeader(ShardID)
 }
 
 /// Names a shard by something that it stores.

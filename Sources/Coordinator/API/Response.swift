@@ -110,8 +110,6 @@ package enum Refusal: Error, Hashable, Sendable {
     case unavailable(DeliveryOutcome, retryAfterSeconds: Int)
     case timeout(DeliveryOutcome)
     case internalError(String)
-    /// This node does not lead the request's shard. Only for forwarded requests.
-    case elsewhere
 }
 
 /// Whether a failed mutation may have been applied.

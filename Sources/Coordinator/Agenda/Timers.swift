@@ -30,8 +30,6 @@ enum TimedWork: Hashable, Sendable {
     case abandonedCall(CallID, at: NodeID)
     /// A call has waited long enough for a leader.
     case parkedCall(CallID)
-    /// A request has waited long enough for a leader.
-    case parkedRequest(RequestID, position: Int)
     /// The wait for this node's copy of the registry has timed out.
     case awaitedVersion
     /// Announce this node's leaderships.

@@ -198,6 +198,8 @@ extension NodeState {
             return Plan(caller, MemberCall(name: name, isLeaving: true, isCompromised: isCompromised))
         case .moveShard(let caller, let shard, let name):
             return Plan(caller, MoveCall(shard: shard, name: name))
+        case .awaitLeader(let shard):
+            return Plan(.nobody, as: nil, LeaderWait(shard: shard), unless: absence(of: .shard(shard)))
         case .backUp(let caller, let shard): return Plan(caller, nil, unless: absence(of: .shard(shard)))
         case .cluster(let caller, let digest): return Plan(caller, ClusterCall(wantsDigest: digest))
         case .statistics(let caller):
@@ -245,23 +247,6 @@ extension NodeState {
         case .client, .user: nil
         case .revert(let revert): has(revert.home) ? nil : Refusal(.unknownRevert)
         case .shard(let shard): has(shard) ? nil : .notFound("no such shard")
-        }
-    }
-}
-
-extension Request {
-    /// The shard whose leader handles the whole request; `nil` if any node can.
-    var owner: Owner? {
-        switch self {
-        case .register(let client, _, _), .lease(.client(let client, _), _), .leases(.client(let client, _)),
-            .client(.client(let client, _), _), .unregister(.client(let client, _), _), .client(.operator, let client),
-            .unregister(_, let client), .reset(_, let client), .command(_, .quarantine(let client, _), _),
-            .command(_, .reinstate(let client), _):
-            .client(client)
-        case .showLease(_, let lease), .renew(_, let lease), .giveBack(_, let lease), .report(_, let lease, _, _, _):
-            .shard(lease.shard)
-        case .backUp(_, let shard): .shard(shard)
-        default: nil
         }
     }
 }

@@ -90,15 +90,7 @@ struct Router: Sendable {
 
 extension NodeState {
     /// The current destination of a group's commands and queries.
-    enum Route {
-        case here
-        /// This node was elected and does not serve yet.
-        case soon
-        case elsewhere(NodeID)
-        case unknown
-    }
-
-    func route(to position: Int) -> Route {
+    func route(to position: Int) -> LeaderTable.Leader {
         if groups[position].isEstablishedLeader { return .here }
         if groups[position].leads { return .soon }
         if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
@@ -143,10 +135,10 @@ extension NodeState {
         releaseParked(at: position)
     }
 
-    /// Resumes the group's parked requests and calls if its leader is reachable.
+    /// Resumes the group's waiting requests and parked calls if its leader is reachable.
     mutating func releaseParked(at position: Int) {
         guard reaches(position) else { return }
-        requests.release(at: position)
+        for waiting in requests.awaitingLeader[position].sorted() { agenda.send(.ready, to: waiting) }
         for call in router.takeParked(at: position) { dispatch(call) }
     }
 

@@ -59,10 +59,12 @@ package final class ForwardedCalls: Sendable {
     /// answer is dropped silently if there is no link back.
     ///
     /// - Parameters:
+    ///   - client: cancels the call by disconnecting.
     ///   - send: sends the call. Returns `false` if nothing was sent.
     ///   - onCancel: notifies the other node. Called again after `send` if the task was already cancelled.
     package func forward(
-        to node: NodeName, within patience: Duration, send: @escaping @Sendable (CallNumber) -> Bool,
+        to node: NodeName, within patience: Duration, while client: PeerPresence? = nil,
+        send: @escaping @Sendable (CallNumber) -> Bool,
         onCancel: @escaping @Sendable (CallNumber) -> Void
     ) async -> ForwardedAnswer {
         let rounds = Int(patience / Self.round)
@@ -70,6 +72,11 @@ package final class ForwardedCalls: Sendable {
             state.last += 1
             return CallNumber(rawValue: state.last)
         }
+        let cancel: @Sendable () -> Void = {
+            onCancel(number)
+            self.finish(number, with: .lost)
+        }
+        defer { client?.whenGone(nil) }
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 state.withLock {
@@ -80,13 +87,13 @@ package final class ForwardedCalls: Sendable {
                     finish(number, with: .elsewhere)
                 } else if Task.isCancelled {
                     // The first cancellation may have reached the other node before the call.
-                    onCancel(number)
-                    finish(number, with: .lost)
+                    cancel()
+                } else {
+                    client?.whenGone(cancel)
                 }
             }
         } onCancel: {
-            onCancel(number)
-            finish(number, with: .lost)
+            cancel()
         }
     }
 
@@ -97,13 +104,8 @@ package final class ForwardedCalls: Sendable {
 
     /// Advances time by one round and ends the calls that timed out.
     package func passRound() {
-        let late = state.withLock { state in
-            for number in state.waiting.keys { state.waiting[number]?.rounds -= 1 }
-            let late = state.waiting.filter { $0.value.rounds < 0 }
-            for number in late.keys { state.waiting[number] = nil }
-            return late.values.map(\.continuation)
-        }
-        for continuation in late { continuation.resume(returning: .silent) }
+        state.withLock { for number in $0.waiting.keys { $0.waiting[number]?.rounds -= 1 } }
+        finishAll(with: .silent) { $0.rounds < 0 }
     }
 
     package func take(_ answer: ForwardedAnswer, to number: CallNumber, from node: NodeName) {
@@ -115,29 +117,24 @@ package final class ForwardedCalls: Sendable {
         state.withLock { $0.waiting.removeValue(forKey: number) }?.continuation.resume(returning: answer)
     }
 
-    /// Ends all outgoing calls to an unresponsive node with `.silent`.
-    func giveUp(at node: NodeName) {
-        let given = state.withLock { state in
-            let given = state.waiting.filter { $0.value.node == node }
-            for number in given.keys { state.waiting[number] = nil }
-            return given.values.map(\.continuation)
-        }
-        for continuation in given { continuation.resume(returning: .silent) }
+    private func finishAll(with answer: ForwardedAnswer, where ends: (Waiting) -> Bool) {
+        for (number, waiting) in state.withLock({ $0.waiting }) where ends(waiting) { finish(number, with: answer) }
     }
+
+    /// Ends all outgoing calls to an unresponsive node with `.silent`.
+    func giveUp(at node: NodeName) { finishAll(with: .silent) { $0.node == node } }
 
     /// Handles a broken link: ends outgoing calls to the node with `.lost` and cancels incoming calls from it.
     package func lose(at node: NodeName) {
-        let (lost, served) = state.withLock { state in
-            let lost = state.waiting.filter { $0.value.node == node }
-            for number in lost.keys { state.waiting[number] = nil }
+        finishAll(with: .lost) { $0.node == node }
+        let served = state.withLock { state in
             let served = state.served.filter { $0.key.node == node }
             for (key, serving) in served {
                 state.served[key] = nil
                 state.servedBytes -= serving.bytes
             }
-            return (lost.values.map(\.continuation), served.values.map(\.task))
+            return served.values.map(\.task)
         }
-        for continuation in lost { continuation.resume(returning: .lost) }
         for task in served { task?.cancel() }
     }
 

@@ -1,5 +1,6 @@
 import Checks
 import Coordinator
+import HashRing
 import Logging
 
 /// The dependencies of the HTTP server.
@@ -27,12 +28,16 @@ package struct HTTPEnvironment: Sendable {
     package var registry: @Sendable () -> Registry? = { nil }
     /// This node's local statistics; `nil` if the server runs without a node.
     var figures: @Sendable () -> NodeFigures? = { nil }
-    /// Forwards a call to another node.
-    package var forward: @Sendable (ForwardedCall, NodeName) async -> ForwardedAnswer = { _, _ in .elsewhere }
+    /// The table that the coordinator published last.
+    package var leaders: @Sendable () -> LeaderTable = { LeaderTable() }
+    /// Forwards a call to the node that leads a shard.
+    package var forward: @Sendable (ForwardedCall, ShardID, NodeName, Patience) async -> ForwardedAnswer = {
+        _, _, _, _ in .elsewhere
+    }
     /// How long forwarding is retried after the first failure; slightly longer than an election.
     package var forwardingRetryTime = Duration.milliseconds(1200)
-    /// The source and the performer of calls forwarded by other nodes; `nil` without a peer network.
-    package var forwardedCalls: (calls: ForwardedCalls, performer: any RequestPerforming)?
+    /// The source of calls forwarded by other nodes; `nil` without a peer network.
+    package var forwardedCalls: ForwardedCalls?
     /// Detects process pauses. Requests that arrived during a pause are not executed.
     package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.

@@ -68,18 +68,8 @@ package struct HTTPFace: Service {
         let connections = OpenConnections(
             limits: configuration.limits, proxies: configuration.proxies, protectsPages: configuration.protectsPages,
             logger: environment.logger)
-        let responder = NodeResponder(
-            table: routes, environment: environment, limits: RateLimits(), bodies: bodies,
-            metrics: HTTPMetrics(routes: routes.routes, registry: environment.metrics), connections: connections)
-        if let (calls, performer) = environment.forwardedCalls {
-            var inner = environment
-            inner.performer = performer
-            calls.connect(
-                NodeResponder(
-                    table: Endpoints(inner).table(), environment: inner, limits: RateLimits(), bodies: bodies,
-                    metrics: HTTPMetrics(routes: routes.routes, registry: environment.metrics),
-                    connections: connections, isForwarded: true))
-        }
+        let responder = NodeResponder(table: routes, environment: environment, bodies: bodies, connections: connections)
+        environment.forwardedCalls?.connect(responder)
         let http = GuardedHTTP1(
             limits: configuration.limits, node: configuration.node, connections: connections,
             isStream: { routes.isStream($0) }, responder: responder.respond)

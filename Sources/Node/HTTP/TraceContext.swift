@@ -1,9 +1,13 @@
+import Logging
+import Synchronization
+
 /// W3C Trace Context: the `traceparent` field, taken over from the caller or made here.
 package struct TraceContext: Equatable, Sendable {
+    /// The field in version 00: `00-TRACE-PARENT-FLAGS`.
+    package let traceparent: String
+
     /// 32 lower-case hexadecimal digits, not all zero.
-    package var traceID: String
-    package var parentID: String
-    package var flags: String
+    package var traceID: String { String(traceparent.dropFirst(3).prefix(32)) }
 
     /// Later versions may be longer than the 55 characters of today's.
     private static let longestField = 256
@@ -16,22 +20,32 @@ package struct TraceContext: Equatable, Sendable {
             Self.isHex(parts[1], 32), Self.isHex(parts[2], 16), Self.isHex(parts[3], 2),
             parts[1].contains(where: { $0 != "0" }), parts[2].contains(where: { $0 != "0" })
         else { return nil }
-        (traceID, parentID, flags) = (String(parts[1]), String(parts[2]), String(parts[3]))
+        self.traceparent = "00-\(parts[1])-\(parts[2])-\(parts[3])"
     }
 
     package init(using random: inout some RandomNumberGenerator) {
-        traceID = Self.hex(random.next()) + Self.hex(random.next() | 1)
-        parentID = Self.hex(random.next() | 1)
-        flags = "00"
+        var text = Array("00-00000000000000000000000000000000-0000000000000000-00".utf8)
+        for start in [3, 19, 36] {
+            let word = random.next() | 1
+            for offset in 0..<16 {
+                let digit = UInt8(word >> (60 - 4 * offset) & 15)
+                text[start + offset] = digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
+            }
+        }
+        traceparent = String(decoding: text, as: UTF8.self)
     }
 
     /// Starts a new trace with random ids.
     package static func new() -> TraceContext {
-        var random = SystemRandomNumberGenerator()
+        var random = HashedCounter()
         return TraceContext(using: &random)
     }
 
-    package var traceparent: String { "00-\(traceID)-\(parentID)-\(flags)" }
+    func tagging(_ logger: Logger) -> Logger {
+        var logger = logger
+        logger[metadataKey: "trace"] = "\(traceID)"
+        return logger
+    }
 
     private static func isHex(_ text: Substring, _ count: Int) -> Bool {
         text.utf8.count == count
@@ -39,9 +53,13 @@ package struct TraceContext: Equatable, Sendable {
                 byte &- UInt8(ascii: "0") < 10 || byte &- UInt8(ascii: "a") < 6
             }
     }
+}
 
-    private static func hex(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
+/// Random numbers without a system call. Trace ids must be distinct, but they are not secrets.
+private struct HashedCounter: RandomNumberGenerator {
+    private static let count = Atomic(UInt64.random(in: .min ... .max))
+
+    func next() -> UInt64 {
+        UInt64(truncatingIfNeeded: Self.count.wrappingAdd(1, ordering: .relaxed).newValue.hashValue)
     }
 }

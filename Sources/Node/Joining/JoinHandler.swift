@@ -25,8 +25,8 @@ package struct JoinHandler: Sendable {
         guard let key = try? shown.map({ try PublicKey(der: $0) }) else { throw JoinRefusal.keyless }
         let image: [UInt8]
         switch try await join(request.newcomer(with: key.fingerprint)) {
-        case .answered(.success(.joined(let registry))): image = registry
-        case .answered(.failure(let refusal)): throw JoinRefusal(refusal)
+        case .success(.joined(let registry)): image = registry
+        case .failure(let refusal): throw JoinRefusal(refusal)
         default: throw JoinRefusal("the cluster gave no answer; try again", isTemporary: true)
         }
         let registry = try Registry(image: image)
@@ -38,7 +38,7 @@ package struct JoinHandler: Sendable {
             registry: Base64URL.encode(image))
     }
 
-    private func join(_ newcomer: Newcomer) async throws -> Performed {
+    private func join(_ newcomer: Newcomer) async throws -> Result<Response, Refusal> {
         guard let performer else { throw JoinRefusal("this node is just starting; try again", isTemporary: true) }
         return await performer.perform(.join(newcomer))
     }

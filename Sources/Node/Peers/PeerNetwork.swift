@@ -1,3 +1,4 @@
+import Coordinator
 import HashRing
 import Logging
 import Metrics

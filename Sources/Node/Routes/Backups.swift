@@ -22,8 +22,9 @@ extension Endpoints {
                     $0.registry = Base64URL.encode(found.image)
                 }
             },
-            Route(TakeSnapshot.self) { operation, call in
-                let shard = try await shardLedHere(operation.id, call)
+            Route(TakeSnapshot.self, at: .shard, patience: .longer(seconds: BackupProvider.longestCopySeconds)) {
+                operation, call in
+                let shard = try await authorizedShard(operation.id, call)
                 guard let (name, snapshot) = try await environment.backups?.takeSnapshot(of: shard) else {
                     throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
                 }
@@ -33,8 +34,8 @@ extension Endpoints {
                     $0.sha256 = snapshot.sha256
                 }
             },
-            Route(custom: ReadSnapshot.self) { operation, call in
-                _ = try await shardLedHere(operation.id, call)
+            Route(custom: ReadSnapshot.self, at: .shard) { operation, call in
+                _ = try await authorizedShard(operation.id, call)
                 let offset = operation.offset ?? 0
                 guard let piece = try await environment.backups?.piece(of: operation.snapshot, at: offset) else {
                     throw Refusal.notFound("no such snapshot: take another one")
@@ -44,8 +45,8 @@ extension Endpoints {
         ]
     }
 
-    /// Returns the call's shard after confirming that this node leads it. This is never a stale read.
-    private func shardLedHere(_ id: String, _ call: Call) async throws -> ShardID {
+    /// Returns the call's shard after checking the caller and that the shard exists.
+    private func authorizedShard(_ id: String, _ call: Call) async throws -> ShardID {
         let shard = try ShardID(path: id)
         _ = try await environment.performer.perform(.backUp(call.caller, shard)).get()
         return shard

@@ -6,13 +6,13 @@ import Coordinator
 extension Endpoints {
     var clients: [Route] {
         [
-            Route(custom: RegisterClient.self, handler: register),
-            Route(ShowClient.self) { operation, call in
+            Route(custom: RegisterClient.self, at: .clientsHome, handler: register),
+            Route(ShowClient.self, at: .callersHome) { operation, call in
                 let isOwn = if case .client = call.caller { true } else { false }
                 return Client(try await client(ClientID(path: operation.id), call), isOwn: isOwn)
             },
-            Route(ListOfferedServices.self, handler: offeredServices),
-            Route(UnregisterClient.self) { operation, call in
+            Route(ListOfferedServices.self, at: .callersHome, handler: offeredServices),
+            Route(UnregisterClient.self, at: .callersHome) { operation, call in
                 _ = try await perform(.unregister(call.caller, ClientID(path: operation.id)))
                 return Done()
             },
@@ -26,15 +26,15 @@ extension Endpoints {
                 return try await events(
                     .activity(call.caller, ClientID(path: operation.id), from: from, to: to, call.page))
             },
-            Route(QuarantineClient.self) { operation, call in
+            Route(QuarantineClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) {
                     .command(call.caller, .quarantine($0, reason: operation.reason), to: .client($0))
                 }
             },
-            Route(ReinstateClient.self) { operation, call in
+            Route(ReinstateClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) { .command(call.caller, .reinstate($0), to: .client($0)) }
             },
-            Route(ResetClient.self) { operation, call in
+            Route(ResetClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) { .reset(call.caller, $0) }
             },
         ]

@@ -7,8 +7,10 @@ import HTTPTypes
 extension Endpoints {
     var leases: [Route] {
         [
-            Route(custom: RequestLeases.self) { try await grant($0.request, $1) },
-            Route(custom: ListLeases.self) { _, call in
+            Route(custom: RequestLeases.self, at: .callersHome, patience: .longPoll) {
+                try await grant($0.request, $1)
+            },
+            Route(custom: ListLeases.self, at: .callersHome) { _, call in
                 let response = try await perform(.leases(call.caller))
                 guard case .leases(let leases) = response else { throw UnexpectedResponse(response: response) }
                 let page = try Page(call.page, of: Array(leases.indices), \.self)
@@ -17,17 +19,17 @@ extension Endpoints {
                     $0.field("nextCursor", orNull: page.nextCursor)
                 }
             },
-            Route(custom: ShowLease.self) { operation, call in
+            Route(custom: ShowLease.self, at: .lease) { operation, call in
                 let response = try await perform(.showLease(call.caller, leaseID(operation.lease, call)))
                 guard case .lease(let lease) = response else { throw UnexpectedResponse(response: response) }
                 return .json { $0.members(of: lease, now: environment.now()) }
             },
-            Route(RenewLease.self) { operation, call in
+            Route(RenewLease.self, at: .lease) { operation, call in
                 let response = try await perform(.renew(call.caller, leaseID(operation.lease, call)))
                 guard case .renewed(let deadline) = response else { throw UnexpectedResponse(response: response) }
                 return .with { $0.deadline = deadline.date }
             },
-            Route(GiveBackLease.self) { operation, call in
+            Route(GiveBackLease.self, at: .lease) { operation, call in
                 _ = try await perform(.giveBack(call.caller, leaseID(operation.lease, call)))
                 return Done()
             },
@@ -66,15 +68,15 @@ extension Endpoints {
     private func longPoll(_ call: Call, _ order: LeaseOrder) async throws -> Response {
         let performer = environment.performer
         let (result, wasEvicted) = await environment.longPolls.wait(for: call.caller, from: call.peer.source) {
-            await whilePeerIsConnected { await performer.perform(.lease(call.caller, order)) }
+            await performer.perform(.lease(call.caller, order))
         }
-        if wasEvicted, case .answered(.failure(.timeout(.notApplied))) = result {
+        if wasEvicted, case .failure(.timeout(.notApplied)) = result {
             // The poll was evicted. Ask once more without waiting.
             var now = order
             now.waitSeconds = 0
             return try await perform(.lease(call.caller, now))
         }
-        if case .answered(.failure(.timeout(.notApplied))) = result, PeerPresence.current?.isGone == true {
+        if case .failure(.timeout(.notApplied)) = result, PeerPresence.current?.isGone == true {
             throw Problem.unavailable(
                 "The wait was cut short: the node is shutting down, or the client has closed its side.",
                 retryAfterSeconds: 1, outcome: .notApplied)

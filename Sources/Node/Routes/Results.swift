@@ -4,7 +4,9 @@ import Coordinator
 
 /// Reporting results.
 extension Endpoints {
-    var results: [Route] { [Route(ReportResults.self, whenMalformed: { .malformedReport($0) }, handler: report)] }
+    var results: [Route] {
+        [Route(ReportResults.self, at: .lease, whenMalformed: { .malformedReport($0) }, handler: report)]
+    }
 
     private func report(_ operation: ReportResults, _ call: Call) async throws -> Receipt {
         guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {

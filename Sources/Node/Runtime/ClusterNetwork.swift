@@ -169,9 +169,13 @@ final class ClusterNetwork: PeerEvents, Sendable {
     // MARK: Calls
 
     /// Forwards a client's call to another node.
-    func forward(_ call: ForwardedCall, to name: NodeName) async -> ForwardedAnswer {
+    func forward(_ call: ForwardedCall, for shard: ShardID, to name: NodeName, _ patience: Patience) async
+        -> ForwardedAnswer
+    {
+        post(.forwarding(shard))
+        let client = patience == .longPoll ? PeerPresence.current : nil
         let bytes = call.encoded()
-        return await calls.forward(to: name, within: call.patience) { [self] id in
+        return await calls.forward(to: name, within: patience.timeout, while: client) { [self] id in
             send(.call, id.bytes + bytes, to: name)
         } onCancel: { [self] id in
             send(.cancel, id.bytes, to: name)

@@ -4,19 +4,22 @@ import Coordinator
 import HashRing
 import Logging
 import ShardStore
+import Synchronization
 
 /// Owns the coordinator, feeds it inputs and executes its effects.
 ///
 /// All events arrive through one mailbox. They are handled in batches, and the effects are executed in order.
 package actor CoordinatorHost: RequestPerforming {
-    typealias Answer = Performed
+    typealias Answer = Result<Response, Refusal>
 
     enum Message: Sendable {
         case input(Input)
-        case request(RequestID, Request, isForwarded: Bool, CheckedContinuation<Answer, Never>)
+        case request(RequestID, Request, CheckedContinuation<Answer, Never>)
         case abandoned(RequestID)
     }
 
+    /// The HTTP layer reads it on any thread.
+    nonisolated let leaders = Mutex(LeaderTable())
     private nonisolated let mailbox = Mailbox<Message>()
     private nonisolated let requests = RequestCounter()
     private let clock: any NodeClock
@@ -55,15 +58,11 @@ package actor CoordinatorHost: RequestPerforming {
 
     // MARK: Requests
 
-    package nonisolated func perform(_ request: Request) async -> Performed {
-        await perform(request, isForwarded: false)
-    }
-
-    nonisolated func perform(_ request: Request, isForwarded: Bool) async -> Performed {
+    package nonisolated func perform(_ request: Request) async -> Result<Response, Refusal> {
         let id = requests.next()
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                deliver(.request(id, request, isForwarded: isForwarded, continuation))
+                deliver(.request(id, request, continuation))
                 // A cancellation that arrived before the request was ignored, so repeat it.
                 if Task.isCancelled { deliver(.abandoned(id)) }
             }
@@ -108,9 +107,9 @@ package actor CoordinatorHost: RequestPerforming {
             for message in messages {
                 switch message {
                 case .input(let input): inputs.append(input)
-                case .request(let id, let request, let isForwarded, let continuation):
+                case .request(let id, let request, let continuation):
                     waiting[id] = continuation
-                    inputs.append(isForwarded ? .forwarded(id, request) : .request(id, request))
+                    inputs.append(.request(id, request))
                 case .abandoned(let id): inputs.append(.abandoned(id))
                 }
             }
@@ -133,9 +132,8 @@ package actor CoordinatorHost: RequestPerforming {
                 } else {
                     post(.answered(id, nil))
                 }
-            case .reply(let id, let answer): waiting.removeValue(forKey: id)?.resume(returning: .answered(answer))
-            case .forward(let id, let node):
-                waiting.removeValue(forKey: id)?.resume(returning: .elsewhere(node.description))
+            case .reply(let id, let answer): waiting.removeValue(forKey: id)?.resume(returning: answer)
+            case .leadersChanged(let table): leaders.withLock { $0 = table }
             case .settingsChanged(let settings): observer.settingsChanged(settings)
             case .alarm(let alarm):
                 observer.raise(alarm)

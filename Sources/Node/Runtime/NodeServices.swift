@@ -7,6 +7,7 @@ import NIOCore
 import NIOPosix
 import ServiceLifecycle
 import ShardStore
+import Synchronization
 
 /// Runs the coordinator, the log and the shard appliers, from opening to a clean stop.
 struct NodeServices: ServiceLifecycle.Service {
@@ -70,8 +71,9 @@ struct NodeServices: ServiceLifecycle.Service {
             metrics: metrics, logger: logger)
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node)
-        environment.forward = { await network.forward($0, to: $1) }
-        environment.forwardedCalls = (network.calls, ForwardedCallPerformer(host: host))
+        environment.leaders = { host.leaders.withLock { $0 } }
+        environment.forward = { await network.forward($0, for: $1, to: $2, $3) }
+        environment.forwardedCalls = network.calls
         environment.bluesky = configuration.bluesky
         BackupProvider.discardLeftovers(in: folder)
         environment.backups = BackupProvider(
@@ -93,7 +95,7 @@ struct NodeServices: ServiceLifecycle.Service {
         var reasons: [String] = []
         for _ in 0..<Self.readinessPolls {
             if let fault = observer.firstFault { throw fault }
-            if case .answered(.success(.readiness(let found))) = await host.perform(.readiness) {
+            if case .success(.readiness(let found)) = await host.perform(.readiness) {
                 if found.isEmpty { return }
                 reasons = found
             }

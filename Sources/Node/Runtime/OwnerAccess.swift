@@ -58,12 +58,12 @@ struct OwnerAccess: Service {
         do {
             while let change = try kept.read().first {
                 switch await environment.performer.perform(.changeRegistry(.node, .changeOperator(change))) {
-                case .elsewhere, .answered(.failure(.unavailable)), .answered(.failure(.timeout)):
+                case .failure(.unavailable), .failure(.timeout):
                     try await Task.sleep(for: Self.retry)
                     continue
-                case .answered(.success):
+                case .success:
                     environment.logger.notice("\(change)", metadata: ["by": "\(Caller.node), before this start"])
-                case .answered(.failure(let refusal)):
+                case .failure(let refusal):
                     environment.logger.error(
                         "a queued operator change was refused: \(change)",
                         metadata: ["reason": "\(RefusedChange(refusal))"])

@@ -109,7 +109,7 @@ extension FuzzedDecoder {
 
 /// Whoever stands behind the calls: what reaches it was well-formed.
 private struct Unavailable: RequestPerforming {
-    func perform(_ request: Request) async -> Performed { .answered(.failure(.timeout(.notApplied))) }
+    func perform(_ request: Request) async -> Result<Response, Refusal> { .failure(.timeout(.notApplied)) }
 }
 
 private struct Zeros: RandomNumberGenerator {

@@ -1,3 +1,4 @@
+import Coordinator
 import Node
 import Synchronization
 import Testing
@@ -16,7 +17,7 @@ struct RepeatedForwardingTests {
             // Other tests run at the same time, and a third attempt may come late.
             forwardingRetryTime: .seconds(60),
             { server in
-                server.coordinator.leaseOwner.withLock { $0 = "n2" }
+                server.coordinator.leader.withLock { $0 = .peer }
                 let body = Array(#"{"results":[{"screenName":"ann","verdict":"dm"}]}"#.utf8)
                 return try await server.send(
                     "POST", "/v1/leases/\(Self.lease)/results", token: StandInCoordinator.clientToken, body: body)
@@ -45,12 +46,12 @@ struct RepeatedForwardingTests {
         let coordinator = Mutable<StandInCoordinator?>(nil)
         let answer = try await TestServer.run(
             forward: { _, _ in
-                coordinator.value?.leaseOwner.withLock { $0 = nil }
+                coordinator.value?.leader.withLock { $0 = .here }
                 return .lost
             },
             { server in
                 coordinator.set { $0 = server.coordinator }
-                server.coordinator.leaseOwner.withLock { $0 = "n2" }
+                server.coordinator.leader.withLock { $0 = .peer }
                 return try await server.send(
                     "DELETE", "/v1/leases/\(Self.lease)", token: StandInCoordinator.clientToken)
             })

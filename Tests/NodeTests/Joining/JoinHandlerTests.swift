@@ -62,8 +62,8 @@ private final class Asked: RequestPerforming {
     private let asked = Mutex<[Newcomer]>([])
     var newcomers: [Newcomer] { asked.withLock { $0 } }
 
-    func perform(_ request: Request) async -> Performed {
+    func perform(_ request: Request) async -> Result<Response, Refusal> {
         if case .join(let newcomer) = request { asked.withLock { $0.append(newcomer) } }
-        return .answered(.failure(.forbidden("The token is spent.")))
+        return .failure(.forbidden("The token is spent."))
     }
 }

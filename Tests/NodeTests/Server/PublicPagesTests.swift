@@ -16,13 +16,13 @@ struct PublicPagesTests {
         let isDown = Mutable(false)
         let reads = Mutable(0)
 
-        func perform(_ request: Request) async -> Performed {
+        func perform(_ request: Request) async -> Result<Response, Refusal> {
             reads.set { $0 += 1 }
             await Task.yield()
             guard !isDown.value, case .stale(let read) = request else {
-                return .answered(.failure(.internalError("a private detail")))
+                return .failure(.internalError("a private detail"))
             }
-            return .answered(.success(.stale(response(to: read), seconds: 0)))
+            return .success(.stale(response(to: read), seconds: 0))
         }
 
         private func response(to request: Request) -> Response {

@@ -20,8 +20,10 @@ final class StandInCoordinator: RequestPerforming {
     let isLeaderless = Mutex(false)
     /// Batches of users that it stores before it has too much to do.
     let batchesLeft = Mutex(Int.max)
-    /// The node that leads the leases' shards; `nil`: this one.
-    let leaseOwner = Mutex<NodeName?>(nil)
+    /// The leader of the only shard.
+    let leader = Mutex(LeaderTable.Leader.here)
+    /// The leader after a call has waited for one; `nil` if the election fails.
+    let elected = Mutex<LeaderTable.Leader?>(nil)
     private let waiting = Mutex<[CheckedContinuation<Void, Never>]>([])
 
     /// Each long poll as it begins.
@@ -30,16 +32,19 @@ final class StandInCoordinator: RequestPerforming {
     /// What came, in order.
     var requests: [Request] { recorded.withLock { $0 } }
 
-    func perform(_ request: Request) async -> Performed {
+    func perform(_ request: Request) async -> Result<Response, Refusal> {
         recorded.withLock { $0.append(request) }
-        if let owner = leaseOwner.withLock({ $0 }) {
-            if case .report = request { return .elsewhere(owner) }
-            if case .giveBack = request { return .elsewhere(owner) }
+        if case .awaitLeader = request {
+            guard let winner = elected.withLock({ $0 }) else {
+                return .failure(.unavailable(.notApplied, retryAfterSeconds: 1))
+            }
+            leader.withLock { $0 = winner }
+            return .success(.done)
         }
-        guard case .lease(_, let order) = request, order.waitSeconds > 0 else { return .answered(answer(request)) }
+        guard case .lease(_, let order) = request, order.waitSeconds > 0 else { return answer(request) }
         longPolls.continuation.yield()
         await untilCancelled()
-        return .answered(.failure(.timeout(.notApplied)))
+        return .failure(.timeout(.notApplied))
     }
 
     private func untilCancelled() async {
@@ -176,4 +181,8 @@ extension Request {
                 .map { ($0, .operator) }
         }
     }
+}
+
+extension LeaderTable.Leader {
+    static let peer = elsewhere(NodeID(rawValue: 2))
 }

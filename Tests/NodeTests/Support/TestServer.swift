@@ -1,4 +1,5 @@
 import Checks
+import Coordinator
 import Logging
 import NIOCore
 import NIOPosix
@@ -19,7 +20,7 @@ struct TestServer {
     static func run<Value: Sendable>(
         limits: HTTPLimits = HTTPLimits(), certificate: ServedCertificate? = nil, proxies: TrustedProxies = .init(),
         protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
-        forward: @escaping @Sendable (ForwardedCall, NodeName) async -> ForwardedAnswer = { _, _ in .elsewhere },
+        forward: @escaping @Sendable (ForwardedCall, Patience) async -> ForwardedAnswer = { _, _ in .elsewhere },
         forwardingRetryTime: Duration = .milliseconds(1200),
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
@@ -32,10 +33,11 @@ struct TestServer {
             performer: coordinator, settings: { settings.value }, now: { Timestamp(milliseconds: 1_767_225_600_000) },
             monotonicMilliseconds: { 0 }, metrics: PrometheusRegistry(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        environment.forward = forward
+        environment.leaders = { LeaderTable([coordinator.leader.withLock { $0 }]) }
+        environment.forward = { call, _, _, patience in await forward(call, patience) }
         environment.forwardingRetryTime = forwardingRetryTime
         environment.pauseDetector = pauseDetector
-        environment.forwardedCalls = forwardedCalls.map { ($0, coordinator) }
+        environment.forwardedCalls = forwardedCalls
         let (ports, listening) = AsyncStream<Int>.makeStream()
         let table = Endpoints(environment).table()
         var configuration = HTTPFaceConfiguration(

@@ -16,8 +16,9 @@ import Synchronization
 final class OpenConnections: Sendable {
     private struct Connection {
         let channel: any Channel
-        let address: InternetAddress?
-        var hasSentWrongToken = false
+        /// The remote address, if it is a trusted proxy's.
+        let proxy: InternetAddress?
+        var peer: HTTPPeer
     }
 
     private struct State {
@@ -57,9 +58,11 @@ final class OpenConnections: Sendable {
 
     private func enter(_ channel: any Channel, from address: InternetAddress?, isProxy: Bool) {
         let id = ObjectIdentifier(channel)
-        let source = isProxy ? nil : address.map { Source($0) } ?? .local
+        var peer = HTTPPeer(address: address?.description ?? "")
+        if protectsPages || isProxy { peer.isLoopback = false }
+        let source = isProxy ? nil : peer.source
         let (loser, becameFull) = state.withLock { state -> ((any Channel)?, Bool) in
-            state.connections[id] = Connection(channel: channel, address: address)
+            state.connections[id] = Connection(channel: channel, proxy: isProxy ? address : nil, peer: peer)
             let entry = state.sources.enter(id, of: source)
             let wasFull = state.isFull
             state.isFull = state.sources.count >= limit
@@ -112,25 +115,26 @@ final class OpenConnections: Sendable {
     }
 
     func set(_ id: ObjectIdentifier, hasSentWrongToken: Bool) {
-        state.withLock { $0.connections[id]?.hasSentWrongToken = hasSentWrongToken }
+        state.withLock { $0.connections[id]?.peer.hasSentWrongToken = hasSentWrongToken }
     }
 
     /// Determines the origin of a request.
     func peer(of request: HTTPRequest, on channel: any Channel) -> HTTPPeer {
         let connection = state.withLock { $0.connections[ObjectIdentifier(channel)] }
-        guard let connection, let near = connection.address else { return HTTPPeer(address: "") }
-        var peer = HTTPPeer(
-            address: proxies.client(behind: near, forwardedFor: request.headerFields[values: .forwardedFor]).description
-        )
-        peer.hasSentWrongToken = connection.hasSentWrongToken
-        peer.isLoopback = near.isLoopback && !protectsPages && !proxies.contains(near) && Self.isDirect(request)
+        guard let connection else { return HTTPPeer(address: "") }
+        guard let proxy = connection.proxy else { return connection.peer }
+        let client = proxies.client(behind: proxy, forwardedFor: request.headerFields[values: .forwardedFor])
+        var peer = HTTPPeer(address: client.description)
+        peer.hasSentWrongToken = connection.peer.hasSentWrongToken
+        peer.isLoopback = false
         return peer
     }
+}
 
+extension HTTPRequest {
     /// Whether a loopback request is really local. Rejects a foreign `Host` (DNS rebinding) and proxy headers.
-    private static func isDirect(_ request: HTTPRequest) -> Bool {
-        guard let authority = request.authority,
-            !request.headerFields.contains(where: { proxyHeaders.contains($0.name) })
+    var isDirect: Bool {
+        guard let authority, !headerFields.contains(where: { Self.proxyHeaders.contains($0.name) })
         else { return false }
         let host =
             authority.hasPrefix("[")

@@ -40,16 +40,3 @@ package final class PeerPresence: Sendable {
         body?()
     }
 }
-
-/// Runs work in a task that is cancelled when the peer goes away, the node shuts down or the caller is cancelled.
-package func whilePeerIsConnected<Value: Sendable>(_ work: @escaping @Sendable () async -> Value) async -> Value {
-    let task = Task { await work() }
-    let presence = PeerPresence.current
-    presence?.whenGone { task.cancel() }
-    defer { presence?.whenGone(nil) }
-    return await withTaskCancellationHandler {
-        await task.value
-    } onCancel: {
-        task.cancel()
-    }
-}

@@ -21,7 +21,7 @@ final class LongPolls: Sendable {
 
     private let state = Mutex(State())
 
-    /// Runs `work`, and cancels it if a newer poll evicts it.
+    /// Runs `work`, and cancels it if a newer poll evicts it, the client disconnects or the node shuts down.
     ///
     /// - Returns: the result, and whether the poll was evicted.
     func wait<Value: Sendable>(
@@ -42,6 +42,9 @@ final class LongPolls: Sendable {
             return (number, losers)
         }
         for end in losers { end() }
+        let presence = PeerPresence.current
+        presence?.whenGone { task.cancel() }
+        defer { presence?.whenGone(nil) }
         let value = await withTaskCancellationHandler {
             await task.value
         } onCancel: {

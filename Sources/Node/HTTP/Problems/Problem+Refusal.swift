@@ -25,8 +25,6 @@ extension Problem {
             case .timeout(let outcome): .timeout(outcome: Outcome(outcome))
             case .internalError: .internalError(trace: trace)
             // Occurs only between nodes. The forwarding node looks up the leader again.
-            case .elsewhere:
-                .unavailable("The shard's leader has changed.", retryAfterSeconds: 1, outcome: .notApplied)
             }
     }
 }

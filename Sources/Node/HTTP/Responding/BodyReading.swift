@@ -4,9 +4,8 @@ import NIOCore
 
 /// The result of reading a body. A problem is returned, not thrown, because the caller must be authenticated first.
 enum ReadBody {
-    case none
-    /// The parsed value and the original bytes.
-    case json(JSONValue, [UInt8])
+    /// Not parsed yet, and empty if there is no body.
+    case bytes([UInt8])
     case rows(RowStream)
     case refused(Problem)
 }
@@ -72,33 +71,33 @@ extension Route.Body {
                 chunk.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }
             }
         }
-        return parse(bytes, type)
+        return .bytes(bytes)
     }
 
-    func parse(_ bytes: [UInt8], _ type: MediaType) -> ReadBody {
+    func parse(_ bytes: [UInt8], _ type: MediaType) throws(MalformedCall) -> JSONValue? {
         let schema: JSONSchema
         switch self {
         case .none:
-            if bytes.isEmpty { return .none }
+            if bytes.isEmpty { return nil }
             // A route without a body accepts only an empty object.
             schema = .object([])
         case .json(let expected, _, _), .jsonOrRows(let expected, _):
-            if bytes.isEmpty { return .refused(.invalidRequest("The body must be JSON; there is none.")) }
+            if bytes.isEmpty { throw MalformedCall(.invalidRequest("The body must be JSON; there is none.")) }
             schema = expected
         }
-        guard type == .json || type == .absent else { return .refused(.unsupportedMediaType(expected: mediaTypes)) }
+        guard type == .json || type == .absent else { throw MalformedCall(.unsupportedMediaType(expected: mediaTypes)) }
         do {
             let value = try JSONDocument(parsing: bytes).root
             try schema.check(value)
-            return .json(value, bytes)
+            return value
         } catch let error as JSONSyntaxError {
-            return .refused(Problem(error))
+            throw MalformedCall(Problem(error))
         } catch let error as JSONFieldError {
             var problem = Problem(error)
             if case .json(_, _, let wrongType) = self, error.kind == .wrongType { problem.slug = wrongType }
-            return .refused(problem)
+            throw MalformedCall(problem)
         } catch {
-            return .refused(.invalidRequest("The body cannot be read."))
+            throw MalformedCall(.invalidRequest("The body cannot be read."))
         }
     }
 

@@ -17,7 +17,11 @@ package struct Call: Sendable {
     package var rows: RowStream?
     package var peer: HTTPPeer
     package var trace: TraceContext
-    package var logger: Logger
+    private let nodeLogger: Logger
+
+    /// Adds the trace id to each line.
+    var logger: Logger { trace.tagging(nodeLogger) }
+    var allowsStale: Bool { query["consistency"] == "stale" }
 
     package init(
         caller: Caller, parameters: [String], query: QueryValues, headers: HTTPFields, json: JSONValue? = nil,
@@ -31,7 +35,7 @@ package struct Call: Sendable {
         self.rows = rows
         self.peer = peer
         self.trace = trace
-        self.logger = logger
+        nodeLogger = logger
     }
 
 }
@@ -52,7 +56,7 @@ package struct HTTPPeer: Sendable {
     package let address: String
     /// The key for per-source limits.
     package let source: Source
-    /// Whether the request is local and not proxied. It then needs no token for the dashboard and the metrics.
+    /// Whether the connection is local. A direct request on it needs no token for the dashboard and the metrics.
     package var isLoopback: Bool
     /// Whether a call with a wrong token came over the same connection before.
     var hasSentWrongToken = false

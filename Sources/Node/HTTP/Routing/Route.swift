@@ -37,6 +37,8 @@ package struct Route: Sendable {
     package var problems: [ProblemKind] = []
     /// The coordinator request that authenticates the caller of a malformed call and records the fault.
     package var whenMalformed: (@Sendable (Caller) -> Request)?
+    package var owner = RouteOwner.anyNode
+    package var patience = Patience.usual
     package var perform: @Sendable (Call) async throws -> Answer
 
     /// Whether the route accepts `consistency=stale`.
@@ -71,11 +73,13 @@ package struct Route: Sendable {
 extension Route {
     /// Serves an operation. The handler's answer is sent with the operation's usual status.
     init<Operation: APIOperation>(
-        _: Operation.Type, whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        _: Operation.Type, at owner: RouteOwner = .anyNode, patience: Patience = .usual,
+        whenMalformed: (@Sendable (Caller) -> Request)? = nil,
         handler: @escaping @Sendable (Operation, Call) async throws -> Operation.Answer
     ) {
         let usual = Operation.endpoint.answers[0]
-        self.init(custom: Operation.self, whenMalformed: whenMalformed) { operation, call in
+        self.init(custom: Operation.self, at: owner, patience: patience, whenMalformed: whenMalformed) {
+            operation, call in
             let answer = try await handler(operation, call)
             return usual.contentType == nil ? .noContent : Answer(usual.status, answer)
         }
@@ -83,7 +87,8 @@ extension Route {
 
     /// Serves an operation whose handler chooses the status or the headers, or writes the body itself.
     init<Operation: APIOperation>(
-        custom _: Operation.Type, whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        custom _: Operation.Type, at owner: RouteOwner = .anyNode, patience: Patience = .usual,
+        whenMalformed: (@Sendable (Caller) -> Request)? = nil,
         handler: @escaping @Sendable (Operation, Call) async throws -> Answer
     ) {
         let endpoint = Operation.endpoint
@@ -102,6 +107,8 @@ extension Route {
         ) { call in
             try await handler(OperationDecoder.decode(call, pathNames: pathNames), call)
         }
+        self.owner = owner
+        self.patience = patience
     }
 }
 

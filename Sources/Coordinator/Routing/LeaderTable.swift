@@ -1,0 +1,97 @@
+import HashRing
+
+/// Who leads each shard, as far as this node knows. The coordinator publishes the table when it changes, so that a call
+/// can be forwarded without asking the coordinator.
+///
+/// An outdated table costs only time. A node that does not lead turns a forwarded call away, and an operation that has
+/// started sends each of its steps to the current leader.
+package struct LeaderTable: Sendable {
+    package enum Leader: Equatable, Sendable {
+        case here
+        /// This node was elected and does not serve yet.
+        case soon
+        /// A connected peer.
+        case elsewhere(NodeID)
+        case unknown
+    }
+
+    /// What to do with a call.
+    package enum Decision: Equatable, Sendable {
+        case serve
+        /// Send it to that node, and tell the coordinator with ``Input/forwarding(_:)``.
+        case forward(ShardID, to: NodeName)
+        /// Make the request ``Request/awaitLeader(_:)``, then decide again.
+        case wait(ShardID)
+        /// The sender must try another node, or try later.
+        case turnAway
+    }
+
+    /// By shard.
+    fileprivate var leaders: [Leader]
+    /// Whether the node takes new requests.
+    fileprivate var hasRoom = true
+    private let placement: @Sendable (PlacementKey) -> ShardID
+
+    /// The empty table serves every call on this node.
+    package init(
+        _ leaders: [Leader] = [], placement: @escaping @Sendable (PlacementKey) -> ShardID = { _ in ShardID(index: 0) }
+    ) {
+        self.leaders = leaders
+        self.placement = placement
+    }
+
+    /// - Parameters:
+    ///   - owner: `nil` if any node can serve the call.
+    ///   - isForwarded: whether the call came from another node. It is never forwarded twice.
+    package func decide(_ owner: Owner?, isForwarded: Bool) -> Decision {
+        guard let shard = owner?.shard(by: placement), shard.index < leaders.count else { return .serve }
+        guard hasRoom else { return .turnAway }
+        return switch leaders[shard.index] {
+        case .here: .serve
+        case .soon: .wait(shard)
+        case .elsewhere(let node): isForwarded ? .turnAway : .forward(shard, to: node.description)
+        case .unknown: isForwarded ? .turnAway : .wait(shard)
+        }
+    }
+}
+
+/// A node's id as text. Forwarding uses it instead of `NodeID`, because the optimiser miscompiles async functions that
+/// hold a 128-bit integer across an `await` (decision 0017).
+package typealias NodeName = String
+
+extension LeaderTable {
+    /// Returns whether the table changed. O(shards), without an allocation unless it did.
+    mutating func update(from node: NodeState) -> Bool {
+        var hasChanged = hasRoom != node.requests.hasRoom
+        hasRoom = node.requests.hasRoom
+        for index in leaders.indices where leaders[index] != node.route(to: index + 1) {
+            leaders[index] = node.route(to: index + 1)
+            hasChanged = true
+        }
+        return hasChanged
+    }
+}
+
+/// Answers as soon as a shard has a reachable leader, or refuses after the time of a normal election.
+struct LeaderWait: Duty {
+    let shard: ShardID
+
+    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+        let (id, position) = (node.agenda.current, shard.index + 1)
+        if case .begin = event, !node.reaches(position) {
+            node.requests.awaitingLeader[position].insert(id)
+            node.agenda.wake(after: Limits.leaderWait)
+            return .running
+        }
+        node.requests.awaitingLeader[position].remove(id)
+        let answer: Result<Response, Refusal> =
+            switch event {
+            case .begin, .ready: .success(.done)
+            case .abandoned: .failure(.timeout(.notApplied))
+            case .due: .failure(Loss.noLeader.refusal)
+            case .outcome, .answer, .registry, .room, .report, .silent, .drained, .ending: .failure(.unexpectedReply)
+            }
+        node.requests.reply(answer, from: id, in: &node.agenda)
+        return .finished
+    }
+}
