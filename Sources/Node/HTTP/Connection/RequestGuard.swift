@@ -11,7 +11,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     typealias OutboundIn = HTTPServerResponsePart
     typealias OutboundOut = HTTPServerResponsePart
 
-    enum Phase: Equatable {
+    private enum Phase: Equatable {
         /// Between two requests.
         case idle
         /// Reading a head, or waiting for the connection's first request.
@@ -32,20 +32,20 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    let limits: HTTPLimits
-    let node: String
-    let gate: ConnectionGate
-    let isStream: @Sendable (HTTPRequestHead) -> Bool
+    private let limits: HTTPLimits
+    private let node: String
+    private let gate: ConnectionGate
+    private let isStream: @Sendable (HTTPRequestHead) -> Bool
     private let presence: PeerPresence
     private let idles: (Bool) -> Void
-    var phase = Phase.head(isFirst: true) {
+    private var phase = Phase.head(isFirst: true) {
         // Each phase change restarts the idle time, which decides the eviction order.
         didSet { if phase != oldValue { idles(phase.isIdle) } }
     }
-    private(set) var timer: ConnectionTimer?
+    private var timer: ConnectionTimer?
     private var unreadTimer: ConnectionTimer?
     /// Whether a read is pending. Only then is a pause caused by the peer and not by back pressure.
-    var awaitsBytes = false
+    private var awaitsBytes = false
     private var head: HTTPRequestHead?
     private var isLastRequest = false
     private var answerBegun = false
@@ -98,6 +98,25 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
             timer?.set(in: limits.head)
         case .body(isStream: true): timer?.set(in: limits.body)
         case .head, .body, .answering, .ended: break
+        }
+    }
+
+    private func deadlinePassed(context: ChannelHandlerContext) {
+        switch phase {
+        case .idle:
+            phase = .ended
+            gate.finish()
+        case .head:
+            refuse(.requestTimeout("The head of the request was not complete in time."), context: context)
+        case .body(isStream: false):
+            refuse(.requestTimeout("The body of the request was not complete in time."), context: context)
+        case .body(isStream: true):
+            guard awaitsBytes else {
+                timer?.set(in: limits.body)
+                return
+            }
+            refuse(.requestTimeout("The stream paused for too long."), context: context)
+        case .answering, .ended: break
         }
     }
 
@@ -209,7 +228,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     /// Writes an error response, bypassing the encoder, and closes the connection. Notifies a running request handler.
-    func refuse(_ problem: Problem, context: ChannelHandlerContext) {
+    private func refuse(_ problem: Problem, context: ChannelHandlerContext) {
         let wasAtWork = head != nil
         let trace = head?.headers.first(name: "traceparent").flatMap(TraceContext.init(traceparent:)) ?? .new()
         phase = .ended
@@ -225,3 +244,50 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
 
 /// The request was aborted, and the connection has already been answered or closed.
 struct RequestCutShort: Error {}
+
+/// A deadline that is moved often and rarely expires. Moving it later schedules nothing: the event loop timer is set
+/// again only when it fires too early. Use it only on its event loop.
+private final class ConnectionTimer {
+    private let eventLoop: any EventLoop
+    private let passed: () -> Void
+    private var deadline: NIODeadline?
+    private var scheduled: (task: Scheduled<Void>, at: NIODeadline)?
+
+    /// - Parameter passed: called on the event loop once for each deadline that passes.
+    init(on eventLoop: any EventLoop, passed: @escaping () -> Void) {
+        self.eventLoop = eventLoop
+        self.passed = passed
+    }
+
+    /// Replaces the deadline.
+    func set(in time: TimeAmount) {
+        let deadline = NIODeadline.now() + time
+        self.deadline = deadline
+        if let scheduled, scheduled.at <= deadline { return }
+        schedule(at: deadline)
+    }
+
+    func clear() {
+        deadline = nil
+    }
+
+    /// Clears the deadline and cancels the scheduled task.
+    func cancel() {
+        deadline = nil
+        scheduled?.task.cancel()
+        scheduled = nil
+    }
+
+    private func schedule(at deadline: NIODeadline) {
+        scheduled?.task.cancel()
+        scheduled = (eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { self.fire() }, deadline)
+    }
+
+    private func fire() {
+        scheduled = nil
+        guard let deadline else { return }
+        guard deadline <= .now() else { return schedule(at: deadline) }
+        self.deadline = nil
+        passed()
+    }
+}

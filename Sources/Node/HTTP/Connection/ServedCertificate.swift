@@ -59,3 +59,44 @@ struct TLSConnection<Base: ServerChildChannel>: ServerChildChannel {
 
     func handle(value: Base.Value, logger: Logger) async { await base.handle(value: value, logger: logger) }
 }
+
+/// Answers plain HTTP on a TLS port with a hint to use `https://`. A failed handshake would only tell the caller that
+/// the connection was closed.
+///
+/// The first byte decides: a TLS handshake begins with 0x16, an HTTP request with a letter.
+final class PlainRequestHandler: ChannelInboundHandler, RemovableChannelHandler {
+    typealias InboundIn = ByteBuffer
+    typealias InboundOut = ByteBuffer
+    typealias OutboundOut = ByteBuffer
+
+    private let node: String
+    private let linger: TimeAmount
+    private var hasAnswered = false
+
+    /// - Parameter linger: how long the connection stays open after the answer, so that the caller can read it.
+    init(node: String, linger: TimeAmount) {
+        self.node = node
+        self.linger = linger
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard !hasAnswered else { return }
+        let letters = UInt8(ascii: "A")...UInt8(ascii: "Z")
+        guard let first = unwrapInboundIn(data).readableBytesView.first, letters.contains(first & ~0x20) else {
+            context.fireChannelRead(data)
+            context.pipeline.syncOperations.removeHandler(context: context, promise: nil)
+            return
+        }
+        hasAnswered = true
+        let problem = Problem.invalidRequest("This port speaks TLS: write https:// instead of http://.")
+        let bytes = problem.wireBytes(node: node, trace: .new())
+        context.writeAndFlush(wrapOutboundOut(context.channel.allocator.buffer(bytes: bytes)), promise: nil)
+        context.close(mode: .output, promise: nil)
+        context.eventLoop.assumeIsolated().scheduleTask(in: linger) { context.close(promise: nil) }
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        // Keep reading and discarding: closing a socket with unread input can lose the response.
+        if hasAnswered { context.read() } else { context.fireChannelReadComplete() }
+    }
+}

@@ -1,6 +1,11 @@
+import Checks
 import HTTPTypes
 import HummingbirdCore
 import NIOCore
+import Synchronization
+
+/// Hummingbird's request type. Plain `Request` is a request to the coordinator.
+typealias IncomingRequest = HummingbirdCore.Request
 
 /// The result of reading a body. A problem is returned, not thrown, because the caller must be authenticated first.
 enum ReadBody {
@@ -107,4 +112,95 @@ extension Route.Body {
         case .jsonOrRows: ["application/json", "application/x-ndjson", "text/csv"]
         }
     }
+}
+
+/// The request content types that the server distinguishes.
+package enum MediaType: Equatable, Sendable {
+    case json, ndjson, csv
+    /// None was sent.
+    case absent
+    case other
+
+    /// Parses `type/subtype; parameter=value`. JSON in a charset other than UTF-8 gives `.other`. The charset of CSV
+    /// and NDJSON is ignored and detected from the data, because senders rarely know it.
+    package init(_ field: String?) {
+        guard let field else {
+            self = .absent
+            return
+        }
+        // No known type is this long, and comparing long strings can be slow.
+        guard field.utf8.count <= Self.longestField else {
+            self = .other
+            return
+        }
+        let parts = field.split(separator: ";", omittingEmptySubsequences: false).map(Self.trimmed)
+        self =
+            switch parts[0].lowercased() {
+            case "application/json": Self.isUTF8(parts.dropFirst()) ? .json : .other
+            case "application/x-ndjson": .ndjson
+            case "text/csv": .csv
+            default: .other
+            }
+    }
+
+    private static let longestField = 256
+
+    private static func isUTF8(_ parameters: ArraySlice<Substring>) -> Bool {
+        parameters.allSatisfy { parameter in
+            let parameter = parameter.lowercased()
+            guard parameter.hasPrefix("charset=") else { return true }
+            return ["utf-8", "utf8", "us-ascii"].contains(parameter.dropFirst("charset=".count).filter { $0 != "\"" })
+        }
+    }
+
+    private static func trimmed(_ text: Substring) -> Substring {
+        var text = text.drop { $0 == " " || $0 == "\t" }
+        while text.last == " " || text.last == "\t" { text.removeLast() }
+        return text
+    }
+}
+
+/// Limits the bytes of request bodies held in memory. Each source has a quota, so that large or slow uploads cannot
+/// starve other sources.
+package final class BodyBudget: Sendable {
+    private struct Held {
+        var total = 0
+        var bySource: [Source: Int] = [:]
+    }
+
+    private let total: Int
+    private let share: Int
+    private let held = Mutex(Held())
+
+    /// - Parameters:
+    ///   - total: the limit for all bodies, in bytes.
+    ///   - share: the quota per source, in bytes.
+    package init(total: Int, share: Int) {
+        self.total = total
+        self.share = share
+    }
+
+    /// Reserves `bytes` more; returns `false` if the budget is exhausted. A source may always hold up to
+    /// ``HTTPLimits/smallBody``, so that others cannot lock it out.
+    package func take(_ bytes: Int, for source: Source) -> Bool {
+        held.withLock { held in
+            let own = held.bySource[source, default: 0] + bytes
+            guard own <= HTTPLimits.smallBody || own <= share && held.total + bytes <= total else { return false }
+            held.total += bytes
+            held.bySource[source] = own
+            return true
+        }
+    }
+
+    package func giveBack(_ bytes: Int, of source: Source) {
+        guard bytes > 0 else { return }
+        held.withLock { held in
+            held.total -= bytes
+            let left = held.bySource[source, default: 0] - bytes
+            held.bySource[source] = left > 0 ? left : nil
+        }
+    }
+
+    /// Bytes held now.
+    package var count: Int { held.withLock { $0.total } }
 }

@@ -1,0 +1,112 @@
+import Checks
+import Coordinator
+import Cryptography
+import Synchronization
+
+/// Parses the identity that a caller claims with `Bearer ID.SECRET`. Only the secret's hash is kept.
+extension Caller {
+    /// Parses an `Authorization` value. The scheme is case-insensitive. A malformed value gives ``Caller/nobody``.
+    package init(authorization: String) {
+        self = Self.parse(authorization) ?? .nobody
+    }
+
+    /// A token is at most `Bearer ` + 35 + 1 + 128 characters.
+    private static let longestField = 256
+
+    private static func parse(_ field: String) -> Caller? {
+        guard field.utf8.count <= longestField, let space = field.utf8.firstIndex(of: UInt8(ascii: " ")),
+            field[..<space].lowercased() == "bearer"
+        else { return nil }
+        let token = field[space...].drop { $0 == " " }
+        guard let dot = token.utf8.firstIndex(of: UInt8(ascii: ".")),
+            let secret = SecretHash(ofSecret: token[token.utf8.index(after: dot)...].utf8)
+        else { return nil }
+        let id = token[..<dot]
+        if let client = ClientID(id) { return .client(client, secret) }
+        guard id.hasPrefix("op-"), Registry.Operator.isName(id.dropFirst(3)) else { return nil }
+        return .operator(name: String(id.dropFirst(3)), secret)
+    }
+}
+
+/// An unsalted, fast hash is enough, because a secret has at least 43 random characters and cannot be guessed.
+extension SecretHash {
+    /// Returns `nil` unless the secret has 43 to 128 characters of `A-Z a-z 0-9 - _`.
+    package init?(ofSecret secret: some Collection<UInt8>) {
+        guard (43...128).contains(secret.count), secret.allSatisfy(Self.isURLSafe) else { return nil }
+        self.init(Array(SHA256.hash(Array(secret))))
+    }
+
+    private static func isURLSafe(_ byte: UInt8) -> Bool {
+        byte &- UInt8(ascii: "0") < 10 || (byte | 0x20) &- UInt8(ascii: "a") < 26 || byte == UInt8(ascii: "_")
+            || byte == UInt8(ascii: "-")
+    }
+}
+
+/// An operator's token, `op-NAME.SECRET`. It is displayed once, on creation; the cluster stores only its hash.
+struct OperatorToken: Sendable {
+    let text: String
+    /// The hash of the secret.
+    let hash: SecretHash
+
+    /// A new token, of 32 random bytes.
+    init(for name: String) {
+        var random = SystemRandomNumberGenerator()
+        let secret = Base64URL.encode((0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) })
+        guard let hash = SecretHash(ofSecret: secret.utf8) else {
+            preconditionFailure("32 bytes are 43 characters of base64url")
+        }
+        text = "op-\(name).\(secret)"
+        self.hash = hash
+    }
+
+    /// The contents of a token file.
+    var line: [UInt8] { Array((text + "\n").utf8) }
+}
+
+/// A cache of recently authenticated callers. Their bodies are read without first querying their home shard, and the
+/// rate limit for unknown tokens does not apply to them.
+///
+/// The cache grants nothing else. Every call is still authenticated when it is executed, so a client that was reset is
+/// refused after its body is read. Only hashes of secrets are stored.
+final class ConfirmedCallers: Sendable {
+    private struct State {
+        var recent: Set<Caller> = []
+        var earlier: Set<Caller> = []
+        var since: Int64 = 0
+    }
+
+    /// Maximum number of callers in each of the two generations. An entry takes about 100 bytes.
+    private static let limit = 32_768
+    /// How long a generation lasts. A volunteer works on a list for up to 20 minutes before it sends the next body.
+    private static let milliseconds: Int64 = 30 * 60_000
+    private let state = Mutex(State())
+
+    func contains(_ caller: Caller, at now: Int64) -> Bool {
+        state.withLock { state in
+            Self.age(&state, at: now)
+            return state.recent.contains(caller) || state.earlier.contains(caller)
+        }
+    }
+
+    func insert(_ caller: Caller, at now: Int64) {
+        state.withLock { state in
+            Self.age(&state, at: now)
+            state.recent.insert(caller)
+        }
+    }
+
+    func remove(_ caller: Caller) {
+        state.withLock { state in
+            state.recent.remove(caller)
+            state.earlier.remove(caller)
+        }
+    }
+
+    private static func age(_ state: inout State, at now: Int64) {
+        let generations = (now - state.since) / milliseconds
+        guard generations > 0 || state.recent.count >= limit else { return }
+        state.earlier = generations > 1 ? [] : state.recent
+        state.recent = []
+        state.since = now
+    }
+}
