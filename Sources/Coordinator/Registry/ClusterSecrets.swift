@@ -121,4 +121,11 @@ package struct Layout: Hashable, Sendable {
     /// The founding node.
     package var node: NodeID
     package var secrets: ClusterSecrets
+
+    package init(shardCount: Int, replicationFactor: Int, node: NodeID, secrets: ClusterSecrets) {
+        self.shardCount = shardCount
+        self.replicationFactor = replicationFactor
+        self.node = node
+        self.secrets = secrets
+    }
 }

@@ -12,6 +12,13 @@ extension Registry {
         package var expiresAt: Timestamp
         /// Nodes that have used it, in order: a use that is repeated counts once.
         package var nodes: [NodeID]
+
+        package init(digest: [UInt8], uses: Int, expiresAt: Timestamp, nodes: [NodeID]) {
+            self.digest = digest
+            self.uses = uses
+            self.expiresAt = expiresAt
+            self.nodes = nodes
+        }
     }
 
     /// Adds a node that presents a valid token. For an existing member with a valid token and its original key, updates

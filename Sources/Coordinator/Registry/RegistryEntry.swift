@@ -4,19 +4,19 @@ import HashRing
 import Wire
 
 /// One entry of group 0's log: a command and the proposer's time.
-struct RegistryEntry: Hashable, Sendable {
+package struct RegistryEntry: Hashable, Sendable {
     var stamp: Timestamp
     var command: RegistryCommand
 
     private static let format: UInt32 = 1
 
-    init(stamp: Timestamp, command: RegistryCommand) {
+    package init(stamp: Timestamp, command: RegistryCommand) {
         self.stamp = stamp
         self.command = command
     }
 
     /// Reads an entry; a format or a command that this node does not know is an error, never a no-op.
-    init(encoded bytes: [UInt8]) throws(WireError) {
+    package init(encoded bytes: [UInt8]) throws(WireError) {
         let wire = try WireRegistryEntry(bytes: bytes)
         guard wire.format == Self.format, let body = wire.command else {
             throw WireError("a registry entry of format \(wire.format)")
@@ -26,7 +26,7 @@ struct RegistryEntry: Hashable, Sendable {
     }
 
     /// Encodes the entry for the log.
-    func encoded() throws(WireError) -> [UInt8] {
+    package func encoded() throws(WireError) -> [UInt8] {
         var wire = WireRegistryEntry()
         wire.format = Self.format
         wire.stamp = stamp.milliseconds
