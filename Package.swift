@@ -38,7 +38,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
-        .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1"),
         .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
@@ -65,10 +64,8 @@ let package = Package(
         .target(
             name: "Wire",
             dependencies: [
-                "Consensus", "Cryptography", "HashRing", "Membership",
-                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
+                "Coding", "Consensus", "Cryptography", "Membership",
             ],
-            exclude: ["Schemas"],
             swiftSettings: strict
         ),
         .target(
@@ -207,7 +204,9 @@ let package = Package(
         .testTarget(name: "MembershipTests", dependencies: ["Membership"], swiftSettings: strict),
         .testTarget(
             name: "CoordinatorTests",
-            dependencies: ["Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Wire"],
+            dependencies: [
+                "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
+            ],
             swiftSettings: strict
         ),
         .testTarget(
@@ -215,7 +214,7 @@ let package = Package(
             dependencies: ["Checks", "ClusterSimulation", "Coding", "Coordinator", "HashRing", "PlantedFaults"],
             swiftSettings: strict),
         .testTarget(
-            name: "WireTests", dependencies: ["Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
+            name: "WireTests", dependencies: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
             swiftSettings: strict),
         .testTarget(name: "ShardStoreTests", dependencies: ["ShardStore"], swiftSettings: strict),
         .testTarget(

@@ -35,6 +35,13 @@ package struct ByteWriter {
         for row in rows { row.write(to: &self) }
     }
 
+    /// Appends a one-byte count and at most 255 values.
+    @inlinable
+    package mutating func shortList(_ values: [some Coded]) {
+        byte(UInt8(values.count))
+        rows(values)
+    }
+
     /// Appends bytes without a length.
     @inlinable
     package mutating func raw(_ value: some Collection<UInt8>) { bytes.append(contentsOf: value) }
@@ -99,6 +106,10 @@ package struct ByteReader {
         for _ in 0..<count { values.append(try take()) }
         return values
     }
+
+    /// Reads a one-byte count and that many values.
+    @inlinable
+    package mutating func shortList<Value: Coded>() throws(CodingError) -> [Value] { try take(count: Int(byte())) }
 
     /// Reads values until the input ends.
     @inlinable

@@ -19,11 +19,17 @@ package protocol Coded {
     func write(as key: FieldKey, to writer: inout ByteWriter)
     /// Reads the value from a numbered field, which may be absent.
     init(field: Field) throws(CodingError)
+
+    /// The layout of integers when the value is encoded on its own. Inside another value, it follows that one.
+    static var integers: IntegerLayout { get }
 }
 
 extension Coded {
     @inlinable
-    package func encoded(_ integers: IntegerLayout = .varint) -> [UInt8] {
+    package static var integers: IntegerLayout { .varint }
+
+    @inlinable
+    package func encoded(_ integers: IntegerLayout = Self.integers) -> [UInt8] {
         var writer = ByteWriter(integers, capacity: 128)
         write(to: &writer)
         return writer.bytes
@@ -31,7 +37,7 @@ extension Coded {
 
     /// Decodes a value that must fill all of `bytes`.
     @inlinable
-    package init(encoded bytes: [UInt8], _ integers: IntegerLayout = .varint) throws(CodingError) {
+    package init(encoded bytes: [UInt8], _ integers: IntegerLayout = Self.integers) throws(CodingError) {
         var reader = ByteReader(bytes, integers)
         try self.init(from: &reader)
         try reader.finish()
@@ -80,6 +86,15 @@ package protocol Numbered: Coded {}
 extension Numbered {
     /// A nested message is written even if it is empty.
     package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key.keepingDefault, write) }
+}
+
+/// A frame or a datagram: a packed value whose integers have a fixed width.
+@usableFromInline
+package protocol FixedLayout: Coded {}
+
+extension FixedLayout {
+    @inlinable
+    package static var integers: IntegerLayout { .fixedWidth }
 }
 
 /// A value that is coded as another value. A `RawRepresentable` type only has to declare the conformance.

@@ -28,6 +28,15 @@ extension ByteWriter {
         value.write(as: FieldKey(number: number), to: &self)
     }
 
+    /// Writes the values as the fields 1, 2, 3 and so on.
+    package mutating func fields<each Value: Coded>(_ values: repeat each Value) {
+        var number = 0
+        for value in repeat each values {
+            number += 1
+            field(number, value)
+        }
+    }
+
     /// Writes one field for each value.
     package mutating func repeated(_ number: Int, _ values: [some Coded]) {
         for value in values { value.write(as: FieldKey(number: number).keepingDefault, to: &self) }
@@ -40,13 +49,7 @@ extension ByteWriter {
 
     /// Writes a case of an enum whose payload is a message. The values get the field numbers 1, 2, 3 and so on.
     package mutating func message<each Value: Coded>(_ tag: some CaseTag, _ values: repeat each Value) {
-        delimited(tag.key) { writer in
-            var number = 0
-            for value in repeat each values {
-                number += 1
-                writer.field(number, value)
-            }
-        }
+        delimited(tag.key) { $0.fields(repeat each values) }
     }
 
     /// Writes a case of an enum whose payload is a message. `fields` may write them in any order.

@@ -208,3 +208,14 @@ package struct LittleEndian<Value: FixedWidthInteger & BitwiseCopyable>: Coded {
 
     private static var wireType: WireType { Value.bitWidth == 32 ? .fixed32 : .fixed64 }
 }
+
+/// A value with a length in front. This lets a value that has no end marker stand in the middle of a packed layout.
+package struct Counted<Value: Coded>: Coded {
+    package let value: Value
+
+    package init(_ value: Value) { self.value = value }
+
+    package func write(to writer: inout ByteWriter) { writer.put(value.encoded()) }
+
+    package init(from reader: inout ByteReader) throws(CodingError) { value = try Value(encoded: reader.take()) }
+}

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 import Membership
@@ -49,7 +50,7 @@ struct NodeState: Sendable {
         }
         for shard in shards { groups[shard.index + 1].summary = restored.summaries[shard] }
         guard let image = restored.registry else { return }
-        guard let registry = try? Registry(image: image.bytes) else {
+        guard let registry = try? Registry(encoded: image.bytes) else {
             preconditionFailure("the registry's image is of a later version than this program, or damaged")
         }
         self.registry = registry

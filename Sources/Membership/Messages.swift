@@ -43,7 +43,7 @@ public enum Message: Hashable, Sendable {
 }
 
 /// Identifies a probe at its sender. The number wraps around, long after old probes have ended.
-public struct ProbeSequence: Hashable, Sendable {
+public struct ProbeSequence: RawRepresentable, Hashable, Sendable {
     /// The number.
     public let rawValue: UInt32
     /// Wraps a number.

@@ -258,7 +258,7 @@ struct ProbeOrder {
 
 /// The XOR of the hashes of all live members' records, so an update is O(1). It ignores suspicions, which are
 /// temporary, and dead members, which views forget at different times.
-public struct ViewDigest: Hashable, Sendable {
+public struct ViewDigest: RawRepresentable, Hashable, Sendable {
     /// The bits.
     public internal(set) var rawValue: UInt64
 

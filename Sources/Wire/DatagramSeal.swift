@@ -1,3 +1,4 @@
+import Coding
 import Cryptography
 import Membership
 
@@ -55,7 +56,7 @@ package struct DatagramSeal: Sendable {
         // Overflow must trap, because a nonce must never repeat. At a million datagrams a second it takes 584,000
         // years.
         counter += 1
-        let header = SealHeader(key: keyring.primaryNumber, sender: sender, bootID: bootID, counter: counter).bytes()
+        let header = SealHeader(key: keyring.primaryNumber, sender: sender, bootID: bootID, counter: counter).encoded()
         return header
             + SealedBox.seal(
                 plain, key: subkey, nonce: Self.nonce(counter), context: Self.associatedData(header, cluster))
@@ -81,18 +82,18 @@ package struct DatagramSeal: Sendable {
         guard bytes.count >= SealHeader.overhead else { throw .tooShort }
         guard bytes.count <= Limits.datagramBytes else { throw .tooLong }
         guard bytes[0] == SealHeader.version else { throw .wrongVersion }
-        var input = bytes.span.bytes
-        do { return try SealHeader(decoding: &input) } catch { throw .tooShort }
+        var reader = ByteReader(bytes, .fixedWidth)
+        do { return try reader.take() } catch { throw .tooShort }
     }
 
     /// Four zero bytes and the counter.
     private static func nonce(_ counter: UInt64) -> [UInt8] {
-        [0, 0, 0, 0] + (0..<8).map { UInt8(truncatingIfNeeded: counter >> (56 - 8 * $0)) }
+        [0, 0, 0, 0] + counter.encoded(.fixedWidth)
     }
 
     /// The data that is authenticated but not encrypted.
     private static func associatedData(_ header: [UInt8], _ cluster: UInt128) -> [UInt8] {
-        header + MemberID(rawValue: cluster).bytes()
+        header + MemberID(rawValue: cluster).encoded()
     }
 }
 
@@ -132,24 +133,12 @@ struct SealHeader: Hashable {
     let counter: UInt64
 }
 
-extension SealHeader: BinaryCodable {
-    var encodedByteCount: Int { Self.byteCount }
-
-    func encode(into output: inout OutputRawSpan) {
-        output.put(Self.version)
-        output.put(key)
-        output.put(sender)
-        bootID.encode(into: &output)
-        output.put(counter)
-    }
-
-    /// The caller has already checked the version.
-    init(decoding input: inout RawSpan) throws(FormatError) {
-        _ = try input.take(UInt8.self)
-        key = try input.take(UInt32.self)
-        sender = try input.take(UInt128.self)
-        bootID = try BootID(decoding: &input)
-        counter = try input.take(UInt64.self)
+extension SealHeader: PackedRecord, FixedLayout {
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try coder.require(coder.next { _ in version } == version, "version")
+        return try Self(
+            key: coder.next(\.key), sender: coder.next { MemberID(rawValue: $0.sender) }.rawValue,
+            bootID: coder.next(\.bootID), counter: coder.next(\.counter))
     }
 }
 
@@ -164,18 +153,10 @@ struct BootID: Hashable, Comparable, Sendable {
     static func < (left: BootID, right: BootID) -> Bool { (left.boot, left.salt) < (right.boot, right.salt) }
 }
 
-/// Layout: boot, salt.
-extension BootID: BinaryCodable {
+extension BootID: PackedRecord, FixedLayout {
     static let byteCount = 16
-    var encodedByteCount: Int { Self.byteCount }
 
-    func encode(into output: inout OutputRawSpan) {
-        output.put(boot)
-        output.put(salt)
-    }
-
-    init(decoding input: inout RawSpan) throws(FormatError) {
-        boot = try input.take(UInt64.self)
-        salt = try input.take(UInt64.self)
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(boot: coder.next(\.boot), salt: coder.next(\.salt))
     }
 }

@@ -1,3 +1,4 @@
+import Coding
 import Cryptography
 import Membership
 
@@ -61,7 +62,7 @@ package struct GossipKey: Sendable {
     /// Derives the key of one process with HKDF-Expand (section 2.3). No two processes share a subkey, so a counter is
     /// a safe nonce.
     func subkey(sender: UInt128, bootID: BootID) -> [UInt8] {
-        extracted.derivedKey(for: MemberID(rawValue: sender).bytes() + bootID.bytes())
+        extracted.derivedKey(for: MemberID(rawValue: sender).encoded() + bootID.encoded())
     }
 }
 

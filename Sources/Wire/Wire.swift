@@ -1,10 +1,8 @@
 import Membership
 
-// The formats that nodes store in their logs and send to each other.
+// The bytes of the messages of `Membership` and `Consensus`. Those modules know nothing about encoding.
 //
-// - `Schemas`, `Generated`: Protocol Buffers for data that is stored or rarely sent. `Scripts/generate-protobuf` writes
-//   the generated code. Do not edit it.
-// - `BinaryCodable`, `GossipEncoding`, `RaftEncoding`: hand-written layouts for frequent messages (decision 0016).
+// - `GossipEncoding`, `RaftEncoding`: fixed layouts, in which each value has exactly one encoding (decision 0016).
 // - `DatagramSeal`, `Keyring`, `ReplayFilter`: encryption and replay protection of datagrams.
 
 /// Limits on data read from the network. The limits of a decoded value belong to the module that defines it.

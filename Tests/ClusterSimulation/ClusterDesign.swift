@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Coordinator
 import HashRing
 
@@ -33,7 +34,7 @@ package struct ClusterDesign: Sendable {
             foundingOperators: operators.map {
                 Registry.Operator(name: $0.name, secret: $0.secret, node: operatorsGoWithFounder ? node : nil)
             })
-        identity.key = digest(node.bytes)
+        identity.key = digest(node.encoded())
         identity.secrets.authorityCertificate = [1]
         identity.nextAuthority = { secrets, isCompromised, _ in
             let next = digest(secrets.authorityCertificate)

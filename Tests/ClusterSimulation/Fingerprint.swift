@@ -1,3 +1,4 @@
+import Coding
 import Consensus
 import Coordinator
 import HashRing
@@ -33,7 +34,7 @@ package final class Fingerprint: CustomStringConvertible {
     private func add(_ effect: Effect, of node: SimulatedNode) {
         switch effect {
         case .send(let peer, let messages):
-            frames.add(peer.bytes)
+            frames.add(peer.encoded())
             for message in messages { frames.add(message.encoded()) }
         case .persist(_, let write):
             logs.add(write.registry?.bytes ?? [])

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Coordinator
 import HashRing
 
@@ -209,7 +210,9 @@ package final class NodeOperator: SimulatedActor {
         case (.joining(let new, _), .joined(let image)): start(new, with: image, in: cluster)
         case (.makingTokenToReturn(let node), .joinToken(let secret, _)): step = .returning(node, secret: secret)
         case (.returning(let node, _), .joined(let image)):
-            guard let registry = try? Registry(image: image) else { return findings.report("an answer cannot be read") }
+            guard let registry = try? Registry(encoded: image) else {
+                return findings.report("an answer cannot be read")
+            }
             node.feed([.contacts(registry.contacts)])
             step = .awaitingBalance
         case (.removing(let node), .done): step = .awaitingRemoval(node)
@@ -235,7 +238,7 @@ package final class NodeOperator: SimulatedActor {
     }
 
     private func start(_ new: NewNode, with image: [UInt8], in cluster: SimulatedCluster) {
-        guard let registry = try? Registry(image: image),
+        guard let registry = try? Registry(encoded: image),
             let replica = registry.replicas.first(where: {
                 $0.group == .registry && $0.node == new.node.identity.node
             })

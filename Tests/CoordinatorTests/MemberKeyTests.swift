@@ -1,21 +1,17 @@
 import Coordinator
 import HashRing
 import Testing
-import Wire
 
 @Suite("A member is its key")
 struct MemberKeyTests {
     private func join(
-        _ member: WireRegistryMember, _ registry: inout Registry, token: [UInt8] = Registry.smallToken
+        _ member: Registry.Member, _ registry: inout Registry, token: [UInt8] = Registry.smallToken
     ) throws {
-        var join = WireRegistryJoin()
-        join.member = member
-        join.digestBytes = token
-        try registry.apply(.join(join))
+        try registry.apply(.join(member, digest: token))
     }
 
-    private func moved(_ number: Int) -> WireRegistryMember {
-        var member = WireRegistryMember.small(number)
+    private func moved(_ number: Int) -> Registry.Member {
+        var member = Registry.Member.small(number)
         member.http = "192.0.2.9:1"
         member.peer = "192.0.2.9:2"
         return member
@@ -28,7 +24,7 @@ struct MemberKeyTests {
         try join(moved(1), &registry, token: [UInt8](repeating: 8, count: 32))
         #expect(registry.members == before.members)
         var thief = moved(1)
-        thief.keyBytes = [UInt8](repeating: 77, count: 32)
+        thief.key = [UInt8](repeating: 77, count: 32)
         try join(thief, &registry)
         #expect(registry.members == before.members)
         #expect(registry.joinTokens == before.joinTokens)
@@ -37,8 +33,8 @@ struct MemberKeyTests {
     @Test("a key belongs to one member")
     func copiedKey() throws {
         var registry = try Registry.small(programs: [1, 1])
-        var copy = WireRegistryMember.small(3)
-        copy.keyBytes = WireRegistryMember.small(2).keyBytes
+        var copy = Registry.Member.small(3)
+        copy.key = Registry.Member.small(2).key
         try join(copy, &registry)
         #expect(registry.members.count == 2)
         try join(.small(3), &registry)
@@ -50,7 +46,7 @@ struct MemberKeyTests {
         var registry = try Registry.small(programs: [1, 1])
         let known = try #require(registry.member(NodeID(rawValue: 1)))
         var member = moved(1)
-        member.state = "joining"
+        member.state = .joining
         member.name = "n2"
         try join(member, &registry)
         let now = try #require(registry.member(NodeID(rawValue: 1)))
@@ -77,30 +73,27 @@ struct MemberKeyTests {
         arguments: ["", "a b", "n\u{1B}[2J", "n\n", "ü", "-n"])
     func names(name: String) throws {
         var registry = try Registry.small(programs: [1])
-        var member = WireRegistryMember.small(2)
+        var member = Registry.Member.small(2)
         member.name = name
         try join(member, &registry)
         #expect(registry.members.count == 1)
         member = .small(1)
         member.name = name
-        try registry.apply(.member(member))
+        try registry.apply(.putMember(member))
         #expect(registry.members.map(\.name) == ["n1"])
     }
 
     @Test("what a member says of itself changes neither its key nor its standing")
     func ownWord() throws {
         var registry = try Registry.small(programs: [1, 1])
-        var order = WireRegistryMemberState()
-        order.nodeBytes = NodeID(rawValue: 1).bytes
-        order.state = "draining"
-        order.leaving = true
-        try registry.apply(.memberState(order))
-        try registry.apply(.member(moved(1)))
+        let node = NodeID(rawValue: 1)
+        try registry.apply(.setMemberState(node, .draining, leaving: true))
+        try registry.apply(.putMember(moved(1)))
         var known = try #require(registry.member(NodeID(rawValue: 1)))
         #expect((known.state, known.isLeaving, known.peer) == (.draining, true, "192.0.2.9:2"))
-        var thief = WireRegistryMember.small(1)
-        thief.keyBytes = [UInt8](repeating: 77, count: 32)
-        try registry.apply(.member(thief))
+        var thief = Registry.Member.small(1)
+        thief.key = [UInt8](repeating: 77, count: 32)
+        try registry.apply(.putMember(thief))
         known = try #require(registry.member(NodeID(rawValue: 1)))
         #expect((known.key, known.peer) == ([UInt8](repeating: 1, count: 32), "192.0.2.9:2"))
     }
@@ -109,18 +102,12 @@ struct MemberKeyTests {
     func removal(isCompromised: Bool) throws {
         var registry = try Registry.small(programs: [1, 1, 1])
         for (number, next) in [(1, UInt8(2)), (2, 3)] {
-            var order = WireRegistryMemberState()
-            order.nodeBytes = NodeID(rawValue: UInt128(number)).bytes
-            order.state = "draining"
-            order.leaving = true
-            try registry.apply(.memberState(order))
-            var removal = WireRegistryRemoval()
-            removal.nodeBytes = order.nodeBytes
-            removal.gossipKeyBytes = [next]
-            removal.authority.certificateBytes = [next]
-            removal.authority.keyBytes = [next, next]
-            removal.authority.crossCertificateBytes = isCompromised && number == 2 ? [] : [next, next - 1]
-            try registry.apply(.remove(removal))
+            let node = NodeID(rawValue: UInt128(number))
+            try registry.apply(.setMemberState(node, .draining, leaving: true))
+            let authority = ClusterSecrets.Authority(
+                certificate: [next], key: [next, next],
+                crossCertificate: isCompromised && number == 2 ? [] : [next, next - 1])
+            try registry.apply(.removeMember(node, gossipKey: [next], authority: authority))
         }
         #expect(registry.members.map(\.name) == ["n3"])
         #expect(registry.joinTokens.isEmpty)

@@ -3,7 +3,6 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import Testing
-import Wire
 
 @Suite("What holds for all members once all of them are ready: new gossip keys, new versions of commands")
 struct RaisingTests {
@@ -11,9 +10,9 @@ struct RaisingTests {
         try .small(programs: programs, inForce: inForce)
     }
 
-    private func member(_ number: Int, program: UInt32) -> WireRegistryMember { .small(number, program: program) }
+    private func member(_ number: Int, program: UInt32) -> Registry.Member { .small(number, program: program) }
 
-    private func apply(_ command: WireRegistryEntry.OneOf_Command, to registry: inout Registry) throws {
+    private func apply(_ command: RegistryCommand, to registry: inout Registry) throws {
         try registry.apply(command)
     }
 
@@ -23,14 +22,14 @@ struct RaisingTests {
         #expect(mixed.stateVersion == 1)
         try apply(.raiseStateVersion(2), to: &mixed)
         #expect(mixed.stateVersion == 1)
-        try apply(.member(member(3, program: 3)), to: &mixed)
+        try apply(.putMember(member(3, program: 3)), to: &mixed)
         try apply(.raiseStateVersion(3), to: &mixed)
         #expect(mixed.stateVersion == 1, "two programs know 2 only")
         try apply(.raiseStateVersion(2), to: &mixed)
         #expect(mixed.stateVersion == 2)
         try apply(.raiseStateVersion(1), to: &mixed)
         #expect(mixed.stateVersion == 2)
-        try apply(.member(member(3, program: 1)), to: &mixed)
+        try apply(.putMember(member(3, program: 1)), to: &mixed)
         #expect(mixed.members.map(\.stateVersion) == [2, 2, 3], "an older program is not a member's any more")
     }
 
@@ -59,13 +58,9 @@ struct RaisingTests {
     @Test("a node whose program is too old is not taken in")
     func tooOld() throws {
         var registry = try registry(programs: [2, 2], inForce: 2)
-        var join = WireRegistryJoin()
-        join.digestBytes = Registry.smallToken
-        join.member = member(7, program: 1)
-        try apply(.join(join), to: &registry)
+        try apply(.join(member(7, program: 1), digest: Registry.smallToken), to: &registry)
         #expect(registry.members.count == 2)
-        join.member = member(7, program: 2)
-        try apply(.join(join), to: &registry)
+        try apply(.join(member(7, program: 2), digest: Registry.smallToken), to: &registry)
         #expect(registry.members.count == 3)
     }
 
@@ -73,12 +68,12 @@ struct RaisingTests {
     func gossipKey() throws {
         var registry = try registry(programs: [1, 1])
         var numbers: [UInt32] { registry.secrets.gossip.map(\.number) }
-        try apply(.rotation(to: [2]), to: &registry)
+        try apply(.rotateGossipKey([2]), to: &registry)
         #expect(numbers == [1, 2])
         #expect(registry.secrets.sealingKey?.number == 1)
         #expect(registry.secrets.gossip.last?.since == registry.version)
         // Another one before the first is everywhere: that one never seals.
-        try apply(.rotation(to: [3]), to: &registry)
+        try apply(.rotateGossipKey([3]), to: &registry)
         #expect(numbers == [1, 3])
         try apply(.promoteGossipKey(2), to: &registry)
         #expect(registry.secrets.sealingKey?.number == 1)
@@ -88,7 +83,7 @@ struct RaisingTests {
         // Everybody seals with it by now.
         try apply(.promoteGossipKey(3), to: &registry)
         #expect(numbers == [3])
-        try apply(.rotation(to: [4]), to: &registry)
+        try apply(.rotateGossipKey([4]), to: &registry)
         #expect(numbers == [3, 4])
         try apply(.promoteGossipKey(4), to: &registry)
         #expect(numbers == [3, 4])

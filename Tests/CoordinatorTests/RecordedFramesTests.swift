@@ -42,10 +42,10 @@ struct RecordedFramesTests {
         func entry(_ command: RegistryCommand) throws -> String {
             let entry = RegistryEntry(stamp: now, command: command)
             #expect(try RegistryEntry(encoded: entry.encoded()) == entry)
-            return line(command, try entry.encoded())
+            return line(command, entry.encoded())
         }
         var registry = Registry()
-        try registry.replay(history().map { try RegistryEntry(stamp: now, command: $0).encoded() })
+        try registry.replay(history().map { RegistryEntry(stamp: now, command: $0).encoded() })
         for field in Mirror(reflecting: registry).children { #expect("\(field.value)" != "[]", "\(field)") }
         var lines = try (history() + extremes + [.found(registry), .found(Registry())]).map(entry)
         for message in try messages(registry) {

@@ -1,3 +1,4 @@
+import Coding
 import SeededRandom
 import Testing
 import Wire
@@ -13,19 +14,22 @@ struct RecordedLayoutTests {
     }
 
     @Test func raft() {
-        let found = checksum { RaftSamples.message(&$0).bytes() }
+        let found = checksum { random in
+            let (group, message) = RaftSamples.message(&random)
+            return group.encoded(.fixedWidth) + message.encoded()
+        }
         #expect(found == 16_225_221_511_574_653_224)
     }
 
     @Test func pushPull() throws {
-        let found = try checksum { try Samples.pushPull(rows: 3, &$0).bytes() }
+        let found = try checksum { try Samples.pushPull(rows: 3, &$0).encoded() }
         #expect(found == 7_357_612_876_993_984_146)
     }
 
     @Test func sealedDatagrams() throws {
         let keyring = try Keyring([GossipKey(number: 7, secret: Array(repeating: 9, count: 32))], primary: 7)
         var seal = DatagramSeal(cluster: 1, sender: 2, boot: 3, keyring: keyring, salt: 4)
-        let found = try checksum { try seal.seal(Samples.datagram(&$0).bytes()) }
+        let found = try checksum { try seal.seal(Samples.datagram(&$0).encoded()) }
         #expect(found == 4_701_669_181_072_598_631)
     }
 }

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import HashRing
 
 /// The cluster as this node sees it.
@@ -22,7 +23,7 @@ package struct ClusterView: Hashable, Sendable {
     package var underReplicated: Int
 
     /// A member's state in the registry.
-    package enum MemberState: String, Hashable, Sendable { case joining, active, draining, lost }
+    package enum MemberState: String, Hashable, Sendable, CodedByProxy { case joining, active, draining, lost }
     /// A member's liveness according to gossip.
     package enum Health: String, Hashable, Sendable { case alive, suspect, dead }
     /// Whether a replica votes.

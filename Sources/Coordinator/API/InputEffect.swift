@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 import Membership
@@ -34,6 +35,23 @@ package struct QueryID: Hashable, Comparable, Sendable {
 package enum GroupKey: Hashable, Comparable, Sendable {
     case registry
     case shard(ShardID)
+}
+
+extension GroupKey: CodedByProxy {
+    /// 0 for the registry.
+    package var number: UInt16 {
+        switch self {
+        case .registry: 0
+        case .shard(let shard): shard.rawValue
+        }
+    }
+
+    package var proxy: UInt16 { number }
+
+    package init?(proxy: UInt16) {
+        guard let key = proxy == 0 ? .registry : ShardID(rawValue: proxy).map(Self.shard) else { return nil }
+        self = key
+    }
 }
 
 /// Identifies a persist effect. Tickets increase and become durable in order.

@@ -1,7 +1,9 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 import Membership
+import Wire
 
 /// A message between nodes. It may be lost when the link breaks, but a link never duplicates or reorders messages.
 package enum PeerMessage: Sendable {
@@ -21,18 +23,54 @@ package enum PeerMessage: Sendable {
     case contacts(Contacts)
 }
 
+extension PeerMessage: FixedLayout {
+    private enum Tag: UInt8, CaseTag { case raft = 1, registrySnapshot, call, answer, leading, pushPull, contacts }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .raft(let messages):
+            writer.put(Tag.raft)
+            writer.rows(messages)
+        case .registrySnapshot(let message, let image):
+            writer.put(Tag.registrySnapshot, Counted(message))
+            writer.raw(image)
+        case .call(let id, let body): writer.put(Tag.call, id, body)
+        case .answer(let id, let answer): writer.put(Tag.answer, id, answer)
+        case .leading(let announcement): writer.put(Tag.leading, announcement)
+        case .pushPull(let part): writer.put(Tag.pushPull, part)
+        case .contacts(let contacts): writer.put(Tag.contacts, contacts)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .raft: self = try .raft(reader.rows())
+        case .registrySnapshot: self = try .registrySnapshot(Counted(from: &reader).value, image: reader.rest())
+        case .call: self = try .call(reader.take(), reader.take())
+        case .answer: self = try .answer(reader.take(), reader.take())
+        case .leading: self = try .leading(reader.take())
+        case .pushPull: self = try .pushPull(reader.take())
+        case .contacts: self = try .contacts(reader.take())
+        }
+    }
+}
+
 /// A message of one group.
-package struct GroupMessage: Sendable {
+package struct GroupMessage: Sendable, PackedRecord {
     package var group: GroupKey
     package var message: Consensus.Message
     package init(group: GroupKey, message: Consensus.Message) {
         self.group = group
         self.message = message
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(group: coder.next(\.group), message: coder.next(\.message))
+    }
 }
 
 /// Identifies a remote call. Assigned by the caller and unique within its process.
-package struct CallID: Hashable, Comparable, Sendable {
+package struct CallID: RawRepresentable, Hashable, Comparable, Sendable, CodedByProxy {
     package let rawValue: UInt64
     package init(rawValue: UInt64) { self.rawValue = rawValue }
     package static func < (lhs: CallID, rhs: CallID) -> Bool { lhs.rawValue < rhs.rawValue }
@@ -54,6 +92,38 @@ package enum CallBody: Sendable {
     case report
 }
 
+extension CallBody: Coded {
+    private enum Tag: UInt8, CaseTag { case command = 1, query, registry, drain, report, sources }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .command(let shard, let command, let admits): writer.put(Tag.command, shard, admits, command)
+        case .query(let shard, let query): writer.put(Tag.query, shard, query)
+        case .registry(let entry):
+            writer.put(Tag.registry, entry != nil)
+            writer.raw(entry ?? [])
+        case .sources(let shard, let tallies):
+            writer.put(Tag.sources, shard)
+            writer.raw(tallies.encodedRows())
+        case .drain(let home): writer.put(Tag.drain, home)
+        case .report: writer.put(Tag.report)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .command:
+            let (shard, admits) = try (reader.take(ShardID.self), reader.take(Bool.self))
+            self = try .command(shard, reader.take(), admits: admits)
+        case .query: self = try .query(reader.take(), reader.take())
+        case .registry: self = try .registry(entry: reader.take() ? reader.rest() : nil)
+        case .sources: self = try .sources(reader.take(), Array(encodedRows: reader.rest()))
+        case .drain: self = try .drain(toward: reader.take())
+        case .report: self = .report
+        }
+    }
+}
+
 /// The answer to a remote call.
 package enum CallAnswer: Sendable {
     case outcome(Outcome)
@@ -70,109 +140,35 @@ package enum CallAnswer: Sendable {
     case elsewhere(NodeID?)
 }
 
-/// The groups that a node leads. Sent to all peers about once a second and after changes.
-package struct Announcement: Sendable {
-    package struct Lead: Sendable {
-        package var group: GroupKey
-        /// The leader's term.
-        package var term: UInt64
-        /// The shard's grantable work.
-        package var ready: [ShardSummary.Readiness]
-        /// Whether a durable job waits there.
-        package var jobs: Bool
-        /// The latest commit index confirmed by a quorum, if any.
-        package var confirmed: Confirmation?
-        package init(
-            group: GroupKey, term: UInt64, ready: [ShardSummary.Readiness], jobs: Bool, confirmed: Confirmation?
-        ) {
-            self.group = group
-            self.term = term
-            self.ready = ready
-            self.jobs = jobs
-            self.confirmed = confirmed
+extension CallAnswer: Coded {
+    private enum Tag: UInt8, CaseTag { case outcome = 1, found, registry, drained, report, lost, elsewhere, room }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .outcome(let outcome): writer.put(Tag.outcome, outcome)
+        case .found(let result): writer.put(Tag.found, result)
+        case .registry(let outcome, let version): writer.put(Tag.registry, version, outcome)
+        case .room(let users): writer.put(Tag.room, users)
+        case .drained: writer.put(Tag.drained)
+        case .report(let report): writer.put(Tag.report, report)
+        case .lost(let loss): writer.put(Tag.lost, loss)
+        case .elsewhere(let node): writer.put(Tag.elsewhere, node)
         }
     }
 
-    /// States that no entry after `index` was committed at the time `at`.
-    package struct Confirmation: Hashable, Sendable {
-        package var index: UInt64
-        /// The time, by the leader's clock.
-        package var at: Timestamp
-        package init(index: UInt64, at: Timestamp) {
-            self.index = index
-            self.at = at
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .outcome: self = try .outcome(reader.take())
+        case .found: self = try .found(reader.take())
+        case .registry:
+            let version = try reader.take(UInt64.self)
+            self = try .registry(reader.take(), version: version)
+        case .room: self = try .room(reader.take())
+        case .drained: self = .drained
+        case .report: self = try .report(reader.take())
+        case .lost: self = try .lost(reader.take())
+        case .elsewhere: self = try .elsewhere(reader.take(NodeID?.self))
         }
-    }
-
-    /// The sender's wall clock.
-    package var wall: Timestamp
-    /// The groups that changed, or all groups that the sender leads.
-    package var leads: [Lead]
-    package init(wall: Timestamp, leads: [Lead]) {
-        self.wall = wall
-        self.leads = leads
-    }
-}
-
-/// A node's replicas and leaderships, used to build the cluster view.
-package struct NodeReport: Sendable {
-    package struct Replica: Sendable {
-        package var group: GroupKey
-        package var id: ReplicaID
-        package var term: UInt64
-        /// The last entry it has applied.
-        package var applied: UInt64
-        /// The replica's latest digest, if any.
-        package var digest: Digest?
-        /// Set only by an established leader.
-        package var leadership: Leadership?
-        package init(
-            group: GroupKey, id: ReplicaID, term: UInt64, applied: UInt64, digest: Digest?, leadership: Leadership?
-        ) {
-            self.group = group
-            self.id = id
-            self.term = term
-            self.applied = applied
-            self.digest = digest
-            self.leadership = leadership
-        }
-    }
-
-    /// A digest of a shard's contents.
-    package struct Digest: Hashable, Sendable {
-        /// The index of the `digest` command.
-        package var index: UInt64
-        package var bytes: [UInt8]
-        package init(index: UInt64, bytes: [UInt8]) {
-            self.index = index
-            self.bytes = bytes
-        }
-    }
-
-    /// A leader's view of its group.
-    package struct Leadership: Sendable {
-        /// The current Raft configuration.
-        package var configuration: Configuration
-        /// The learners that have not caught up, with their match indexes.
-        package var catchingUp: [(replica: ReplicaID, match: UInt64)]
-        /// The end of the log.
-        package var lastIndex: UInt64
-        package init(
-            configuration: Configuration, catchingUp: [(replica: ReplicaID, match: UInt64)], lastIndex: UInt64
-        ) {
-            self.configuration = configuration
-            self.catchingUp = catchingUp
-            self.lastIndex = lastIndex
-        }
-    }
-
-    /// In order of groups.
-    package var replicas: [Replica]
-    /// How far its clock is from its peers' median.
-    package var clockOffsetMilliseconds: Int
-    package init(replicas: [Replica], clockOffsetMilliseconds: Int) {
-        self.replicas = replicas
-        self.clockOffsetMilliseconds = clockOffsetMilliseconds
     }
 }
 
@@ -184,7 +180,7 @@ package struct TransferID: Hashable, Comparable, Sendable {
 }
 
 /// The metadata sent with a shard's snapshot.
-package struct SnapshotHeader: Sendable {
+package struct SnapshotHeader: Sendable, PackedRecord, FixedLayout {
     package var shard: ShardID
     /// The Raft message that installs the snapshot.
     package var message: Consensus.Message
@@ -192,10 +188,14 @@ package struct SnapshotHeader: Sendable {
         self.shard = shard
         self.message = message
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(shard: coder.next(\.shard), message: coder.next(\.message))
+    }
 }
 
 /// A peer's address and the key that it must present.
-package struct KnownPeer: Hashable, Sendable {
+package struct KnownPeer: Hashable, Sendable, PackedRecord {
     package var address: PeerAddress
     /// SHA-256 of its public key.
     package var key: [UInt8]
@@ -204,23 +204,40 @@ package struct KnownPeer: Hashable, Sendable {
         self.address = address
         self.key = key
     }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let key = try coder.next(\.key)
+        try coder.require(key.count == Registry.Member.keyBytes, "member key")
+        let (host, port) = try (coder.next(\.address.host), coder.next(\.address.port))
+        return try Self(address: (try? PeerAddress(host: host, port: port)).orMalformed(), key: key)
+    }
 }
 
 /// The members' addresses and keys. Sent first on every link, for nodes with an outdated registry.
 ///
 /// It is only a hint and contains no secrets. The receiver accepts links from these nodes, but only to replicate the
 /// registry. Members, keys, operators and settings come only from its own replica of the registry.
-package struct Contacts: Hashable, Sendable {
-    package struct Contact: Hashable, Sendable {
+package struct Contacts: Hashable, Sendable, PackedRecord {
+    package struct Contact: Hashable, Sendable, PackedRecord {
         package var node: NodeID
         package var peer: KnownPeer
         /// The member's replica of the registry, for addressing Raft replies.
         package var replica: ReplicaID?
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            let node = try coder.next(\.node)
+            let replica = try coder.next { $0.replica?.rawValue ?? 0 }
+            return try Self(node: node, peer: coder.next(\.peer), replica: replica == 0 ? nil : ReplicaID(replica))
+        }
     }
 
     /// The registry's version.
     package var version: UInt64
     package var members: [Contact]
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(version: coder.next(\.version), members: coder.next(\.members))
+    }
 }
 
 extension Registry {

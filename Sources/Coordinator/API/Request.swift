@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import HashRing
 
 /// A request to a node in domain types. The HTTP layer builds it after validating a call.
@@ -217,7 +218,7 @@ package struct PageRequest: Hashable, Sendable {
 }
 
 /// A partial update of a service. Omitted settings keep their values, or get the defaults in a new service.
-package struct ServiceChange: Hashable, Sendable {
+package struct ServiceChange: Hashable, Sendable, NumberedRecord {
     /// Set when the service is created. It cannot be changed later.
     package var schema: Service.Schema?
     /// Counts when the service is created; must not differ later.
@@ -226,12 +227,16 @@ package struct ServiceChange: Hashable, Sendable {
     package var settings: [Setting]
     package var discoverFor: [ServiceName]?
 
-    package struct Setting: Hashable, Sendable {
+    package struct Setting: Hashable, Sendable, NumberedRecord {
         package var name: ServiceSettingName
         package var value: Int
         package init(name: ServiceSettingName, value: Int) {
             self.name = name
             self.value = value
+        }
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(name: coder.field(1, \.name), value: coder.field(2, \.value))
         }
     }
 
@@ -242,5 +247,15 @@ package struct ServiceChange: Hashable, Sendable {
         self.schema = schema
         self.platform = platform
         self.settings = settings
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        // Field 1 is the service's name. The platform is spelled out, because an absent one means "unchanged".
+        let platform = try coder.field(4, \.platform?.rawValue)
+        return try Self(
+            schema: coder.field(2, \.schema),
+            platform: platform.map { name throws(CodingError) in try Platform(rawValue: name).orMalformed() },
+            settings: coder.repeated(3, \.settings),
+            discoverFor: coder.field(6, \.discoverFor?.wire).map([ServiceName].init(wire:)))
     }
 }

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import HashRing
 
 /// The result of a successful request.
@@ -113,7 +114,7 @@ package enum Refusal: Error, Hashable, Sendable {
 }
 
 /// Whether a failed mutation may have been applied.
-package enum DeliveryOutcome: String, Hashable, Sendable { case notApplied, unknown }
+package enum DeliveryOutcome: String, Hashable, Sendable, CodedByProxy { case notApplied, unknown }
 
 /// Totals over all shards. The node computes rates from two samples.
 package struct ClusterStatistics: Hashable, Sendable {

@@ -1,8 +1,9 @@
 import Checks
+import Coding
 import HashRing
 
 /// An update of a network's usage, sent to the leader that counts it.
-package struct SourceTally: Hashable, Sendable {
+package struct SourceTally: Hashable, Sendable, PackedRecord {
     package var source: Source
     /// Users about to be shown. They are counted as far as the budget allows.
     package var wanted = 0
@@ -19,6 +20,14 @@ package struct SourceTally: Hashable, Sendable {
         self.returned = returned
         self.shown = shown
         self.reported = reported
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let tally = try Self(
+            source: coder.next(\.source), wanted: coder.next(\.wanted), returned: coder.next(\.returned),
+            shown: coder.next(\.shown), reported: coder.next(\.reported))
+        try coder.require(max(tally.wanted, tally.returned, tally.shown, tally.reported) <= UInt32.max, "tally")
+        return tally
     }
 }
 

@@ -87,7 +87,7 @@ struct HostedGroup: Sendable {
                 let seed = RandomSeed(
                     rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
                 return CommandEnvelope(stamp: stamp, seed: seed, command: command).encoded()
-            case .registry(let command): return try? RegistryEntry(stamp: stamp, command: command).encoded()
+            case .registry(let command): return RegistryEntry(stamp: stamp, command: command).encoded()
             }
         }
     }

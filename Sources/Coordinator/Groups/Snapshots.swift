@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 
@@ -71,9 +72,10 @@ extension NodeState {
 
     /// Sends the registry's snapshot. It is small enough to fit in the message.
     private mutating func sendRegistry(to replica: ReplicaID, at node: NodeID) {
-        guard let raft = groups[0].raft, let snapshot = raft.snapshot(at: raft.status.applied),
-            let image = try? registryReplica.state.image()
-        else { return groups[0].snapshotEnded(to: replica, through: nil, in: &agenda) }
+        guard let raft = groups[0].raft, let snapshot = raft.snapshot(at: raft.status.applied) else {
+            return groups[0].snapshotEnded(to: replica, through: nil, in: &agenda)
+        }
+        let image = registryReplica.state.encoded()
         peers.post(.registrySnapshot(raft.snapshotMessage(snapshot, to: replica), image: image), to: node)
         groups[0].snapshotEnded(to: replica, through: snapshot.mark.index, in: &agenda)
     }
@@ -141,7 +143,7 @@ extension NodeState {
     mutating func receiveRegistry(_ message: Consensus.Message, image: [UInt8], from node: NodeID) {
         guard let raft = groups[0].raft, raft.id == message.to, groups[0].installing == nil,
             peers.speaks(node, for: message.from, in: .registry, registry: registry),
-            let registry = try? Registry(image: image)
+            let registry = try? Registry(encoded: image)
         else { return }
         snapshots.receivedRegistry = registry
         groups[0].raft?.receive(message, now: agenda.now.monotonic)
@@ -156,10 +158,10 @@ extension NodeState {
         groups[position].loseAwaited(in: &agenda)
         var installation = GroupWrite.Installation(snapshot: snapshot, generation: 0, path: nil)
         if position == 0 {
-            guard let registry = snapshots.receivedRegistry, let bytes = try? registry.image() else {
+            guard let registry = snapshots.receivedRegistry else {
                 preconditionFailure("a snapshot of the registry comes with its image")
             }
-            write.registry = RegistryImage(applied: snapshot.mark.index, bytes: bytes)
+            write.registry = RegistryImage(applied: snapshot.mark.index, bytes: registry.encoded())
         } else {
             guard let file = snapshots.received, file.position == position else {
                 preconditionFailure("a snapshot of a shard comes with its file")

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 
@@ -17,10 +18,10 @@ struct JoinCall: Operation {
                 zone: newcomer.zone, weight: newcomer.weight, state: .joining, stateVersion: newcomer.stateVersion)
             node.admit(.join(member, digest: newcomer.tokenDigest))
         case .registry(_, .success(.done)):
-            guard node.registry.member(newcomer.node) != nil, let image = try? node.registry.image() else {
+            guard node.registry.member(newcomer.node) != nil else {
                 throw .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds)
             }
-            return node.finish(.joined(registry: image))
+            return node.finish(.joined(registry: node.registry.encoded()))
         default: try event.refuseIfReply()
         }
         return .running

@@ -1,12 +1,13 @@
+import Coding
 import Consensus
 import HashRing
 
 /// The secrets shared by members. They are stored in the registry and sent only over authenticated links.
 ///
 /// The placement and tombstone keys are created at founding and never change. The gossip key and the authority rotate.
-package struct ClusterSecrets: Hashable, Sendable {
+package struct ClusterSecrets: Hashable, Sendable, NumberedRecord {
     /// An encryption key for gossip.
-    package struct GossipKey: Hashable, Sendable {
+    package struct GossipKey: Hashable, Sendable, NumberedRecord {
         /// Rises with every rotation.
         package var number: UInt32
         /// 32 bytes.
@@ -19,10 +20,14 @@ package struct ClusterSecrets: Hashable, Sendable {
             self.bytes = bytes
             self.since = since
         }
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(number: coder.field(1, \.number), bytes: coder.field(2, \.bytes), since: coder.field(3, \.since))
+        }
     }
 
     /// A new certificate authority. All fields are DER.
-    package struct Authority: Hashable, Sendable {
+    package struct Authority: Hashable, Sendable, NumberedRecord {
         /// Its self-signed certificate.
         package var certificate: [UInt8]
         /// Its private key.
@@ -35,6 +40,12 @@ package struct ClusterSecrets: Hashable, Sendable {
             self.certificate = certificate
             self.key = key
             self.crossCertificate = crossCertificate
+        }
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                certificate: coder.field(1, \.certificate), key: coder.field(2, \.key),
+                crossCertificate: coder.field(3, \.crossCertificate))
         }
     }
 
@@ -107,10 +118,23 @@ package struct ClusterSecrets: Hashable, Sendable {
             next.crossCertificate.isEmpty
             ? [] : [next.crossCertificate] + crossCertificates.prefix(Limits.crossCertificates - 1)
     }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var secrets = Self()
+        secrets.authorityCertificate = try coder.field(1, \.authorityCertificate)
+        secrets.authorityKey = try coder.field(2, \.authorityKey)
+        secrets.placement = try coder.field(3, \.placement)
+        secrets.tombstone = try coder.field(4, \.tombstone)
+        secrets.gossip = try coder.repeated(5, \.gossip)
+        secrets.sealing = try coder.field(6, \.sealing)
+        secrets.sealingSince = try coder.field(7, \.sealingSince)
+        secrets.crossCertificates = try coder.repeated(8, \.crossCertificates)
+        return secrets
+    }
 }
 
 /// The initial layout of a cluster: the shards, the founding node that holds them, and the secrets.
-package struct Layout: Hashable, Sendable {
+package struct Layout: Hashable, Sendable, NumberedRecord {
     /// The only replica of every group at the founding.
     package static let firstReplica = ReplicaID(1)
 
@@ -127,5 +151,11 @@ package struct Layout: Hashable, Sendable {
         self.replicationFactor = replicationFactor
         self.node = node
         self.secrets = secrets
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            shardCount: coder.field(1, \.shardCount), replicationFactor: coder.field(2, \.replicationFactor),
+            node: coder.field(3, \.node), secrets: coder.field(4, \.secrets))
     }
 }

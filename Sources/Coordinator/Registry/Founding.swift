@@ -1,7 +1,7 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
-import Wire
 
 extension Registry {
     /// The registry of a new cluster: one member, the services that check whether users can be messaged, a sample of a
@@ -51,18 +51,15 @@ extension Layout {
 extension Registry {
     /// The image for a backup. It keeps the two keys that the shards' contents depend on and omits all other secrets
     /// and the operators. A restored cluster has its own authority and gossip keys.
-    package func imageForBackup() throws(WireError) -> [UInt8] {
+    package func imageForBackup() -> [UInt8] {
         var copy = self
         copy.secrets = ClusterSecrets()
         copy.secrets.placement = secrets.placement
         copy.secrets.tombstone = secrets.tombstone
         copy.operators = []
         copy.revokedOperators = []
-        return try copy.image()
+        return copy.encoded()
     }
-
-    /// The image stored in `node.db`.
-    package func imageForLog() throws(WireError) -> [UInt8] { try image() }
 
     /// The registry of a restored cluster with the same services, settings and shards. `founder` is its only member and
     /// holds all replicas. `founding` is its only operator. Join tokens and removed nodes are not carried over.
@@ -89,8 +86,8 @@ extension Registry {
 
     /// Applies the log entries that follow the image.
     ///
-    /// - Throws: ``WireError`` for an entry of a later version. The registry is then unusable.
-    package mutating func replay(_ commands: [[UInt8]]) throws(WireError) {
+    /// - Throws: ``CodingError`` for an entry of a later version. The registry is then unusable.
+    package mutating func replay(_ commands: [[UInt8]]) throws(CodingError) {
         for command in commands {
             let entry = try RegistryEntry(encoded: command)
             _ = apply(entry.command, at: entry.stamp)

@@ -1,10 +1,12 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
+import Wire
 
 extension Registry {
     /// A token that lets nodes join. Only the digest of its secret is stored.
-    package struct JoinToken: Hashable, Sendable {
+    package struct JoinToken: Hashable, Sendable, NumberedRecord {
         /// SHA-256 of the secret.
         package var digest: [UInt8]
         /// The number of nodes that may use it.
@@ -18,6 +20,12 @@ extension Registry {
             self.uses = uses
             self.expiresAt = expiresAt
             self.nodes = nodes
+        }
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                digest: coder.field(1, \.digest), uses: coder.field(2, \.uses), expiresAt: coder.time(3, \.expiresAt),
+                nodes: coder.repeated(4, \.nodes))
         }
     }
 
@@ -160,7 +168,7 @@ extension Registry {
 
     /// A replica of a group and its node. Ids are never reused, so a node that lost its disk cannot vote under its old
     /// id.
-    package struct Replica: Hashable, Sendable {
+    package struct Replica: Hashable, Sendable, NumberedRecord {
         package var group: GroupKey
         package var id: ReplicaID
         package var node: NodeID
@@ -170,12 +178,20 @@ extension Registry {
             self.id = id
             self.node = node
         }
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(group: coder.field(1, \.group), id: coder.field(2, \.id), node: coder.field(3, \.node))
+        }
     }
 
     /// An operator's choice of a shard's leader.
-    package struct Pin: Hashable, Sendable {
+    package struct Pin: Hashable, Sendable, NumberedRecord {
         package var shard: ShardID
         package var node: NodeID
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(shard: coder.field(1, \.shard), node: coder.field(3, \.node))
+        }
     }
 
     /// The member of that id.

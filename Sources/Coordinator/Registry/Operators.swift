@@ -1,12 +1,28 @@
 import Checks
+import Coding
 import HashRing
-import Wire
 
 /// A change to the set of operators. It contains only a hash of the secret, so it can be stored until it is committed.
 package enum OperatorChange: Hashable, Sendable {
     case create(name: String, SecretHash)
     /// Revokes the named operator. With a hash, only if it has that secret.
     case revoke(name: String, SecretHash?)
+}
+
+/// Field 3 says whether the operator is revoked.
+extension OperatorChange: Numbered {
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .create(let name, let secret): writer.fields(name, secret, false)
+        case .revoke(let name, let secret): writer.fields(name, secret, true)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let message = reader.message()
+        let name: String = try message.field(1)
+        self = try message.field(3) ? .revoke(name: name, message.field(2)) : .create(name: name, message.field(2))
+    }
 }
 
 extension OperatorChange: CustomStringConvertible {
@@ -21,7 +37,7 @@ extension OperatorChange: CustomStringConvertible {
 /// Operators are stored only in the registry. Each node authenticates them against its own replica.
 extension Registry {
     /// Someone who runs the cluster, or a program that does.
-    package struct Operator: Hashable, Sendable {
+    package struct Operator: Hashable, Sendable, NumberedRecord {
         /// Without `op-`.
         package var name: String
         /// SHA-256 of the secret.
@@ -47,6 +63,15 @@ extension Registry {
             let isWord = { (byte: UInt8) in byte &- UInt8(ascii: "0") < 10 || byte &- UInt8(ascii: "a") < 26 }
             guard let first = text.utf8.first, isWord(first), text.utf8.count <= 32 else { return false }
             return text.utf8.allSatisfy { isWord($0) || $0 == UInt8(ascii: "-") }
+        }
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            var record = try Self(
+                name: coder.field(1, \.name), secret: coder.field(2, \.secret), createdAt: coder.time(3, \.createdAt),
+                node: coder.field(5, \.node))
+            let lastUse = try coder.time(4) { $0.lastUsedAt ?? Timestamp(milliseconds: 0) }
+            record.lastUsedAt = lastUse.milliseconds == 0 ? nil : lastUse
+            return record
         }
     }
 
@@ -119,51 +144,6 @@ extension Registry {
         operators[position].lastUsedAt = time
         changed(configuration: false)
         return .done
-    }
-}
-
-extension Registry.Operator {
-    init(_ wire: WireRegistryOperator) throws(WireError) {
-        guard let secret = SecretHash(wire.secretBytes) else { throw WireError("an operator's secret") }
-        self.init(
-            name: wire.name, secret: secret, createdAt: Timestamp(milliseconds: wire.createdAt),
-            node: wire.nodeBytes.isEmpty ? nil : try NodeID(wire: wire.nodeBytes))
-        lastUsedAt = wire.lastUsedAt == 0 ? nil : Timestamp(milliseconds: wire.lastUsedAt)
-    }
-
-    var wire: WireRegistryOperator {
-        var wire = WireRegistryOperator()
-        wire.name = name
-        wire.secretBytes = secret.bytes
-        wire.createdAt = createdAt.milliseconds
-        wire.lastUsedAt = lastUsedAt?.milliseconds ?? 0
-        wire.nodeBytes = node?.bytes ?? []
-        return wire
-    }
-}
-
-extension OperatorChange {
-    init(_ wire: WireRegistryOperatorChange) throws(WireError) {
-        let secret = SecretHash(wire.secretBytes)
-        switch (wire.revoke, secret) {
-        case (true, _): self = .revoke(name: wire.name, secret)
-        case (false, let secret?): self = .create(name: wire.name, secret)
-        case (false, nil): throw WireError("an operator's secret")
-        }
-    }
-
-    var wire: WireRegistryOperatorChange {
-        var wire = WireRegistryOperatorChange()
-        switch self {
-        case .create(let name, let secret):
-            wire.name = name
-            wire.secretBytes = secret.bytes
-        case .revoke(let name, let secret):
-            wire.name = name
-            wire.secretBytes = secret?.bytes ?? []
-            wire.revoke = true
-        }
-        return wire
     }
 }
 

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import HashRing
 
 /// The state of group 0: members, replicas, services, settings, operators, invites, join tokens and secrets.
@@ -226,4 +227,71 @@ package struct Registry: Hashable, Sendable {
         }
         return .done
     }
+}
+
+// MARK: - Encoding
+
+extension Registry: NumberedRecord {
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try coder.version(1, is: 1)
+        var registry = Registry()
+        registry.version = try coder.field(2, \.version)
+        registry.configurationVersion = try coder.field(3, \.configurationVersion)
+        registry.cluster = try coder.field(4, \.cluster)
+        registry.members = try coder.repeated(5, \.members)
+        registry.services = try coder.repeated(6) { $0.services.map(StoredService.init) }.map(\.service)
+        registry.settings = try coder.field(7) { StoredSettings(settings: $0.settings) }.settings
+        registry.operators = try coder.repeated(8, \.operators)
+        registry.invites = try coder.repeated(9, \.invites)
+        registry.time = try coder.time(10, \.time)
+        registry.shardCount = try coder.field(11, \.shardCount)
+        registry.replicationFactor = try coder.field(12, \.replicationFactor)
+        registry.replicas = try coder.repeated(13, \.replicas)
+        registry.nextReplica = try coder.field(14, \.nextReplica)
+        registry.removed = try coder.repeated(15, \.removed)
+        registry.joinTokens = try coder.repeated(16, \.joinTokens)
+        registry.secrets = try coder.field(17, \.secrets)
+        registry.pins = try coder.repeated(18, \.pins)
+        registry.stateVersion = try max(coder.field(19, \.stateVersion), 1)
+        registry.revokedOperators = try coder.repeated(20, \.revokedOperators)
+        try coder.require(registry.shardCount <= ShardID.valid.upperBound, "shard count")
+        return registry
+    }
+}
+
+extension Registry.Member: NumberedRecord {
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        let member = try Self(
+            node: coder.field(1, \.node), key: coder.field(11, \.key), name: coder.field(2, \.name),
+            http: coder.field(3, \.http), peer: coder.field(4, \.peer), zone: coder.field(5, \.zone),
+            weight: coder.field(6, \.weight), state: coder.field(7, \.state), joined: coder.field(8, \.joined),
+            isLeaving: coder.field(9, \.isLeaving), stateVersion: max(coder.field(10, \.stateVersion), 1),
+            isCompromised: coder.field(12, \.isCompromised), formerPeers: coder.repeated(13, \.formerPeers))
+        try coder.require(member.key.count == keyBytes, "member key")
+        return member
+    }
+}
+
+extension Registry.Invite: NumberedRecord {
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            digest: coder.field(1, \.digest), uses: coder.field(2, \.uses), expiresAt: coder.time(3, \.expiresAt),
+            clients: coder.rows(4, \.clients))
+    }
+}
+
+extension NumberedCoder {
+    /// A time in the registry. Unlike a time in a shard, it is stored without zigzag.
+    mutating func time(_ number: Int, _ get: (Record) -> Timestamp) throws(CodingError) -> Timestamp {
+        let bits = try field(number) { UInt64(bitPattern: get($0).milliseconds) }
+        return Timestamp(milliseconds: Int64(bitPattern: bits))
+    }
+}
+
+extension NodeID: Coded {
+    @usableFromInline
+    package func write(to writer: inout ByteWriter) { writer.bigEndian(rawValue) }
+
+    @usableFromInline
+    package init(from reader: inout ByteReader) throws(CodingError) { try self.init(rawValue: reader.bigEndian()) }
 }

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 import Wire
@@ -43,6 +44,97 @@ package enum RegistryCommand: Hashable, Sendable {
     case noteOperatorUse(String)
 }
 
+extension RegistryCommand: Numbered {
+    /// The numbers 1 and 2 belong to ``RegistryEntry``.
+    private enum Tag: UInt8, CaseTag {
+        case found = 3, putService = 4, setServiceState = 5, putSettings = 6, createInvite = 7, useInvite = 8
+        case putMember = 9, layOut = 10, join = 11, setMemberState = 12, removeMember = 13, addReplica = 14
+        case removeReplica = 15, createJoinToken = 16, rotateGossipKey = 17, patchSettings = 18, pin = 19
+        case promoteGossipKey = 20, raiseStateVersion = 21, changeOperator = 30, noteOperatorUse = 31
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .found(let registry): writer.value(Tag.found, registry)
+        case .putService(let name, let change):
+            writer.message(Tag.putService) {
+                $0.field(1, name)
+                $0.put(change)
+            }
+        case .setServiceState(let name, let state): writer.message(Tag.setServiceState, name, state)
+        case .putSettings(let settings): writer.value(Tag.putSettings, StoredSettings(settings: settings))
+        case .createInvite(let digest, let uses, let expiry):
+            writer.value(Tag.createInvite, Registry.Invite(digest: digest, uses: uses, expiresAt: expiry, clients: []))
+        case .useInvite(let digest, let client): writer.message(Tag.useInvite, digest, client)
+        case .putMember(let member): writer.value(Tag.putMember, member)
+        case .patchSettings(let change): writer.value(Tag.patchSettings, change)
+        case .layOut(let layout): writer.value(Tag.layOut, layout)
+        case .join(let member, let digest): writer.message(Tag.join, member, digest)
+        case .setMemberState(let node, let state, let leaving, let isCompromised):
+            writer.message(Tag.setMemberState, node, state, leaving, isCompromised)
+        case .removeMember(let node, let key, let authority): writer.message(Tag.removeMember, node, key, authority)
+        // These three have the fields of a `Registry.Replica`. An unused field is zero.
+        case .addReplica(let group, let node): writer.message(Tag.addReplica, group, ReplicaID(0), node)
+        case .removeReplica(let group, let id): writer.message(Tag.removeReplica, group, id, NodeID(rawValue: 0))
+        case .pin(let shard, let node): writer.message(Tag.pin, shard, ReplicaID(0), node)
+        case .createJoinToken(let token): writer.value(Tag.createJoinToken, token)
+        case .rotateGossipKey(let key): writer.value(Tag.rotateGossipKey, key)
+        case .promoteGossipKey(let number): writer.value(Tag.promoteGossipKey, number)
+        case .raiseStateVersion(let version): writer.value(Tag.raiseStateVersion, version)
+        case .changeOperator(let change): writer.value(Tag.changeOperator, change)
+        case .noteOperatorUse(let name): writer.value(Tag.noteOperatorUse, name)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let (tag, payload) = try reader.choice(Tag.self)
+        switch tag {
+        case .found: self = try .found(payload.value())
+        case .putService: self = try .putService(payload.field(1), payload.value())
+        case .setServiceState: self = try .setServiceState(payload.field(1), payload.field(2))
+        case .putSettings: self = try .putSettings(payload.value(StoredSettings.self).settings)
+        case .createInvite:
+            let invite = try payload.value(Registry.Invite.self)
+            self = .createInvite(digest: invite.digest, uses: invite.uses, expiresAt: invite.expiresAt)
+        case .useInvite: self = try .useInvite(digest: payload.field(1), payload.field(2))
+        case .putMember: self = try .putMember(payload.value())
+        case .patchSettings: self = try .patchSettings(payload.value())
+        case .layOut: self = try .layOut(payload.value())
+        case .join: self = try .join(payload.field(1), digest: payload.field(2))
+        case .setMemberState:
+            self = try .setMemberState(
+                payload.field(1), payload.field(2), leaving: payload.field(3), isCompromised: payload.field(4))
+        case .removeMember:
+            self = try .removeMember(payload.field(1), gossipKey: payload.field(2), authority: payload.field(3))
+        case .addReplica: self = try .addReplica(payload.field(1), payload.field(3))
+        case .removeReplica: self = try .removeReplica(payload.field(1), payload.field(2))
+        case .pin: self = try .pin(payload.field(1), payload.field(3))
+        case .createJoinToken: self = try .createJoinToken(payload.value())
+        case .rotateGossipKey: self = try .rotateGossipKey(payload.value())
+        case .promoteGossipKey: self = try .promoteGossipKey(payload.value())
+        case .raiseStateVersion: self = try .raiseStateVersion(payload.value())
+        case .changeOperator: self = try .changeOperator(payload.value())
+        case .noteOperatorUse: self = try .noteOperatorUse(payload.value())
+        }
+    }
+}
+
+/// One entry of group 0's log: a command and the proposer's time. An unknown command is an error, never a no-op.
+package struct RegistryEntry: Hashable, Sendable, NumberedRecord {
+    let stamp: Timestamp
+    let command: RegistryCommand
+
+    package init(stamp: Timestamp, command: RegistryCommand) {
+        self.stamp = stamp
+        self.command = command
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try coder.version(1, is: 1)
+        return try Self(stamp: coder.time(2, \.stamp), command: coder.inline(\.command))
+    }
+}
+
 extension RegistryCommand {
     /// Whether `peer` may submit this command. A member may update only its own record, and founding commands never
     /// come from peers.
@@ -68,8 +160,32 @@ package enum RegistryOutcome: Hashable, Sendable {
     case current
 }
 
+extension RegistryOutcome: Coded {
+    private enum Tag: UInt8, CaseTag { case done = 1, current, refused, service }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .done: writer.put(Tag.done)
+        case .current: writer.put(Tag.current)
+        case .refused(let refusal): writer.put(Tag.refused, refusal)
+        case .service(let service, let created): writer.put(Tag.service, created, StoredService(service: service))
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .done: self = .done
+        case .current: self = .current
+        case .refused: self = try .refused(reader.take())
+        case .service:
+            let created = try reader.take(Bool.self)
+            self = try .service(reader.take(StoredService.self).service, created: created)
+        }
+    }
+}
+
 /// Why a registry command was refused.
-package enum RegistryRefusal: String, Error, Hashable, Sendable {
+package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
     case unknownService
     case otherSchema
     case otherPlatform
@@ -142,85 +258,5 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable {
                 "the only operator is the founding node's own, which is revoked together with the node: "
                     + "make another one first (dmcheck operator create NAME)")
         }
-    }
-}
-
-/// A partial update of the cluster's settings. `nil` leaves a setting unchanged.
-package struct SettingsChange: Hashable, Sendable {
-    /// Who may register.
-    package var enrollment: ClusterSettings.Enrollment?
-    /// Registrations a minute from one peer address.
-    package var registrationsPerMinutePerSource: Int?
-    /// Users that one network may be shown within an hour without reporting them.
-    package var unreportedUsersPerSource: Int?
-    /// Whether the page for volunteers is open to anyone.
-    package var publicPage: Bool?
-    /// Requests a second from one client.
-    package var requestsPerSecondPerClient: Int?
-    /// How long a node is dead before its replicas are replaced.
-    package var replaceAfterSeconds: Int?
-    /// Whether the malfunction rules are applied.
-    package var malfunctionEnabled: Bool?
-    /// The share of ended buckets that may have died, in thousandths.
-    package var deadShareThousandths: Int?
-    /// The number of ended buckets required before the dead share is evaluated.
-    package var minimumBuckets: Int?
-    /// The allowed number of refusals for a full usage window, per window, as a multiple of the client's cap.
-    package var windowFactor: Int?
-
-    package init() {}
-}
-
-extension ClusterSettings {
-    func changed(by change: SettingsChange) -> ClusterSettings {
-        var settings = self
-        if let value = change.enrollment { settings.enrollment = value }
-        if let value = change.registrationsPerMinutePerSource { settings.registrationsPerMinutePerSource = value }
-        if let value = change.unreportedUsersPerSource { settings.unreportedUsersPerSource = value }
-        if let value = change.publicPage { settings.publicPage = value }
-        if let value = change.requestsPerSecondPerClient { settings.requestsPerSecondPerClient = value }
-        if let value = change.replaceAfterSeconds { settings.replaceAfterSeconds = value }
-        if let value = change.malfunctionEnabled { settings.malfunction.enabled = value }
-        if let value = change.deadShareThousandths { settings.malfunction.deadShareThousandths = value }
-        if let value = change.minimumBuckets { settings.malfunction.minimumBuckets = value }
-        if let value = change.windowFactor { settings.malfunction.windowFactor = value }
-        return settings
-    }
-}
-
-extension SettingsChange {
-    init(_ wire: WireRegistrySettingsPatch) throws(WireError) {
-        self.init()
-        if wire.hasEnrollment {
-            guard let value = ClusterSettings.Enrollment(rawValue: wire.enrollment) else {
-                throw WireError("the enrollment")
-            }
-            enrollment = value
-        }
-        registrationsPerMinutePerSource =
-            wire.hasRegistrationsPerMinutePerSource ? Int(wire.registrationsPerMinutePerSource) : nil
-        unreportedUsersPerSource = wire.hasUnreportedUsersPerSource ? Int(wire.unreportedUsersPerSource) : nil
-        publicPage = wire.hasPublicPage ? wire.publicPage : nil
-        requestsPerSecondPerClient = wire.hasRequestsPerSecondPerClient ? Int(wire.requestsPerSecondPerClient) : nil
-        replaceAfterSeconds = wire.hasReplaceAfterSeconds ? Int(wire.replaceAfterSeconds) : nil
-        malfunctionEnabled = wire.hasMalfunctionEnabled ? wire.malfunctionEnabled : nil
-        deadShareThousandths = wire.hasDeadShareThousandths ? Int(wire.deadShareThousandths) : nil
-        minimumBuckets = wire.hasMinimumBuckets ? Int(wire.minimumBuckets) : nil
-        windowFactor = wire.hasWindowFactor ? Int(wire.windowFactor) : nil
-    }
-
-    var wire: WireRegistrySettingsPatch {
-        var wire = WireRegistrySettingsPatch()
-        if let enrollment { wire.enrollment = enrollment.rawValue }
-        if let value = registrationsPerMinutePerSource { wire.registrationsPerMinutePerSource = Int64(value) }
-        if let value = unreportedUsersPerSource { wire.unreportedUsersPerSource = Int64(value) }
-        if let value = requestsPerSecondPerClient { wire.requestsPerSecondPerClient = Int64(value) }
-        if let value = replaceAfterSeconds { wire.replaceAfterSeconds = Int64(value) }
-        if let value = malfunctionEnabled { wire.malfunctionEnabled = value }
-        if let value = deadShareThousandths { wire.deadShareThousandths = Int64(value) }
-        if let value = minimumBuckets { wire.minimumBuckets = Int64(value) }
-        if let value = windowFactor { wire.windowFactor = Int64(value) }
-        if let publicPage { wire.publicPage = publicPage }
-        return wire
     }
 }

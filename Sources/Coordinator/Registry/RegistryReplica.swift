@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 
@@ -45,9 +46,7 @@ struct RegistryReplica: Sendable {
 
     /// Persists the whole registry, so that its log up to `index` needs no replay and can be compacted.
     private mutating func keepImage(through index: LogIndex, in agenda: inout Agenda) {
-        guard let bytes = try? state.image() else {
-            preconditionFailure("a registry always has an image")
-        }
+        let bytes = state.encoded()
         let write = GroupWrite(
             group: .registry,
             registry: RegistryImage(applied: index, bytes: bytes))

@@ -1,9 +1,10 @@
 import Checks
+import Coding
 import HashRing
 
 /// The failure of a command or query: it was not executed, or its outcome is unknown.
-package struct Loss: Error, Hashable, Sendable {
-    package enum Reason: String, Hashable, Sendable { case noLeader, overloaded, tooLarge, fault }
+package struct Loss: Error, Hashable, Sendable, PackedRecord {
+    package enum Reason: String, Hashable, Sendable, CodedByProxy { case noLeader, overloaded, tooLarge, fault }
     package let reason: Reason
     /// Whether it may have been executed anyway.
     package let outcome: DeliveryOutcome
@@ -26,6 +27,10 @@ package struct Loss: Error, Hashable, Sendable {
         case .tooLarge: .invalidFields(field: "body", detail: "too much for one command")
         case .fault: .internalError("the shard's store failed")
         }
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(reason: coder.next(\.reason), outcome: coder.next(\.outcome))
     }
 }
 

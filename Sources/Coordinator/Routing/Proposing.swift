@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 
@@ -74,9 +75,7 @@ extension NodeState {
     }
 
     private mutating func call(_ command: RegistryCommand, ticket: Ticket?) {
-        guard let entry = try? RegistryEntry(stamp: now.wall, command: command).encoded() else {
-            preconditionFailure("a registry command always has a form")
-        }
+        let entry = RegistryEntry(stamp: now.wall, command: command).encoded()
         call(.registry(entry: entry), position: 0, ticket: ticket)
     }
 }

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
 

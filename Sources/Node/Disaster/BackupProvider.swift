@@ -1,3 +1,4 @@
+import Coding
 import Coordinator
 import Cryptography
 import HashRing
@@ -36,7 +37,7 @@ struct BackupProvider: Sendable {
     /// The registry image for a backup; `nil` if the node has no registry yet.
     func registry() throws -> (cluster: String, shards: Int, image: [UInt8])? {
         guard let registry = network.registry, registry.shardCount > 0 else { return nil }
-        return (registry.cluster, registry.shardCount, try registry.imageForBackup())
+        return (registry.cluster, registry.shardCount, registry.imageForBackup())
     }
 
     /// Takes a snapshot that includes all acknowledged writes of a shard, and keeps it open for reading in pieces.
@@ -206,7 +207,7 @@ package final class BackupWriter {
 
     private func put(_ part: BackupPart) throws(BackupError) {
         guard let header = try? JSONEncoder().encode(part) else { throw .foreign(file: path) }
-        try put(withUnsafeBytes(of: UInt32(header.count).bigEndian) { Array($0) } + header)
+        try put(Array(header).encoded(.fixedWidth))
     }
 
     private func put(_ bytes: [UInt8]) throws(BackupError) {

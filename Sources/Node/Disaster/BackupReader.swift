@@ -1,3 +1,4 @@
+import Coding
 import Cryptography
 
 #if canImport(FoundationEssentials)
@@ -101,8 +102,7 @@ package final class BackupReader {
     ) throws(BackupError) -> BackupPart {
         let cut = BackupError.damaged(file: stream.path, detail: "it is cut short")
         let head = try stream.read(4)
-        guard head.count == 4 else { throw cut }
-        let count = head.reduce(0) { $0 << 8 | Int($1) }
+        guard let count = try? Int(encoded: head, .fixedWidth) else { throw cut }
         guard count <= headerBytes else { throw .damaged(file: stream.path, detail: "a part has an invalid header") }
         let text = try stream.read(count)
         guard text.count == count else { throw cut }

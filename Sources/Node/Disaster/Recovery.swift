@@ -1,8 +1,10 @@
 import Checks
+import Coding
 import Consensus
 import Coordinator
 import HashRing
 import ShardStore
+import Wire
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
@@ -66,7 +68,7 @@ package enum Recovery {
             !own.isEmpty
         else { throw RecoveryError.noRegistry(folder: folder.path) }
         do {
-            var registry = try Registry(image: state.bytes)
+            var registry = try Registry(encoded: state.bytes)
             // A node that just joined received its image from a member, so the image is newer than its log.
             if state.applied > 0 { try registry.replay(own.commands(after: state.applied).compactMap(\.command)) }
             return registry
@@ -129,7 +131,7 @@ package enum Recovery {
         var next = replica.last + step
         var state: LogWrite.RegistryState?
         switch replica.key {
-        case .registry: state = LogWrite.RegistryState(applied: next, bytes: try registry.imageForLog())
+        case .registry: state = LogWrite.RegistryState(applied: next, bytes: registry.encoded())
         case .shard(let shard):
             let machine = try ShardMachine(
                 path: folder.shard(shard, generation: replica.stored.generation), shard: shard,
@@ -143,7 +145,7 @@ package enum Recovery {
             group: replica.stored.group, hardState: LogWrite.HardState(term: term, vote: 0, commit: next),
             registryState: state,
             install: LogWrite.Installation(
-                baseIndex: next, baseTerm: term, configuration: LogCodec.encode(Configuration(voters: [replica.id])),
+                baseIndex: next, baseTerm: term, configuration: Configuration(voters: [replica.id]).encoded(),
                 generation: replica.stored.generation))
     }
 
@@ -172,7 +174,7 @@ struct SurvivingReplica {
 
     init(_ stored: StoredGroup, _ records: [LogRecord]) throws(RecoveryError) {
         let damaged = RecoveryError.damaged(file: "node.db")
-        guard var configuration = LogCodec.configuration(stored.configuration) else { throw damaged }
+        guard var configuration = try? Configuration(encoded: stored.configuration) else { throw damaged }
         entries = records.compactMap(LogCodec.entry)
         guard entries.count == records.count else { throw damaged }
         for case .configuration(let change) in entries.map(\.payload) { configuration = change }

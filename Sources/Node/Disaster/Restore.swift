@@ -1,9 +1,11 @@
 import Checks
+import Coding
 import Consensus
 import Coordinator
 import Cryptography
 import HashRing
 import ShardStore
+import Wire
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
@@ -38,7 +40,7 @@ package enum Restore {
     package static func run(_ file: String, into path: String) throws -> RestoreReport {
         PrivateFile.makePrivateByDefault()
         let manifest = try BackupReader.check(file).manifest
-        guard let image = Base64URL.decode(manifest.registry), let registry = try? Registry(image: image),
+        guard let image = Base64URL.decode(manifest.registry), let registry = try? Registry(encoded: image),
             registry.cluster == manifest.cluster, registry.shardCount == manifest.shards
         else { throw BackupError.damaged(file: file, detail: "its registry cannot be read") }
         let folder = DataFolder(path: path)
@@ -131,7 +133,7 @@ package enum Restore {
     private static func writeLog(
         _ folder: DataFolder, _ node: NodeID, _ registry: Registry, _ applied: [UInt64]
     ) throws {
-        let voters = LogCodec.encode(Configuration(voters: [Layout.firstReplica]))
+        let voters = Configuration(voters: [Layout.firstReplica]).encoded()
         let groups = ([registryIndex] + applied).enumerated().map { number, index in
             let term: UInt64 = index == 0 ? 0 : 1
             return StoredGroup(
@@ -142,7 +144,7 @@ package enum Restore {
         let facts = Founding.facts(
             node: node, cluster: registry.cluster, shards: registry.shardCount, replicas: registry.replicationFactor,
             placement: registry.secrets.placement, tombstone: registry.secrets.tombstone)
-        let state = LogWrite.RegistryState(applied: registryIndex, bytes: try registry.imageForLog())
+        let state = LogWrite.RegistryState(applied: registryIndex, bytes: registry.encoded())
         let temporary = folder.log + ".part"
         try write(facts, groups, state, into: temporary)
         try BackupStream.move(temporary, to: folder.log)

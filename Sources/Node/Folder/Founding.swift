@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Consensus
 import Coordinator
 import Cryptography
@@ -6,6 +7,7 @@ import Foundation
 import HashRing
 import Logging
 import ShardStore
+import Wire
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
@@ -85,7 +87,7 @@ enum Founding {
         let node = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
         let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
         try PrivateFile.write(OperatorToken(for: operatorName).line, to: folder.operatorToken)
-        let voters = LogCodec.encode(Configuration(voters: [firstReplica]))
+        let voters = Configuration(voters: [firstReplica]).encoded()
         let groups = (0...configuration.shards).map { number in
             StoredGroup(
                 group: GroupID(rawValue: UInt16(number)), replica: firstReplica.rawValue,
@@ -231,7 +233,7 @@ enum Restoring {
         }
         let damaged = StartError(
             "\(folder.log) holds records that cannot be read", remedy: "restore the folder from a backup")
-        guard let configuration = LogCodec.configuration(stored.configuration) else { throw damaged }
+        guard let configuration = try? Configuration(encoded: stored.configuration) else { throw damaged }
         let entries = records.compactMap(LogCodec.entry)
         guard entries.count == records.count else { throw damaged }
         let hardState = HardState(

@@ -1,5 +1,6 @@
 import API
 import Checks
+import Coding
 import Coordinator
 import ShardStore
 
@@ -83,7 +84,7 @@ package final class StoppedNode {
         guard let image = try NodeLog(path: folder.log).registryState() else {
             throw StartError("the node of \(folder.path) has never served", remedy: "start it first")
         }
-        registry = try Registry(image: image.bytes)
+        registry = try Registry(encoded: image.bytes)
         for change in try kept.read() { _ = registry.preview(change, at: SystemClock().now().wall) }
     }
 

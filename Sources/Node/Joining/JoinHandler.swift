@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Coordinator
 import Cryptography
 import Foundation
@@ -29,7 +30,7 @@ package struct JoinHandler: Sendable {
         case .failure(let refusal): throw JoinRefusal(refusal)
         default: throw JoinRefusal("the cluster gave no answer; try again", isTemporary: true)
         }
-        let registry = try Registry(image: image)
+        let registry = try Registry(encoded: image)
         let authority = try CertificateAuthority(
             certificateDER: registry.secrets.authorityCertificate, keyDER: registry.secrets.authorityKey)
         let certificate = try authority.issue(for: key, node: request.node, hosts: request.hosts, now: Date())

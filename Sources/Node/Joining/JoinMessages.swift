@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Coordinator
 import Cryptography
 import Foundation
@@ -117,7 +118,7 @@ extension JoinAnswer {
             return nil
         }
         return Welcome(
-            registry: try Registry(image: image), image: image, certificate: try Certificate(der: bytes))
+            registry: try Registry(encoded: image), image: image, certificate: try Certificate(der: bytes))
     }
 }
 

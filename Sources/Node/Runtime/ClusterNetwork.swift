@@ -1,3 +1,4 @@
+import Coding
 import Consensus
 import Coordinator
 import HashRing
@@ -110,7 +111,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
     }
 
     private func send(_ datagram: Datagram, to address: PeerAddress) {
-        let sealed = state.withLock { state in try? state.seal?.seal(datagram.bytes()) }
+        let sealed = state.withLock { state in try? state.seal?.seal(datagram.encoded()) }
         if let sealed { peers.sendDatagram(sealed, to: HostPort(host: address.host, port: Int(address.port))) }
     }
 
@@ -210,7 +211,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
                 logger.warning("a message cannot be read", metadata: ["node": "\(node)", "error": "\(error)"])
             }
         case .call:
-            guard let (id, rest) = CallNumber.take(from: body), let call = ForwardedCall(encoded: rest) else {
+            guard let (id, rest) = CallNumber.take(from: body), let call = try? ForwardedCall(encoded: rest) else {
                 return refuse("message")
             }
             let name = node.description
@@ -218,7 +219,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
                 self?.send(.answer, id.bytes + answer.encoded(), to: name)
             }
         case .answer:
-            guard let (id, rest) = CallNumber.take(from: body), let answer = ForwardedAnswer(encoded: rest) else {
+            guard let (id, rest) = CallNumber.take(from: body), let answer = try? ForwardedAnswer(encoded: rest) else {
                 return refuse("message")
             }
             calls.take(answer, to: id, from: node.description)
@@ -231,7 +232,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
     func receivedDatagram(_ bytes: [UInt8], from address: HostPort) {
         let opened: (sender: UInt128, plain: [UInt8])? = state.withLock { state in try? state.seal?.open(bytes) }
         guard let opened, let port = UInt16(exactly: address.port),
-            let datagram = try? Datagram(bytes: opened.plain, sealedBy: opened.sender),
+            let datagram = try? Datagram(encoded: opened.plain, sealedBy: opened.sender),
             let source = try? PeerAddress(host: address.host, port: port)
         else { return refuse("datagram") }
         post(.datagram(datagram, from: source))

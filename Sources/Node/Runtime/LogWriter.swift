@@ -1,8 +1,10 @@
+import Coding
 import Consensus
 import Coordinator
 import HashRing
 import NIOCore
 import ShardStore
+import Wire
 
 /// Writes all pending log data in one transaction of `node.db` with one fsync: group commit across all shards.
 actor LogWriter {
@@ -109,7 +111,7 @@ actor LogWriter {
         guard let group = compactions.keys.min(), let wanted = compactions.removeValue(forKey: group) else { return }
         let more = try log.compact(
             LogCodec.group(group), through: wanted.through.rawValue,
-            configuration: LogCodec.encode(wanted.configuration))
+            configuration: wanted.configuration.encoded())
         if more { compactions[group] = wanted }
     }
 }

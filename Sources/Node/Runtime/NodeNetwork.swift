@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Coordinator
 import Cryptography
 import Foundation
@@ -32,7 +33,7 @@ struct NodeNetwork {
         _ found: StoredNodeState, _ certificates: CertificateFolder.Contents, _ configuration: NodeConfiguration,
         in folder: DataFolder, limits: PeerLimits, logger: Logger, metrics: PrometheusRegistry
     ) async throws -> NodeNetwork {
-        let registry = try found.registry.map { try Registry(image: $0.bytes) }
+        let registry = try found.registry.map { try Registry(encoded: $0.bytes) }
         if let registry { try refuseIfTooOld(for: registry) }
         let peers = PeerNetwork(
             identity: found.node, cluster: found.identity.cluster, listen: configuration.peer,

@@ -1,6 +1,7 @@
+import Checks
+import Coding
 import Coordinator
 import HashRing
-import Wire
 
 extension Registry {
     /// The digest of a join token for ten nodes.
@@ -8,49 +9,37 @@ extension Registry {
 
     /// One of the members 1, 2, ..., whose programs apply commands up to these versions.
     static func small(programs: [UInt32], inForce: UInt32 = 0) throws -> Registry {
-        var state = WireRegistryState()
-        state.format = 1
-        state.version = 5
-        state.cluster = "c"
-        state.shardCount = 4
-        state.replicationFactor = 3
-        state.nextReplica = 10
-        state.stateVersion = inForce
-        state.settings.enrollment = "open"
-        state.members = programs.enumerated().map { .small($0 + 1, program: $1) }
-        var token = WireRegistryJoinToken()
-        token.digestBytes = smallToken
-        token.uses = 10
-        token.expiresAt = .max
-        state.joinTokens = [token]
-        var key = WireRegistryGossipKey()
-        key.number = 1
-        key.keyBytes = [1]
-        state.secrets.gossip = [key]
-        state.secrets.authorityCertificateBytes = [1]
-        return try Registry(image: state.bytes())
+        var secrets = ClusterSecrets()
+        secrets.gossip = [.init(number: 1, bytes: [1])]
+        secrets.authorityCertificate = [1]
+        let (version, shardCount, replicationFactor, nextReplica) = (5, 4, 3, 10)
+        // A registry has no setters, so this appends fields to the image of an empty one. A later field wins.
+        var image = ByteWriter()
+        image.put(Registry())
+        image.field(2, version)
+        image.field(4, "c")
+        image.repeated(5, programs.enumerated().map { Member.small($0 + 1, program: $1) })
+        image.field(11, shardCount)
+        image.field(12, replicationFactor)
+        image.field(14, nextReplica)
+        image.field(16, JoinToken(digest: smallToken, uses: 10, expiresAt: Timestamp(milliseconds: .max), nodes: []))
+        image.field(17, secrets)
+        image.field(19, inForce)
+        return try Registry(encoded: image.bytes)
     }
 
     /// Applies a command as an entry of the log.
-    mutating func apply(_ command: WireRegistryEntry.OneOf_Command) throws {
-        var entry = WireRegistryEntry()
-        entry.format = 1
-        entry.command = command
-        try replay([entry.bytes()])
+    mutating func apply(_ command: RegistryCommand) throws {
+        try replay([RegistryEntry(stamp: Timestamp(milliseconds: 0), command: command).encoded()])
     }
 }
 
-extension WireRegistryMember {
+extension Registry.Member {
     /// The member of that number, with a key of its own.
-    static func small(_ number: Int, program: UInt32 = 1) -> WireRegistryMember {
-        var member = WireRegistryMember()
-        member.nodeBytes = NodeID(rawValue: UInt128(number)).bytes
-        member.keyBytes = [UInt8](repeating: UInt8(number), count: 32)
-        member.name = "n\(number)"
-        member.http = "127.0.0.1:\(7470 + 10 * number)"
-        member.peer = "127.0.0.1:\(7471 + 10 * number)"
-        member.weight = 1
-        member.state = "active"
+    static func small(_ number: Int, program: UInt32 = 1) -> Self {
+        var member = Self(
+            restored: NodeID(rawValue: UInt128(number)), key: [UInt8](repeating: UInt8(number), count: 32),
+            name: "n\(number)", http: "127.0.0.1:\(7470 + 10 * number)", peer: "127.0.0.1:\(7471 + 10 * number)")
         member.stateVersion = program
         return member
     }

@@ -1,3 +1,4 @@
+import Coding
 import Coordinator
 import Foundation
 import Node
@@ -18,7 +19,7 @@ extension FuzzedDecoder {
 
     /// The registry in a backup, or as a peer sends it.
     static let registry = FuzzedDecoder("registry") { bytes throws(BrokenPromise) in
-        guard let registry = try? Registry(image: bytes) else { return }
+        guard let registry = try? Registry(encoded: bytes) else { return }
         try expect((0...1024).contains(registry.shardCount), "a registry is of as many shards as a cluster can have")
     }
 

@@ -1,3 +1,4 @@
+import Coding
 import HTTPTypes
 import Node
 
@@ -5,7 +6,9 @@ import Node
 extension FuzzedDecoder {
     /// A call with its number. What becomes of it is a request that a client might have sent.
     static let forwardedCall = FuzzedDecoder("forwarded-call") { bytes throws(BrokenPromise) in
-        guard let (number, rest) = CallNumber.take(from: bytes), let call = ForwardedCall(encoded: rest) else { return }
+        guard let (number, rest) = CallNumber.take(from: bytes), let call = try? ForwardedCall(encoded: rest) else {
+            return
+        }
         try expect(number.bytes + call.encoded() == bytes, "a call is written as it was read")
         guard let head = call.head else { return }
         try expect(head.method.rawValue == call.method, "a call keeps its method")
@@ -18,7 +21,7 @@ extension FuzzedDecoder {
 
     /// An answer with the number of its call.
     static let forwardedAnswer = FuzzedDecoder("forwarded-answer") { bytes throws(BrokenPromise) in
-        guard let (number, rest) = CallNumber.take(from: bytes), let answer = ForwardedAnswer(encoded: rest) else {
+        guard let (number, rest) = CallNumber.take(from: bytes), let answer = try? ForwardedAnswer(encoded: rest) else {
             return
         }
         try expect(number.bytes + answer.encoded() == bytes, "an answer is written as it was read")

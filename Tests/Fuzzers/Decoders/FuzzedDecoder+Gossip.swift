@@ -1,3 +1,4 @@
+import Coding
 import Membership
 import Wire
 
@@ -20,11 +21,10 @@ extension FuzzedDecoder {
     }
 
     /// A value whose form in bytes is the only one.
-    static func binary<Value: BinaryCodable & SendableMetatype>(_ name: String, _ type: Value.Type) -> FuzzedDecoder {
+    static func binary<Value: FixedLayout & SendableMetatype>(_ name: String, _ type: Value.Type) -> FuzzedDecoder {
         FuzzedDecoder(name) { bytes throws(BrokenPromise) in
-            guard let value = try? Value(bytes: bytes) else { return }
-            try expect(value.bytes() == bytes, "a value is written as it was read")
-            try expect(value.encodedByteCount == bytes.count, "a value says how long it is")
+            guard let value = try? Value(encoded: bytes) else { return }
+            try expect(value.encoded() == bytes, "a value is written as it was read")
         }
     }
 

@@ -1,13 +1,17 @@
+import Coding
 import Coordinator
 import NIOCore
 import NIOEmbedded
 import Node
-import Wire
 
 /// What comes over the links between nodes.
 extension FuzzedDecoder {
     /// The messages of consensus in one frame.
-    static let raft = binary("raft", [Wire.GroupMessage].self)
+    static let raft = FuzzedDecoder("raft") { bytes throws(BrokenPromise) in
+        let frame = [1] + bytes
+        guard let message = try? PeerMessage(encoded: frame) else { return }
+        try expect(message.encoded() == frame, "messages are written as they were read")
+    }
 
     static let peerMessage = rewritten("peer-message") {
         try PeerMessage(encoded: $0)

@@ -1,3 +1,4 @@
+import Coding
 import HTTPTypes
 import Node
 import Testing
@@ -17,7 +18,7 @@ struct ForwardedCallTests {
 
     @Test("a call is read as it was written", arguments: calls)
     func roundTrip(call: ForwardedCall) throws {
-        let read = try #require(ForwardedCall(encoded: call.encoded()))
+        let read = try ForwardedCall(encoded: call.encoded())
         #expect((read.method, read.path, read.peer) == (call.method, call.path, call.peer))
         #expect(read.headers.map(\.name) == call.headers.map(\.name))
         #expect(read.headers.map(\.value) == call.headers.map(\.value))
@@ -25,33 +26,33 @@ struct ForwardedCallTests {
     }
 
     @Test("a call that was cut off anywhere before its body is none", arguments: 0..<bare.count)
-    func truncated(length: Int) { #expect(ForwardedCall(encoded: Array(Self.bare.prefix(length))) == nil) }
+    func truncated(length: Int) { #expect((try? ForwardedCall(encoded: Array(Self.bare.prefix(length)))) == nil) }
 
     @Test("what follows the headers is the body, however long")
     func body() throws {
         let body = [UInt8](repeating: 7, count: 1 << 20)
-        #expect(try #require(ForwardedCall(encoded: Self.bare + body)).body == body)
+        #expect(try ForwardedCall(encoded: Self.bare + body).body == body)
     }
 
     @Test("a text that is said to be longer than what is there is none", arguments: [4, 1 << 16, Int(UInt32.max)])
     func tooLong(length: Int) {
         let head = (0..<4).map { UInt8(truncatingIfNeeded: length >> (24 - 8 * $0)) }
-        #expect(ForwardedCall(encoded: head + Array("GET".utf8)) == nil)
-        #expect(ForwardedAnswer(encoded: [2, 0, 200] + head + Array("abc".utf8)) == nil)
+        #expect((try? ForwardedCall(encoded: head + Array("GET".utf8))) == nil)
+        #expect((try? ForwardedAnswer(encoded: [2, 0, 200] + head + Array("abc".utf8))) == nil)
     }
 
     @Test("a text that is no UTF-8 is none")
     func notText() {
-        #expect(ForwardedCall(encoded: [0, 0, 0, 1, 0xFF] + Self.bare.dropFirst(7)) == nil)
-        #expect(ForwardedAnswer(encoded: [2, 0, 200, 0, 0, 0, 1, 0x80, 0]) == nil)
+        #expect((try? ForwardedCall(encoded: [0, 0, 0, 1, 0xFF] + Self.bare.dropFirst(7))) == nil)
+        #expect((try? ForwardedAnswer(encoded: [2, 0, 200, 0, 0, 0, 1, 0x80, 0])) == nil)
     }
 
     @Test("fewer headers than were said are no headers")
     func tooFewHeaders() {
         let none = ForwardedCall(method: "GET", path: "/", headers: [], peer: "", body: []).encoded()
-        #expect(ForwardedCall(encoded: none) != nil)
-        #expect(ForwardedCall(encoded: none.dropLast() + [1]) == nil)
-        #expect(ForwardedCall(encoded: none.dropLast() + [255] + Self.bare) == nil)
+        #expect((try? ForwardedCall(encoded: none)) != nil)
+        #expect((try? ForwardedCall(encoded: none.dropLast() + [1])) == nil)
+        #expect((try? ForwardedCall(encoded: none.dropLast() + [255] + Self.bare)) == nil)
     }
 
     @Test("a call whose method no client could send is carried out nowhere")

@@ -1,3 +1,4 @@
+import Coding
 import Membership
 import SeededRandom
 import Testing
@@ -10,12 +11,11 @@ struct DatagramTests {
         var random = Chance(seed: seed)
         for _ in 0..<2_000 {
             let datagram = try Samples.datagram(&random)
-            let bytes = datagram.bytes()
-            #expect(bytes.count == datagram.encodedByteCount)
+            let bytes = datagram.encoded()
             #expect(bytes.count <= datagram.encodedSize && bytes.count <= Limits.plainBytes)
-            #expect(try Datagram(bytes: bytes) == datagram)
-            #expect(datagram.message.encodedByteCount <= datagram.message.encodedSize)
-            for rumor in datagram.rumors { #expect(rumor.encodedByteCount <= rumor.encodedSize) }
+            #expect(try Datagram(encoded: bytes) == datagram)
+            #expect(datagram.message.encoded().count <= datagram.message.encodedSize)
+            for rumor in datagram.rumors { #expect(rumor.encoded().count <= rumor.encodedSize) }
         }
     }
 
@@ -29,48 +29,48 @@ struct DatagramTests {
             .ping(sequence, target: id, digest: digest), .pingRequest(sequence, target: id, address: address),
             .ack(sequence, member: id, digest: digest), .nack(sequence), .gossip,
         ]
-        for message in messages { #expect(message.bytes().count < message.encodedSize) }
+        for message in messages { #expect(message.encoded().count < message.encodedSize) }
         let last = try Incarnation(Limits.incarnation)
         let record = try MemberRecord(
             id: id, address: address, incarnation: last,
             application: Array(repeating: 255, count: Limits.applicationBytes))
         let suspecters = Array(repeating: id, count: Limits.suspecters)
         let rumors: [Rumor] = [.alive(record), .suspect(id, last, by: suspecters), .dead(id, last), .left(id, last)]
-        for rumor in rumors { #expect(rumor.bytes().count < rumor.encodedSize) }
+        for rumor in rumors { #expect(rumor.encoded().count < rumor.encodedSize) }
     }
 
     @Test("a part that membership does not take is refused by its name")
     func refusals() throws {
         let gossip = try Datagram(source: MemberID(rawValue: 7), registryVersion: 1, message: .gossip, rumors: [])
-        let bytes = gossip.bytes()
+        let bytes = gossip.encoded()
         let zero = [UInt8](repeating: 0, count: 64)
         let about = zero.prefix(24)
         // Rumors, each with what is said of it.
-        let refused: [(rumor: [UInt8], error: FormatError)] = [
+        let refused: [(rumor: [UInt8], error: CodingError)] = [
             ([1] + about + [0, 1, 0, 0], .refused(.hostLength(0))),
-            ([1] + about + [0, 1, 1, 0xFF, 0], .notUTF8),
+            ([1] + about + [0, 1, 1, 0xFF, 0], .malformed("String")),
             ([1] + about + [0, 1, 1, 0x61, 65] + zero + [0], .refused(.applicationLength(65))),
             ([2] + about + [0], .refused(.suspecterCount(0))),
             ([2] + about + [4] + zero, .refused(.suspecterCount(4))),
             ([2] + about + [3] + zero.prefix(47), .cutShort),
             ([3] + zero.prefix(16) + [UInt8](repeating: 255, count: 8), .refused(.incarnationOutOfRange(.max))),
-            ([9], .unknownKind(9)),
+            ([9], .unknownCase),
         ]
         for (rumor, error) in refused {
-            #expect(throws: error) { try Datagram(bytes: bytes + rumor) }
+            #expect(throws: error) { try Datagram(encoded: bytes + rumor) }
         }
-        #expect(throws: FormatError.cutShort) { try Datagram(bytes: Array(bytes.dropLast())) }
-        #expect(throws: FormatError.refused(.datagramSize(Limits.plainBytes + 1))) {
-            try Datagram(bytes: [UInt8](repeating: 0, count: Limits.plainBytes + 1))
+        #expect(throws: CodingError.cutShort) { try Datagram(encoded: Array(bytes.dropLast())) }
+        #expect(throws: CodingError.refused(.datagramSize(Limits.plainBytes + 1))) {
+            try Datagram(encoded: [UInt8](repeating: 0, count: Limits.plainBytes + 1))
         }
     }
 
     @Test("a datagram of one member that another sealed is refused")
     func foreignSource() throws {
         let gossip = try Datagram(source: MemberID(rawValue: 7), registryVersion: 1, message: .gossip, rumors: [])
-        let bytes = gossip.bytes()
-        #expect(try Datagram(bytes: bytes, sealedBy: 7).source == MemberID(rawValue: 7))
-        #expect(throws: FormatError.foreignSource) { try Datagram(bytes: bytes, sealedBy: 8) }
+        let bytes = gossip.encoded()
+        #expect(try Datagram(encoded: bytes, sealedBy: 7).source == MemberID(rawValue: 7))
+        #expect(throws: CodingError.malformed("source")) { try Datagram(encoded: bytes, sealedBy: 8) }
     }
 
     @Test("any bytes are a datagram or an error")

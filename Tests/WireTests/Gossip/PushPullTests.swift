@@ -1,3 +1,4 @@
+import Coding
 import Membership
 import SeededRandom
 import Testing
@@ -10,9 +11,9 @@ struct PushPullTests {
         var random = Chance(seed: seed)
         for _ in 0..<500 {
             let message = try Samples.pushPull(rows: random.index(below: 20), &random)
-            let bytes = message.bytes()
-            #expect(bytes.count == message.encodedByteCount && bytes.count <= message.encodedSize)
-            #expect(try PushPull(bytes: bytes) == message)
+            let bytes = message.encoded()
+            #expect(bytes.count <= message.encodedSize)
+            #expect(try PushPull(encoded: bytes) == message)
         }
     }
 
@@ -22,10 +23,10 @@ struct PushPullTests {
         let record = try Samples.record(&random)
         let row = Member(record: record, status: .dead, incarnation: .first, registryVersion: 1)
         let content = PushPull.Content.state(Array(repeating: row, count: Limits.members), wantsAnswer: true)
-        let bytes = try PushPull(sender: record, registryVersion: 2, content: content).bytes()
-        #expect(try PushPull(bytes: bytes).content == content)
-        #expect(throws: FormatError.refused(.stateCount(Limits.members + 1))) {
-            try PushPull(bytes: bytes + row.bytes())
+        let bytes = try PushPull(sender: record, registryVersion: 2, content: content).encoded()
+        #expect(try PushPull(encoded: bytes).content == content)
+        #expect(throws: CodingError.refused(.stateCount(Limits.members + 1))) {
+            try PushPull(encoded: bytes + row.encoded())
         }
     }
 

@@ -1,3 +1,4 @@
+import Coding
 import SeededRandom
 import Testing
 import Wire
@@ -29,19 +30,19 @@ enum Mutilation {
     }
 
     /// Decodes `count` inputs, half of them noise. Each gives a value that encodes to the same bytes, or an error.
-    static func assault<Value: BinaryCodable>(
+    static func assault<Value: FixedLayout>(
         _ type: Value.Type, seed: UInt64, count: Int = 100_000, of sample: (inout Chance) throws -> Value
     ) throws {
         var random = Chance(seed: seed)
         var decoded = 0
-        var genuine = try sample(&random).bytes()
+        var genuine = try sample(&random).encoded()
         for round in 0..<count {
-            if round % 16 == 0 { genuine = try sample(&random).bytes() }
+            if round % 16 == 0 { genuine = try sample(&random).encoded() }
             let input = round % 2 == 0 ? noise(&random) : mutilated(genuine, &random)
-            guard let value = try? Value(bytes: input) else { continue }
+            guard let value = try? Value(encoded: input) else { continue }
             decoded += 1
-            let again = value.bytes()
-            if again != input || again.count != value.encodedByteCount {
+            let again = value.encoded()
+            if again != input {
                 Issue.record("seed \(seed), round \(round): \(input) became \(again)")
             }
         }

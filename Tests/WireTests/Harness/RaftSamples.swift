@@ -62,11 +62,12 @@ enum RaftSamples {
         }
     }
 
-    static func message(_ random: inout Chance) -> GroupMessage {
-        GroupMessage(
+    static func message(_ random: inout Chance) -> (group: UInt16, message: Message) {
+        (
             group: UInt16(truncatingIfNeeded: random.next()),
             message: Message(
                 from: ReplicaID(random.next()), to: ReplicaID(random.next()), term: Term(counter(&random)),
-                body: body(&random)))
+                body: body(&random))
+        )
     }
 }

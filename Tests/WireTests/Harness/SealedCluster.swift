@@ -1,3 +1,4 @@
+import Coding
 import Membership
 import SeededRandom
 import Wire
@@ -91,11 +92,11 @@ struct SealedCluster {
     private mutating func receive(_ arrival: Arrival) throws {
         let target = arrival.target
         guard arrival.isDatagram else {
-            try carryOut(members[target].receive(PushPull(bytes: arrival.bytes), now: now), of: target)
+            try carryOut(members[target].receive(PushPull(encoded: arrival.bytes), now: now), of: target)
             return
         }
         let (sender, plain) = try seals[target].open(arrival.bytes)
-        let datagram = try Datagram(bytes: plain, sealedBy: sender)
+        let datagram = try Datagram(encoded: plain, sealedBy: sender)
         let source = members[Int(sender) - 1].own.address
         try carryOut(members[target].receive(datagram, from: source, now: now), of: target)
     }
@@ -104,11 +105,11 @@ struct SealedCluster {
         for effect in effects {
             switch effect {
             case .send(let datagram, let address):
-                let plain = datagram.bytes()
+                let plain = datagram.encoded()
                 let sealed = try seals[index].seal(plain)
                 traffic.count(datagram, plain: plain.count, sealed: sealed.count)
                 if !random.chance(loss, in: 100) { send(sealed, to: address, isDatagram: true) }
-            case .pushPull(let message, let address): send(message.bytes(), to: address, isDatagram: false)
+            case .pushPull(let message, let address): send(message.encoded(), to: address, isDatagram: false)
             case .event: break
             }
         }

@@ -1,3 +1,4 @@
+import Coding
 import Consensus
 import Testing
 import Wire
@@ -15,9 +16,9 @@ struct AppendCostTests {
     @Test("an entry of 1 KiB is coded in microseconds")
     func append() throws {
         let message = Self.message()
-        let bytes = message.bytes()
-        let encoding = cost { message.bytes().count }
-        let decoding = try cost { Int(try Message(bytes: bytes).term.rawValue) }
+        let bytes = message.encoded()
+        let encoding = cost { message.encoded().count }
+        let decoding = try cost { Int(try Message(encoded: bytes).term.rawValue) }
         let copying = cost { bytes.withUnsafeBytes { [UInt8]($0) }.count }
         print("append of 1 KiB, ns: encoding \(encoding), decoding \(decoding), one copy of it \(copying)")
         #if !DEBUG

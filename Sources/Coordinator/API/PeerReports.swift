@@ -1,0 +1,157 @@
+import Checks
+import Coding
+import Consensus
+import Wire
+
+/// The groups that a node leads. Sent to all peers about once a second and after changes.
+package struct Announcement: Sendable, PackedRecord {
+    package struct Lead: Sendable, PackedRecord {
+        package var group: GroupKey
+        /// The leader's term.
+        package var term: UInt64
+        /// The shard's grantable work.
+        package var ready: [ShardSummary.Readiness]
+        /// Whether a durable job waits there.
+        package var jobs: Bool
+        /// The latest commit index confirmed by a quorum, if any.
+        package var confirmed: Confirmation?
+        package init(
+            group: GroupKey, term: UInt64, ready: [ShardSummary.Readiness], jobs: Bool, confirmed: Confirmation?
+        ) {
+            self.group = group
+            self.term = term
+            self.ready = ready
+            self.jobs = jobs
+            self.confirmed = confirmed
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            let (group, term, jobs) = try (coder.next(\.group), coder.next(\.term), coder.next(\.jobs))
+            // A confirmed index is never 0, so 0 encodes `nil`.
+            let index = try coder.next { $0.confirmed?.index ?? 0 }
+            let at = try coder.next { $0.confirmed?.at ?? Timestamp(milliseconds: 0) }
+            let ready = try coder.next { Counted(ReadinessMessage(ready: $0.ready)) }.value.ready
+            return Self(
+                group: group, term: term, ready: ready, jobs: jobs,
+                confirmed: index == 0 ? nil : Confirmation(index: index, at: at))
+        }
+    }
+
+    /// States that no entry after `index` was committed at the time `at`.
+    package struct Confirmation: Hashable, Sendable {
+        package var index: UInt64
+        /// The time, by the leader's clock.
+        package var at: Timestamp
+        package init(index: UInt64, at: Timestamp) {
+            self.index = index
+            self.at = at
+        }
+    }
+
+    /// The sender's wall clock.
+    package var wall: Timestamp
+    /// The groups that changed, or all groups that the sender leads.
+    package var leads: [Lead]
+    package init(wall: Timestamp, leads: [Lead]) {
+        self.wall = wall
+        self.leads = leads
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(wall: coder.next(\.wall), leads: coder.next(\.leads))
+    }
+}
+
+/// A node's replicas and leaderships, used to build the cluster view.
+package struct NodeReport: Sendable, PackedRecord {
+    package struct Replica: Sendable, PackedRecord {
+        package var group: GroupKey
+        package var id: ReplicaID
+        package var term: UInt64
+        /// The last entry it has applied.
+        package var applied: UInt64
+        /// The replica's latest digest, if any.
+        package var digest: Digest?
+        /// Set only by an established leader.
+        package var leadership: Leadership?
+        package init(
+            group: GroupKey, id: ReplicaID, term: UInt64, applied: UInt64, digest: Digest?, leadership: Leadership?
+        ) {
+            self.group = group
+            self.id = id
+            self.term = term
+            self.applied = applied
+            self.digest = digest
+            self.leadership = leadership
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                group: coder.next(\.group), id: coder.next(\.id), term: coder.next(\.term),
+                applied: coder.next(\.applied), digest: coder.next(\.digest), leadership: coder.next(\.leadership))
+        }
+    }
+
+    /// A digest of a shard's contents.
+    package struct Digest: Hashable, Sendable, PackedRecord {
+        /// The index of the `digest` command.
+        package var index: UInt64
+        package var bytes: [UInt8]
+        package init(index: UInt64, bytes: [UInt8]) {
+            self.index = index
+            self.bytes = bytes
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(index: coder.next(\.index), bytes: coder.next(\.bytes))
+        }
+    }
+
+    /// A leader's view of its group.
+    package struct Leadership: Sendable, PackedRecord {
+        /// The current Raft configuration.
+        package var configuration: Configuration
+        /// The learners that have not caught up, with their match indexes.
+        package var catchingUp: [(replica: ReplicaID, match: UInt64)]
+        /// The end of the log.
+        package var lastIndex: UInt64
+        package init(
+            configuration: Configuration, catchingUp: [(replica: ReplicaID, match: UInt64)], lastIndex: UInt64
+        ) {
+            self.configuration = configuration
+            self.catchingUp = catchingUp
+            self.lastIndex = lastIndex
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            let configuration = try Configuration(
+                voters: coder.next(\.configuration.voters), outgoing: coder.next(\.configuration.outgoing),
+                learners: coder.next(\.configuration.learners), nextLearners: coder.next(\.configuration.nextLearners))
+            let learners = try coder.next { $0.catchingUp.map(Learner.init) }.map { ($0.replica, $0.match) }
+            return try Self(configuration: configuration, catchingUp: learners, lastIndex: coder.next(\.lastIndex))
+        }
+    }
+
+    private struct Learner: PackedRecord {
+        let replica: ReplicaID
+        let match: UInt64
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(replica: coder.next(\.replica), match: coder.next(\.match))
+        }
+    }
+
+    /// In order of groups.
+    package var replicas: [Replica]
+    /// How far its clock is from its peers' median.
+    package var clockOffsetMilliseconds: Int
+    package init(replicas: [Replica], clockOffsetMilliseconds: Int) {
+        self.replicas = replicas
+        self.clockOffsetMilliseconds = clockOffsetMilliseconds
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let offset = try coder.next { Int64($0.clockOffsetMilliseconds) }
+        return try Self(replicas: coder.next(\.replicas), clockOffsetMilliseconds: Int(offset))
+    }
+}
