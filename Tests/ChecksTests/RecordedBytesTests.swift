@@ -97,7 +97,7 @@ struct RecordedBytesTests {
         }
 
         private static func reportVerdicts() throws -> Shards {
-            let (shards, ann) = (try Shards(), Volunteer(1))
+            let (shards, ann) = (try Shards(stateVersion: 3), Volunteer(1))
             try shards.register(ann, Capability(usersPerWindow: 3, maxBuckets: 1, services: [.dmcheck]))
             try shards.add(["u1", "u2", "u3", "u4", "ada.example.org"], mark: nil)
             try shards.apply(.markUnmarked(Sample.marking))
@@ -122,7 +122,7 @@ struct RecordedBytesTests {
         }
 
         private static func catchLiar() throws -> Shards {
-            let campaign = try Campaign(shards: 1) { $0.trustAfter = 10 }
+            let campaign = try Campaign(shards: 1, stateVersion: 3) { $0.trustAfter = 10 }
             let volunteers = try campaign.volunteers(1...4)
             try campaign.addKnown((0..<12).map { name("known\($0)") })
             try campaign.add(60)
@@ -133,7 +133,9 @@ struct RecordedBytesTests {
         }
 
         private static func crawl() throws -> Shards {
-            let crawl = try Crawl(shards: 1) { ($0.maxDepth, $0.dailyBudget, $0.maxConnections) = (2, 4, 5) }
+            let crawl = try Crawl(shards: 1, stateVersion: 3) {
+                ($0.maxDepth, $0.dailyBudget, $0.maxConnections) = (2, 4, 5)
+            }
             try crawl.walk(from: ["u"]) { user in (1...(user == "u2" ? 9 : 3)).map { "\(user)\($0)" } }
             let lease = try crawl.lease("u")
             try crawl.report([Crawl.part("u", ["u1", "u2"], isLast: false)], lease)

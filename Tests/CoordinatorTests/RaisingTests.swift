@@ -55,6 +55,24 @@ struct RaisingTests {
         #expect(Set(configured.map(\.shard)).count == 2)
     }
 
+    @Test("the shards get a newer configuration with state version 4, and none names a version before")
+    func version4() throws {
+        var design = ClusterDesign()
+        design.stateVersion = 3
+        let script = Script()
+        let node = try LoneNode(seed: 1, shards: 1, store: script, design: design)
+        func lastConfiguration() throws -> DomainConfiguration {
+            let all = script.commands.compactMap { if case .configure(let domain) = $0.command { domain } else { nil } }
+            return try #require(all.last)
+        }
+        try node.runUntilReady()
+        let before = try lastConfiguration()
+        node.upgrade()
+        try node.run(for: .seconds(10))
+        let after = try lastConfiguration()
+        #expect(before.stateVersion == 0 && after.stateVersion == StateVersion.newest && after.version > before.version)
+    }
+
     @Test("a node whose program is too old is not taken in")
     func tooOld() throws {
         var registry = try registry(programs: [2, 2], inForce: 2)

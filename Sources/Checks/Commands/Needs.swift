@@ -5,12 +5,14 @@
 /// time, and no replica receives a command that it cannot apply.
 package enum StateVersion {
     /// The newest that this program applies. A new or changed command or query adds one, and names it in its ``Needs``.
-    package static let newest: UInt32 = 3
+    package static let newest: UInt32 = 4
 
     /// Brought handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
     /// Brought the schema `users`, relations, discovery, sampled trust, known answers and reverts.
     package static let relationsAndTrust: UInt32 = 3
+    /// From this version on, a task waits while its user is leased as a known answer.
+    package static let exclusiveKnownAnswers: UInt32 = 4
 }
 
 /// What a node must ensure before it sends a caller's command or query to a shard.

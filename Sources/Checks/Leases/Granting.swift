@@ -94,13 +94,13 @@ extension TaskStore {
     }
 
     /// Picks a random bucket from the oldest epoch that has one for this client, or else forms a new bucket. Users that
-    /// were set apart come first for proven clients and last for others.
-    func choose(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
-        if order.isProven, let bucket = try chooseApart(order, from: queue) { return bucket }
+    /// were set apart come first for proven clients and last for others. The `skipped` buckets are left out.
+    func choose(_ order: GrantOrder, from queue: Int, skipping skipped: Set<TaskKey> = []) throws -> Bucket? {
+        if order.isProven, let bucket = try chooseApart(order, from: queue, skipped) { return bucket }
         let allowance = max(1, order.allowance)
-        if let bucket = try chooseReady(order, from: queue, allowance) { return bucket }
+        if let bucket = try chooseReady(order, from: queue, allowance, skipped) { return bucket }
         if let bucket = try chooseFormed(order, from: queue, allowance) { return bucket }
-        return order.isProven ? nil : try chooseApart(order, from: queue)
+        return order.isProven ? nil : try chooseApart(order, from: queue, skipped)
     }
 
     private func chooseFormed(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {
@@ -112,28 +112,32 @@ extension TaskStore {
         return nil
     }
 
-    private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {
+    private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int, _ skipped: Set<TaskKey>) throws
+        -> Bucket?
+    {
         // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
         // gets the bucket that an accomplice has made small (N12).
         let preferredSize = context.hasVersion3 ? Int.max : allowance
         guard
             let entry = ready[queue]?.choose(
                 allowance: preferredSize, seed: context.choice,
-                excluded: { exclusions.excludes(order.client, $0.first, $0.count, at: now) }),
+                excluded: {
+                    skipped.contains($0.first) || exclusions.excludes(order.client, $0.first, $0.count, at: now)
+                }),
             let bucket = try buckets.bucket(at: entry.first)
         else { return nil }
         return entry.waiting <= allowance ? bucket : try split(bucket, keeping: allowance)
     }
 
     /// Picks a single user that was set apart.
-    private func chooseApart(_ order: GrantOrder, from queue: Int) throws -> Bucket? {
+    private func chooseApart(_ order: GrantOrder, from queue: Int, _ skipped: Set<TaskKey>) throws -> Bucket? {
         let leaseSeconds = settings(order.service).leaseSeconds
         guard
             let entry = apart[queue]?.choose(
                 allowance: 1, seed: context.choice,
                 excluded: {
                     !order.isProven && isReserved($0, leaseSeconds: leaseSeconds)
-                        || exclusions.excludes(order.client, $0.first, $0.count, at: now)
+                        || skipped.contains($0.first) || exclusions.excludes(order.client, $0.first, $0.count, at: now)
                 }),
             let bucket = try buckets.bucket(at: entry.first)
         else { return nil }

@@ -27,7 +27,7 @@ struct BucketMixer {
         let base = try chooseBase()
         if base?.apart != nil { return base }
         let known = try knownAnswers()
-        let offers = try held.offers(for: order, limit: max(1, size - known.count))
+        let offers = try held.offers(for: order, limit: max(1, size - known.count)).filter { try !isBlocked($0.bucket) }
         guard base != nil || !offers.isEmpty else { return nil }
         // Moving a user costs a few rows. So on a busy shard, spot checks wait until they fill a lease.
         let isCheap = size <= Limits.smallLease || offers.reduce(0) { $0 + $1.count } >= size
@@ -45,14 +45,37 @@ struct BucketMixer {
     /// raised to urgent or reopened by a revert, or sampling was turned on since.
     private func chooseBase() throws -> Bucket? {
         for _ in 0..<Limits.formingAttempts {
-            guard var base = try store.choose(order, from: queue) else { return nil }
-            store.offer(base)
+            guard var base = try chooseUnblocked() else { return nil }
             guard base.observed else { return base }
             try held.collect(from: &base)
             try store.readyChanged(&base)
             if base.waiting > 0 { return base }
         }
         return nil
+    }
+
+    private func chooseUnblocked() throws -> Bucket? {
+        var blocked: Set<TaskKey> = []
+        while let bucket = try store.choose(order, from: queue, skipping: blocked) {
+            store.offer(bucket)
+            guard try isBlocked(bucket.first) else { return bucket }
+            blocked.insert(bucket.first)
+        }
+        return nil
+    }
+
+    /// Whether a waiting user of the bucket is leased as a known answer now (I1). The bucket then waits for that lease,
+    /// and for no later one: a user with a waiting task is not chosen as a known answer.
+    private func isBlocked(_ first: TaskKey) throws -> Bool {
+        guard store.context.configuration.stateVersion >= StateVersion.exclusiveKnownAnswers,
+            store.known.count(in: service.name) > 0, let bucket = try store.buckets.bucket(at: first)
+        else { return false }
+        return try store.bucketUsers(bucket).entries.enumerated().contains { position, entry in
+            guard bucket[position].isWaiting, let name = entry.user?.screenName,
+                let shown = try store.known.find(name, in: service.name)?.last
+            else { return false }
+            return try store.status(of: shown).outcome.isKnown
+        }
     }
 
     private func canTopUp(_ base: Bucket) -> Bool {
@@ -68,12 +91,22 @@ struct BucketMixer {
     private func fill(_ builder: inout BucketBuilder, like base: Bucket) throws {
         builder.bucket.inheritAttempts(of: base)
         guard base.isFresh else { return try builder.take(size - builder.bucket.count, from: base.first) }
+        var blocked: Set<TaskKey> = []
         for _ in 0..<Limits.formingAttempts where builder.bucket.count < size {
-            // The rest of an earlier mix is used first, so that small buckets do not pile up.
-            let entry = store.ready[queue]?.choose(allowance: size - 1, seed: store.context.choice) { !isFiller($0) }
-            guard let entry else { return }
-            try builder.take(size - builder.bucket.count, from: entry.first)
+            guard let filler = try chooseFiller(skipping: &blocked) else { return }
+            try builder.take(size - builder.bucket.count, from: filler)
         }
+    }
+
+    /// The rest of an earlier mix is used first, so that small buckets do not pile up.
+    private func chooseFiller(skipping blocked: inout Set<TaskKey>) throws -> TaskKey? {
+        while let entry = store.ready[queue]?.choose(
+            allowance: size - 1, seed: store.context.choice, excluded: { blocked.contains($0.first) || !isFiller($0) })
+        {
+            guard try isBlocked(entry.first) else { return entry.first }
+            blocked.insert(entry.first)
+        }
+        return nil
     }
 
     /// Known answers that the client has not seen, and that nobody holds now.

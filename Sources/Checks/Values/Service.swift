@@ -139,8 +139,13 @@ package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
     package var settings: ClusterSettings
     /// The number of shards in the cluster; 0 before state version 3.
     package var shardCount: Int
+    /// The state version in force; 0 before state version 4, because older programs would not store it.
+    package private(set) var stateVersion: UInt32
 
-    package init(version: UInt64, services: [Service], settings: ClusterSettings, shardCount: Int = 0) {
+    package init(
+        version: UInt64, services: [Service], settings: ClusterSettings, shardCount: Int = 0, stateVersion: UInt32 = 0
+    ) {
+        self.stateVersion = stateVersion >= StateVersion.exclusiveKnownAnswers ? stateVersion : 0
         self.shardCount = shardCount
         self.version = version
         self.services = services
@@ -155,6 +160,7 @@ package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
         for (path, number) in zip(storedNumbers, numbers) { all.settings[keyPath: path] = Int(number) }
         all.settings.publicPage = try coder.field(5, \.settings.publicPage)
         all.shardCount = try coder.field(6, \.shardCount)
+        all.stateVersion = try coder.field(7, \.stateVersion)
         try coder.require(all.shardCount <= ShardID.valid.upperBound, "shard count")
         return all
     }

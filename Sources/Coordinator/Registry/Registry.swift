@@ -95,7 +95,7 @@ package struct Registry: Hashable, Sendable {
     package var domain: DomainConfiguration {
         DomainConfiguration(
             version: configurationVersion, services: services, settings: settings,
-            shardCount: stateVersion >= StateVersion.relationsAndTrust ? shardCount : 0)
+            shardCount: stateVersion >= StateVersion.relationsAndTrust ? shardCount : 0, stateVersion: stateVersion)
     }
 
     /// Applies one entry of group 0's log. A command that does not fit changes nothing.
@@ -150,9 +150,9 @@ package struct Registry: Hashable, Sendable {
         if brings(StateVersion.relationsAndTrust) {
             let lists = ServiceChange(schema: .users, settings: [.init(name: .bucketSize, value: 4)])
             for name in [ServiceName.followers, .followings] { _ = put(name, lists) }
-            // The shards learn of this version from their configuration.
-            changed(configuration: true)
         }
+        // From version 3 on, the shards learn of each version from their configuration.
+        if newer > stateVersion, newer >= StateVersion.relationsAndTrust { changed(configuration: true) }
         stateVersion = newer
     }
 

@@ -135,6 +135,7 @@ enum CommandCase: CallCase {
                 version: 1, services: [Service(name: .followers, schema: .users, state: .active, settings: newer)],
                 settings: cluster, shardCount: 16),
             DomainConfiguration(version: 0, services: [], settings: ClusterSettings()),
+            DomainConfiguration(version: 2, services: [], settings: cluster, shardCount: 16, stateVersion: 4),
         ]
     }
 }

@@ -16,17 +16,22 @@ final class Shards {
     /// Called after every apply, with what was emitted left in the outbox.
     var service = ServiceSettings()
     private let folder: String?
+    private let stateVersion: UInt32
 
     static let keys = ShardKeys(tombstone: [UInt8](repeating: 7, count: 32)) { Shards.hash($0) }
 
     private static func hash(_ name: ScreenName) -> UInt64 { name.folded.utf8.reduce(17) { $0 &* 31 &+ UInt64($1) } }
 
-    init(_ count: Int = 1, seed: UInt64 = 1, folder: String? = nil, settings: ServiceSettings = ServiceSettings())
+    init(
+        _ count: Int = 1, seed: UInt64 = 1, folder: String? = nil, settings: ServiceSettings = ServiceSettings(),
+        stateVersion: UInt32 = StateVersion.newest
+    )
         throws
     {
         ids = (1...count).compactMap { ShardID(rawValue: UInt16($0)) }
         random = SplitMix64(seed: seed)
         self.folder = folder
+        self.stateVersion = stateVersion
         for id in ids { try open(id) }
         try configure { $0.settings = settings }
     }
@@ -69,7 +74,7 @@ final class Shards {
         services.removeAll { $0.name == name }
         services.append(service)
         let configuration = DomainConfiguration(
-            version: version, services: services, settings: cluster, shardCount: ids.count)
+            version: version, services: services, settings: cluster, shardCount: ids.count, stateVersion: stateVersion)
         for id in ids { try apply(.configure(configuration), to: id) }
     }
 

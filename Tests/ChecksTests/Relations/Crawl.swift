@@ -9,8 +9,11 @@ final class Crawl {
     let (ann, bob, eve) = (Volunteer(1), Volunteer(2), Volunteer(3))
 
     /// Discovery is off unless `change` raises `maxDepth`.
-    init(shards count: Int = 3, seed: UInt64 = 1, _ change: (inout ServiceSettings) -> Void = { _ in }) throws {
-        shards = try Shards(count, seed: seed)
+    init(
+        shards count: Int = 3, seed: UInt64 = 1, stateVersion: UInt32 = StateVersion.newest,
+        _ change: (inout ServiceSettings) -> Void = { _ in }
+    ) throws {
+        shards = try Shards(count, seed: seed, stateVersion: stateVersion)
         var settings = ServiceSettings()
         (settings.bucketSize, settings.maxDepth, settings.coolDownSeconds) = (4, 0, 0)
         change(&settings)

@@ -10,11 +10,14 @@ final class Campaign {
     private(set) var leases: [LeaseRecord] = []
     private var users = 0
 
-    init(shards count: Int = 2, seed: UInt64 = 1, _ change: (inout ServiceSettings) -> Void = { _ in }) throws {
+    init(
+        shards count: Int = 2, seed: UInt64 = 1, stateVersion: UInt32 = StateVersion.newest,
+        _ change: (inout ServiceSettings) -> Void = { _ in }
+    ) throws {
         var settings = ServiceSettings()
         (settings.trust, settings.bucketSize, settings.trustAfter) = (.sampled, 10, 20)
         change(&settings)
-        shards = try Shards(count, seed: seed, settings: settings)
+        shards = try Shards(count, seed: seed, settings: settings, stateVersion: stateVersion)
     }
 
     func volunteers(_ numbers: ClosedRange<UInt64>) throws -> [Volunteer] {
