@@ -34,4 +34,19 @@ struct GenericRequestTests {
         #expect(outcomes == [.done, .done, .done, .done])
         #expect(registry.members.count == 3 && registry.secrets == Registry().secrets)
     }
+
+    @Test("counts cover every shard, also if the caller hangs up meanwhile")
+    func abandonedCounts() throws {
+        let three = try ThreeNodes(seed: 1)
+        let node = try three.node("n2")
+        let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: node) }
+        _ = try three.answer(to: .addUsers(root, users, mark: nil), at: node).get()
+        let call = try #require(three.cluster.submit(.counts(root, .dmcheck), at: node))
+        three.cluster.abandon(call)
+        try three.cluster.run(for: .seconds(1))
+        guard case .success(.counts(let counts)) = three.cluster.takeAnswer(to: call) else {
+            throw ThreeNodes.Unexpected(answer: "no counts")
+        }
+        #expect(counts.unmarked == 4)
+    }
 }

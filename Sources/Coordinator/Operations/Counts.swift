@@ -19,12 +19,14 @@ struct CountsCall: Operation {
             began = node.now.monotonic
             return askAll(in: &node)
         case .outcome: return askAll(in: &node)
-        case .answer(_, .success(.counts(let part))): counts.add(part)
+        case .answer(_, .success(.counts(let part))):
+            counts.add(part)
+            outstanding -= 1
+            guard outstanding == 0 else { break }
+            return waitsForDiscovery(in: node) ? beginNextRound(in: &node) : node.finish(.counts(counts))
         default: try event.refuseIfReply()
         }
-        outstanding -= 1
-        guard outstanding == 0 else { return .running }
-        return waitsForDiscovery(in: node) ? beginNextRound(in: &node) : node.finish(.counts(counts))
+        return .running
     }
 
     private mutating func askAll(in node: inout NodeContext) -> Progress {
