@@ -1,6 +1,6 @@
 // The binary encoding of everything that a node stores or sends. There are two layouts:
 //
-// - Packed: values in sequence, without numbers. Small and fast, but the layout can never change.
+// - Packed: values in sequence, without numbers. Small and fast, but a reader cannot skip what it does not know.
 // - Numbered: the wire format of Protocol Buffers. A reader skips fields that it does not know, and takes a missing
 //   field as zero or empty. So a newer program can add a field.
 //

@@ -78,7 +78,7 @@ package struct NumberedCoder<Record> {
     }
 }
 
-/// A struct whose fields follow each other without numbers. Its layout can never change.
+/// A struct whose fields follow each other without numbers. Existing fields can never change or move.
 ///
 /// ```swift
 /// static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -101,6 +101,16 @@ private func expect<Value: Coded & Equatable>(
         expect([9] as [UInt8], .fixedWidth, is: [0, 0, 0, 1, 9])
     }
 
+    @Test func aCountedMessageKeepsItsLayoutAndEnds() throws {
+        var writer = ByteWriter(.fixedWidth)
+        writer.put(Counted(Style(width: 1)))
+        writer.shortList([7] as [UInt16])
+        #expect(writer.bytes == [0, 0, 0, 2, 8, 1, 1, 0, 7])
+        var reader = ByteReader(writer.bytes, .fixedWidth)
+        #expect(try Counted(from: &reader).value == Style(width: 1))
+        #expect(try reader.shortList() == [UInt16(7)])
+    }
+
     @Test func extremeIntegersSurvive() {
         let longest = [UInt8](repeating: 0xFF, count: 9) + [1]
         expect(UInt64.max, is: longest)

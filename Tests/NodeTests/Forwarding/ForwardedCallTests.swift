@@ -16,6 +16,17 @@ struct ForwardedCallTests {
     /// Without a body and with one header: every byte of it belongs to a length, a text or the number of headers.
     private static let bare = calls[1].encoded()
 
+    @Test("a call and its answer keep their bytes")
+    func layout() {
+        let texts = "abcde".utf8.map { [0, 0, 0, 1, $0] }
+        let end: [UInt8] = [1] + texts[3] + texts[4] + [9]
+        let call = ForwardedCall(method: "a", path: "b", headers: [("d", "e")], peer: "c", body: [9])
+        #expect(call.encoded() == Array(texts[..<3].joined()) + end)
+        let answer = ForwardedAnswer.answered(status: 404, headers: [("d", "e")], contentType: "a", body: [9])
+        let head: [UInt8] = [2, 1, 148] + texts[0]
+        #expect(answer.encoded() == head + end)
+    }
+
     @Test("a call is read as it was written", arguments: calls)
     func roundTrip(call: ForwardedCall) throws {
         let read = try ForwardedCall(encoded: call.encoded())
