@@ -18,7 +18,7 @@ struct PlantedFaultTests {
     private static let elusive: Set<PlantedFault> = [.forgetCancel, .endLaterRegistrations, .readWithoutAsking]
 
     /// The seed to try first, for faults that few seeds show. An outdated entry only makes the search slower.
-    private static let hints: [PlantedFault: UInt64] = [.answerBeforeCancels: 11, .forgetTombstone: 11]
+    private static let hints: [PlantedFault: UInt64] = [.forgetTombstone: 5, .ignoreUndo: 3, .revertTooLittle: 3]
 
     /// The scenarios and seeds whose control has begun. Many faults share one.
     private static let controls = Mutex<Set<String>>([])
