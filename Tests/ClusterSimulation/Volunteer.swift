@@ -24,7 +24,9 @@ final class Volunteer: SimulatedActor {
     }
 
     private enum Action {
-        case register, unregister
+        case register
+        /// `held` are its leases before the call. A later lease may belong to a registration that overtook the answer.
+        case unregister(held: [LeaseID])
         case lease(Reservation.Key?)
         case leases
         case report(LeaseID, [ReportedResult])
@@ -112,7 +114,7 @@ final class Volunteer: SimulatedActor {
             if let misconduct = blackboard.misconduct, let action = choose(misconduct, in: cluster) { return action }
             if cluster.random.oneIn(unregisterOneIn) {
                 hasEverUnregistered = true
-                return .unregister
+                return .unregister(held: held.map(\.id))
             }
             if cluster.random.oneIn(30) { return .leases }
             if cluster.random.oneIn(30), let lease = strayLease(in: cluster) {
@@ -203,7 +205,7 @@ final class Volunteer: SimulatedActor {
             case .unregister where cluster.random.oneIn(2): retry = .register
             case .register where cluster.random.oneIn(4):
                 hasEverUnregistered = true
-                retry = .unregister
+                retry = .unregister(held: held.map(\.id))
             default: retryIfSafe(action)
             }
         }
@@ -233,9 +235,9 @@ final class Volunteer: SimulatedActor {
         switch (action, answer) {
         case (.forbidden(let forbidden), _): handle(answer, to: forbidden)
         case (.register, .success): isRegistered = true
-        case (.unregister, .success), (.unregister, .failure(.unauthenticated)):
+        case (.unregister(let leases), .success), (.unregister(let leases), .failure(.unauthenticated)):
             isRegistered = false
-            for lease in held { drop(lease.id) }
+            for lease in leases { drop(lease) }
         case (.strayReport(let lease, _), .success(.reported(let receipt))):
             if receipt.accepted > 0 {
                 findings.report("I3: client \(id) had results counted under \(lease.id), which it does not hold")
