@@ -1,6 +1,6 @@
 /// Every limit of a run, with its reason.
 enum Limits {
-    // The service under test: short spans, so that a run of minutes sees many leases end in every way.
+    // The service under test. Durations are short, so that a run of minutes covers every way a lease can end.
     static let bucketSize = 10
     static let leaseSeconds = 8
     static let graceSeconds = 3
@@ -9,20 +9,20 @@ enum Limits {
     static let epochSeconds = 5
     static let shards = 16
 
-    /// Two cores serve three nodes and these beside each other and are never more than half busy.
+    /// With three nodes, this many volunteers keep two cores at most half busy.
     static let volunteers = 8
-    /// Long enough for an election and a repeated call inside the node; a client that waits for a paused node gives up then.
+    /// The timeout of a call. It allows for an election and a retry inside the node.
     static let callPatience = 6.0
     /// A node on this machine accepts at once or not at all.
     static let connectPatience: Int64 = 1
-    /// How often a wish is repeated before its client gives up on it.
+    /// The maximum number of attempts for one request.
     static let attempts = 12
     /// Waiting users: enough to keep all volunteers busy, and few enough to finish soon after the operator stops.
     static let waitingUsers = 400
     static let addedAtOnce = 25
-    /// The system's own default: a volunteer comes nowhere near it, a flood does at once.
+    /// The default rate limit. A volunteer stays far below it, and a flood exceeds it at once.
     static let requestsPerSecond = 100
-    /// Enough to be refused on two busy cores, few enough to leave the others connections.
+    /// Enough parallel requests to hit the rate limit on two busy cores, while leaving connections for others.
     static let floodAtOnce = 24
 
     /// The share of their throughput that clients must keep during a flood. About 0.8 is normal; the margin is for a
@@ -37,38 +37,38 @@ enum Limits {
     /// The crawl adds work for this share of the time of faults. It finishes and reads its accounts in the rest, so that it
     /// does not make the run longer.
     static let crawlShare = 0.8
-    /// From the grant of a lease to the latest submit of a volunteer that waits until it has expired.
+    /// The longest time from a grant to the report of a volunteer that waits for the lease to expire.
     static let latestSubmitSeconds = Double(leaseSeconds + graceSeconds) + lateBy.upperBound
-    /// How long after a lease has certainly expired, in seconds.
+    /// The delay of a late report after its lease has certainly expired, in seconds.
     static let lateBy = 0.5...3.0
-    /// A node of a few thousand users is ready in a second; this is for a machine that is busy with something else.
+    /// A node with a few thousand users is ready in a second. The margin is for a busy machine.
     static let readySeconds = 60.0
-    /// The share of a node moves in seconds.
+    /// Moving a node's replicas normally takes seconds.
     static let settleSeconds = 120.0
     static let stopSeconds = 30.0
     /// A shorter timeout for stopping the nodes of an interrupted run.
     static let hurriedStopSeconds = 10.0
     /// Timeout for the checks after a signal. A long history takes about half a minute.
     static let afterSignalSeconds = 120.0
-    /// Signals no further apart are one, sent to a process and to its group.
+    /// Signals within this interval count as one, which was sent to both the process and its group.
     static let sameSignalSeconds = 1
-    /// Data of nodes that were replaced: some dozens of them after half an hour.
+    /// The space for the data of replaced nodes. Half an hour produces dozens of them.
     static let removedDataBytes = 1 << 30
     /// Timeout for the work that is left after the last fault: a few hundred users and some abandoned leases.
     static let drainSeconds = 180.0
-    /// A full disk is noticed with the next write, and something writes all the time.
+    /// Timeout for the exit of a node with a full disk. It notices at its next write, and it writes constantly.
     static let endSeconds = 60.0
-    /// Room beyond a node's data: enough to start in, little enough to be filled at once.
+    /// Free space on a small disk: enough for a node to start, and quick to fill.
     static let smallDiskKiB = 16 << 10
-    /// Writes a second of a slow disk: a group commit takes a tenth of a second and more.
+    /// Writes per second on a slow disk. A group commit then takes 0.1 s or more.
     static let slowWrites = 10...40
     /// How far a clock jumps, in seconds: far beyond the half second that is tolerated.
     static let jumpSeconds = 2.0...60.0
-    /// How many seconds a drifting clock gains in one.
+    /// The seconds that a drifting clock gains per second.
     static let driftRate = 0.1...0.4
-    /// How often a process looks whether its clock was moved, in seconds; the library takes whole ones.
+    /// The interval at which libfaketime rereads the clock's offset. It accepts only whole seconds.
     static let clockFileSeconds = 1
-    /// A leader whose clock jumped hands over within the second or so; this is for a machine that is busy.
+    /// A leader whose clock jumped hands over in about a second. The margin is for a busy machine.
     static let skewSeconds = 20.0
     /// Old enough that a certificate (90 days, renewed after 60) is due, or has expired.
     static let certificateDays = 62...95
@@ -77,16 +77,16 @@ enum Limits {
     static let renewalSeconds = 30.0
     /// The base delay of packets, in seconds. A packet takes up to twice as long.
     static let packetDelay = 0.005...0.06
-    /// Of a hundred: bad radio, and worse.
+    /// Packet loss in percent: that of a bad radio link, or worse.
     static let packetLoss = 2...20
     static let packetsReordered = 10...50
-    /// A pulse of a machine that stutters, on and off, in seconds.
+    /// The duration of each pause and each run of a stuttering node, in seconds.
     static let pulse = 0.05...0.4
 
     /// Twice a lease and its grace period. By then the last expiry has reached the client's home.
     static let lastLeaseSeconds = 2.0 * Double(leaseSeconds + graceSeconds)
-    /// Until every replica has answered with its digest.
+    /// Timeout for the digests of all replicas.
     static let digestSeconds = 60.0
-    /// Reads of the final state at once.
+    /// The number of parallel reads of the final state.
     static let readers = 16
 }

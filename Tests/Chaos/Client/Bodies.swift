@@ -1,6 +1,6 @@
 import Foundation
 
-/// The bodies that the interface names, as far as this client sends or reads them.
+/// The API's request and response bodies, with the fields that this client uses.
 enum Body {
     struct Registration: Encodable {
         struct Capability: Encodable {

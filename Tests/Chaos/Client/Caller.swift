@@ -32,7 +32,7 @@ struct Reply: Sendable {
         }
     }
 
-    /// The record of it as a call.
+    /// Converts the reply to a call of the history.
     func call(_ kind: Call.Kind, by actor: String) -> Call {
         var call = Call(actor: actor, node: node, kind: kind, start: start, end: end, status: status, outcome: outcome)
         call.detail = detail

@@ -16,7 +16,7 @@ final class Directory: Sendable {
     func add(_ endpoint: Endpoint) { members.withLock { $0.append(endpoint) } }
     func remove(_ name: String) { members.withLock { $0.removeAll { $0.name == name } } }
 
-    /// One of them; there is always one.
+    /// A random endpoint. There is always at least one.
     func draw(_ random: inout SplitMix64) -> Endpoint {
         let all = all
         return all.isEmpty

@@ -3,7 +3,7 @@ import Foundation
 import LocalCluster
 import NIOHTTP1
 
-/// The operator's calls as this run itself needs them: any node may answer, and a call is repeated until one does.
+/// The operator calls that the run itself needs. They go to any node and are retried until one answers.
 struct Operator: Sendable {
     let caller: Caller
     let directory: Directory

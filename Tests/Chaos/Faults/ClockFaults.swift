@@ -5,8 +5,8 @@ import NIOSSL
 import SeededRandom
 
 extension Injector {
-    /// Moves the wall clock of one node ahead of the others' and back. Not behind: by as much as a clock is behind, the library
-    /// delays all timers that are set to a moment, monotonic ones too, and that is no clock's fault.
+    /// Sets one node's wall clock ahead, then corrects it. The clock is never set behind: libfaketime would then delay
+    /// all absolute timers, even monotonic ones, which a real clock fault does not do.
     func moveClock(
         _ step: Schedule.Step, of name: String, _ random: inout SplitMix64, _ tell: (String) -> Void
     ) async throws -> String {
@@ -53,7 +53,7 @@ extension Injector {
         if let process { clocks.forget(process) }
     }
 
-    /// Who is far from the others' time must lead nothing, and be seen.
+    /// A node with a large clock skew must lead nothing, and the skew must be reported.
     private func expectNoLeader(_ name: String, within seconds: Double) async -> String {
         let began = ContinuousClock.now
         while ContinuousClock.now - began < .seconds(seconds) {
@@ -81,8 +81,8 @@ extension Injector {
         var parts = [await expectRenewal(of: node, by: Double(days))]
         // Let the node run with the new certificate.
         try await Task.sleep(for: .seconds(seconds))
-        // Not asked to end: by a clock that is ahead by more than the machine runs, the library makes moments of timers that were
-        // before it ran, which the kernel refuses, and a node without timers need not come to an end.
+        // No graceful stop here. If the clock is ahead by more than the machine's uptime, libfaketime computes negative
+        // timer values, which the kernel refuses. A node without timers may never exit.
         await kill(name, forgetting: clocks)
         try await cluster.start(name)
         parts.append("with the right clock " + (await expectRenewal(of: node, by: 0)))
@@ -94,7 +94,7 @@ extension Injector {
     private func expectRenewal(of node: Node, by days: Double) async -> String {
         let began = ContinuousClock.now
         while ContinuousClock.now - began < .seconds(Limits.renewalSeconds) {
-            // Replaced as a whole, so there is always one.
+            // The file is replaced atomically, so it always exists.
             if let certificate = try? NIOSSLCertificate.fromPEMFile("\(node.data)/certs/node.pem").first {
                 let left = (Double(certificate.notValidAfter) - Date().timeIntervalSince1970) / 86400 - days
                 if Limits.renewedDays.contains(left) {

@@ -58,12 +58,12 @@ extension Injector {
 
     private enum Comparison {
         case same, different([String])
-        /// It has noticed itself, or come to grief.
+        /// The node has exited: it detected the damage or crashed.
         case ended
         case unknown
     }
 
-    /// Whether this node's replicas are as the others are.
+    /// Compares this node's digests with those of the other replicas.
     private func compare(_ name: String) async -> Comparison {
         let deadline = ContinuousClock.now + .seconds(Limits.digestSeconds)
         repeat {
@@ -135,7 +135,7 @@ extension Injector {
         return "its disk is as it was"
     }
 
-    /// A node that cannot write ends with status 1 and a word of why.
+    /// A node that cannot write must log the reason and exit with status 1.
     private func expectEnd(of name: String, saying word: String) async -> String {
         let began = ContinuousClock.now
         guard let ended = await cluster.end(of: name, within: Limits.endSeconds) else {

@@ -11,7 +11,7 @@ final class FaultJournal: Sendable {
 
     private let state = Mutex(State())
 
-    /// All so far; the one that is under way ends now.
+    /// All faults so far. The current one is shown as ending now.
     var all: [FaultRecord] {
         state.withLock { state in
             guard var current = state.current else { return state.ended }
@@ -20,7 +20,7 @@ final class FaultJournal: Sendable {
         }
     }
 
-    /// - Returns: its number, from 1 on.
+    /// - Returns: the fault's number, starting at 1.
     func begin(_ kind: FaultKind) -> Int {
         state.withLock { state in
             let number = state.ended.count + 1

@@ -46,7 +46,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
         }
     }
 
-    /// Several at once, by one name.
+    /// Named groups of kinds.
     package static let families: [String: [FaultKind]] = [
         "cuts": [.cutOneWay, .cutTwoWays, .isolate, .isolateLeader],
         "volunteers": [.volunteersDie, .lateSubmits, .strangers, .liars, .flood],
@@ -55,9 +55,9 @@ package enum FaultKind: String, CaseIterable, Sendable {
         "packets": [.delay, .loss, .reorder],
     ]
 
-    /// Names separated by commas, of kinds and of families.
+    /// Parses a comma-separated list of kinds and families.
     ///
-    /// - Throws: ``ChaosError/unknownFaults(_:)`` with every name that is none.
+    /// - Throws: ``ChaosError/unknownFaults(_:)`` with every unknown name.
     package static func parse(_ list: String) throws(ChaosError) -> [FaultKind] {
         var kinds: [FaultKind] = []
         var unknown: [String] = []

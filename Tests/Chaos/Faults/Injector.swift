@@ -4,7 +4,7 @@ import LocalCluster
 import NIOHTTP1
 import SeededRandom
 
-/// Does one fault of a schedule to a cluster and undoes it.
+/// Injects one scheduled fault into a cluster and undoes it.
 struct Injector {
     let cluster: ChaosCluster
     let operate: Operator
@@ -169,7 +169,7 @@ extension Injector {
         return try await add(waits: false) + "; " + (await remove(name))
     }
 
-    /// Replaces nodes that have noticed since that their files are damaged.
+    /// Replaces the nodes that have detected damaged files in the meantime.
     func replaceDamaged(_ say: (String) -> Void) async throws {
         for name in await cluster.damagedNodes.sorted() {
             say("  \(name) is damaged, and replaced: \(try await replace(name))")
@@ -185,8 +185,8 @@ extension Injector {
         }
     }
 
-    /// Keys change with each removal: two of them while one node hears nothing, which then has no key in common with the
-    /// others.
+    /// Rotates the keys twice, by removing two nodes, while one node is unreachable. That node then shares no key with
+    /// the others.
     func rotateKeys(without name: String) async throws -> String {
         await cluster.kill(name)
         var parts: [String] = []
@@ -199,14 +199,14 @@ extension Injector {
         return parts.joined(separator: "; ") + (await settled())
     }
 
-    /// - Parameter waits: whether the cluster is to come to rest afterwards, which it cannot while a member is down.
+    /// - Parameter waits: whether to wait until the cluster has settled. It cannot settle while a member is down.
     func remove(_ name: String, waits: Bool = true) async -> String {
         await cluster.withdraw(name)
         let began = ContinuousClock.now
         let deadline = began + .seconds(Limits.settleSeconds)
         var last = "no answer"
         while ContinuousClock.now < deadline {
-            // Refused while its shards have no majority elsewhere: asked again until it is not.
+            // Removal is refused until the node's shards have a majority elsewhere, so retry.
             let reply = await operate.ask(.DELETE, "/v1/nodes/\(name)", within: 5)
             last = reply?.detail ?? last
             if let view = await operate.view(), !view.members.contains(where: { $0.name == name }) {
@@ -248,7 +248,7 @@ extension Injector {
         return "they behave again"
     }
 
-    /// The flood must be held back, and the others served as before, or nearly.
+    /// The flood must be throttled, and other clients must keep most of their throughput.
     func flood(_ step: Schedule.Step) async -> String {
         var flood = Flood(caller: operate.caller, directory: operate.directory, seed: step.draw)
         guard await flood.register() else {
@@ -272,7 +272,7 @@ extension Injector {
         return "\(sent) requests, answered: \(shown.joined(separator: ", ")); \(shares)"
     }
 
-    /// How many calls of volunteers and operator were acknowledged in each second of that time.
+    /// The acknowledged volunteer and operator calls per second in that period.
     private func acknowledged(_ from: Double, _ to: Double) -> Double {
         Double(recorder.all.count { $0.outcome == .done && (from..<to).contains($0.end) }) / (to - from)
     }
@@ -285,7 +285,7 @@ actor Remedies {
 
     func add(_ name: String, _ undo: @escaping @Sendable () async throws -> Void) { inForce.append((name, undo)) }
 
-    /// All of it was undone.
+    /// Drops the actions after the faults were undone.
     func forget() { inForce = [] }
 
     /// Undoes the active faults in reverse order. Returns a line for each failure.

@@ -4,7 +4,7 @@ import PacketFaults
 import SeededRandom
 
 extension Injector {
-    /// Whom the cut keeps from hearing whom, as pairs of sender and receiver.
+    /// The directions that the cut blocks, as pairs of sender and receiver.
     func cuts(_ kind: FaultKind, _ victim: String, _ running: [String], _ random: inout SplitMix64) -> [(
         String, String
     )] {
@@ -71,7 +71,7 @@ extension Injector {
         return "\(fates.carried) packets; " + (await back(running))
     }
 
-    /// A machine that hangs again and again for a moment.
+    /// Simulates a machine that repeatedly hangs for a moment.
     func stutter(_ name: String, _ seconds: Double, _ random: inout SplitMix64) async throws -> String {
         let deadline = ContinuousClock.now + .seconds(seconds)
         while ContinuousClock.now < deadline {

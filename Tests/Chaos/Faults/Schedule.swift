@@ -4,9 +4,9 @@ import SeededRandom
 package struct Schedule: Sequence, IteratorProtocol {
     package struct Step: Hashable, Sendable {
         package var kind: FaultKind
-        /// How long nothing is done before.
+        /// The pause before the fault.
         package var calm: Double
-        /// How long it lasts, where it lasts.
+        /// The duration, for faults that have one.
         package var seconds: Double
         package var draw: UInt64
     }

@@ -34,7 +34,7 @@ final class Board: Sendable {
 
     func added(_ users: [String]) { state.withLock { $0.users += users } }
 
-    /// Some users that were added once; they may be gone.
+    /// Some of the users added so far. They may have been deleted since.
     func users(_ count: Int, _ random: inout SplitMix64) -> [String] {
         let all = state.withLock { $0.users }
         guard !all.isEmpty else { return [] }

@@ -15,7 +15,7 @@ struct Flood {
     private static let id = String(Volunteer.firstID + number)
     private static let secret = String(repeating: "f", count: 43)
 
-    /// How it was answered, by status; 0: not at all.
+    /// The number of answers by status. Status 0 means no answer.
     typealias Answers = [Int: Int]
 
     init(caller: Caller, directory: Directory, seed: UInt64) {

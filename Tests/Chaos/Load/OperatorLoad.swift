@@ -3,7 +3,7 @@ import Foundation
 import NIOHTTP1
 import SeededRandom
 
-/// The operator at work: adds users, some of them urgent, deletes, marks again, rechecks.
+/// The operator's workload: adds normal and urgent users, and deletes, marks and rechecks them.
 struct OperatorLoad {
     let operate: Operator
     let recorder: Recorder
@@ -46,7 +46,7 @@ struct OperatorLoad {
         await add(users)
     }
 
-    /// A user that there was, deleted or not.
+    /// Adds a known user again, who may have been deleted.
     private mutating func addAgain() async { await add(board.users(3, &random)) }
 
     private mutating func add(_ users: [String]) async {

@@ -3,7 +3,7 @@ import Foundation
 import NIOHTTP1
 import SeededRandom
 
-/// One volunteer: takes leases from nodes at random and reports, well or badly; every draw is its own seed's.
+/// A volunteer that takes leases from random nodes and reports, correctly or not. It has its own seed.
 struct Volunteer {
     let number: Int
     let caller: Caller
@@ -113,7 +113,7 @@ struct Volunteer {
         wishes += 1
         var grants = await wish(count).grants
         if random.happens(5) {
-            // As one that ended before it wrote the answer down, and asks again for the same.
+            // Repeat the request, like a client that crashed before it stored the answer.
             let known = Set(grants.map(\.id))
             grants += await wish(count).grants.filter { !known.contains($0.id) }
         }
@@ -170,7 +170,7 @@ struct Volunteer {
         _ = await callWithRetries(.giveBack, .DELETE, "/v1/leases/\(lease)") { _, call in call.lease = lease }
     }
 
-    /// One verdict for each user, the same for the same draw.
+    /// One verdict for each user. Equal random values give equal verdicts.
     mutating func verdicts(_ users: some Sequence<String>) -> [Call.Row] {
         users.map {
             Call.Row(
@@ -211,7 +211,7 @@ extension Volunteer {
         }
     }
 
-    /// All of it, in one to three parts.
+    /// Reports all users, in one to three parts.
     mutating func whole(_ grant: Call.Grant) async {
         let rows = verdicts(grant.users)
         let size = max(1, rows.count / Int.random(in: 1...3, using: &random))
@@ -229,12 +229,12 @@ extension Volunteer {
         await report(grant.id, Array(rows.dropFirst(rows.count / 2)))
     }
 
-    /// A part, and the rest goes back.
+    /// Reports some users and releases the rest.
     private mutating func released(_ grant: Call.Grant) async {
         await report(grant.id, verdicts(grant.users.prefix(grant.users.count / 2)), release: true)
     }
 
-    /// Ends in the middle of a submit; half of them come back and submit again.
+    /// Crashes during a report. In half of the cases it restarts and reports again.
     private mutating func dying(_ grant: Call.Grant) async {
         let rows = verdicts(grant.users)
         await report(grant.id, rows, attempts: 1, patience: random.seconds(0.0005...0.02))
@@ -258,7 +258,7 @@ extension Volunteer {
         late.append((grant.deadline + random.seconds(-0.5...Double(Limits.graceSeconds) + 4), grant))
     }
 
-    /// Never reports: renews a few times, perhaps after the deadline, and then nothing is heard of the lease again.
+    /// Renews a few times, perhaps after the deadline, and then abandons the lease without a report.
     private mutating func fallSilent(_ grant: Call.Grant) {
         silent.append((Date().timeIntervalSince1970 + renewalPause, grant.id, Int.random(in: 0...6, using: &random)))
     }
@@ -294,7 +294,7 @@ extension Volunteer {
         await whole(grant)
     }
 
-    /// Names users that it was not given, and leases that never were.
+    /// Names users that it was not given, and leases that were never granted.
     private mutating func lying(_ grant: Call.Grant) async {
         await report("none-\(number)-\(random.next())", verdicts(grant.users), attempts: 2)
         await report(grant.id, verdicts(grant.users + board.users(2, &random).filter { !grant.users.contains($0) }))
@@ -325,7 +325,7 @@ extension Volunteer {
         }
     }
 
-    /// Two processes of one identity that submit the same at once, one after the other's answer or before it.
+    /// Two processes with one identity send the same report, concurrently or in sequence.
     private mutating func twice(_ grant: Call.Grant) async {
         let rows = verdicts(grant.users)
         var other = self
@@ -337,11 +337,11 @@ extension Volunteer {
 
 /// The behaviour of all volunteers during a volunteer fault.
 enum Misconduct: Sendable {
-    /// End in the middle of a submit and come again, knowing nothing but who they are.
+    /// They crash during a report and restart with nothing but their credentials.
     case dying
-    /// Report after the lease has expired.
+    /// They report after the lease has expired.
     case late
-    /// Report under the leases of others, and give those back.
+    /// They report under the leases of other clients, and give those leases back.
     case stranger
     /// They use other clients' ids, and name users and leases that they were not given.
     case lying

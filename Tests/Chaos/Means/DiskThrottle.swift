@@ -10,7 +10,7 @@ struct DiskThrottle: Sendable {
     private static let groups = "/sys/fs/cgroup/blkio"
     private static let limit = "blkio.throttle.write_iops_device"
 
-    /// For the disk that holds the folder, where this process may do so.
+    /// The throttle for the disk that holds the folder, if this process has the permission.
     static func find(for folder: String) -> DiskThrottle? {
         var status = stat()
         guard stat(folder, &status) == 0 else { return nil }

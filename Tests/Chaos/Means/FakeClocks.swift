@@ -15,11 +15,11 @@ struct FakeClocks: Sendable {
     /// The command prefix that makes a program use the clock in `file`.
     func entry(_ file: String) -> [String] {
         [
-            // Two names of one switch: which of them counts depends on the version.
+            // The name of this switch depends on the library's version, so set both.
             "env", "DONT_FAKE_MONOTONIC=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_TIMESTAMP_FILE=\(file)",
             "FAKETIME_CACHE_DURATION=\(Limits.clockFileSeconds)", "LD_PRELOAD=\(library)",
-            // The library puts a variable into the environment, which moves it away from the arguments, where Swift's runtime
-            // looks for them. It finds the variable when a shell has had it put there before.
+            // The library adds an environment variable. That moves the environment away from the arguments, and Swift's
+            // runtime then cannot find them. Starting through a shell avoids this, because the variable already exists.
             "bash", "-c", "exec \"$@\"", "clock",
         ]
     }

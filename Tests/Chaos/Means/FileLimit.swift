@@ -1,6 +1,6 @@
 import LocalCluster
 
-/// A write error that the kernel makes: files of a process that may not become longer than some size.
+/// Causes real write errors by limiting the size of a process's files.
 enum FileLimit {
     /// A command prefix that turns a write beyond the limit into an error instead of a signal. Another process writes
     /// the log, so that the limit does not affect it.

@@ -9,7 +9,7 @@ struct Means: Sendable {
     let throttle: DiskThrottle?
     let canMount: Bool
 
-    /// - Parameter isProxied: no namespaces, although there may be some.
+    /// - Parameter isProxied: whether to use the proxy even if namespaces are available.
     static func find(basePort: Int, isolated: Bool, isProxied: Bool, folder: String) async -> Means {
         let (network, fates) = await Network.choose(basePort: basePort, isolated: isolated, isProxied: isProxied)
         return Means(

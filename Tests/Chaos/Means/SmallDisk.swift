@@ -1,7 +1,7 @@
 import Foundation
 import LocalCluster
 
-/// A small file system in memory in the place of a node's data folder, for a node that does not run.
+/// A small in-memory file system that is mounted as the data folder of a stopped node.
 struct SmallDisk: Sendable {
     /// The data folder.
     let path: String
@@ -23,7 +23,7 @@ struct SmallDisk: Sendable {
         }
     }
 
-    /// Moves a data folder to a disk that has little room beyond it.
+    /// Moves a data folder to a disk with little free space.
     func moveIn() async throws {
         let bytes = try FileManager.default.subpathsOfDirectory(atPath: path).reduce(0) { sum, name in
             let attributes = try FileManager.default.attributesOfItem(atPath: "\(path)/\(name)")
@@ -50,7 +50,7 @@ struct SmallDisk: Sendable {
 
     func free() { unlink(filler) }
 
-    /// The folder where it should be, however far the move in or out of it has come.
+    /// Restores the folder, even after an interrupted move in either direction.
     func putBack() async throws {
         if FileManager.default.fileExists(atPath: large) {
             // The original on the large disk stays until its copy is complete.

@@ -7,7 +7,7 @@ final class Tunnel: Sendable {
     private let descriptor: Int32
     let fates = PacketFates()
 
-    /// The device, up, where this process may make it.
+    /// Creates the device and brings it up, if this process has the permission.
     static func open() async -> Tunnel? {
         let descriptor = Glibc.open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return nil }

@@ -29,7 +29,7 @@ actor ChaosCluster {
     }
 
     var names: Set<String> { Set(nodes.keys) }
-    /// In the order in which they came.
+    /// The nodes in order of creation.
     var ordered: [Node] { nodes.values.sorted { $0.number < $1.number } }
     var running: [Node] { ordered.filter { $0.state == .running } }
 
@@ -54,7 +54,7 @@ actor ChaosCluster {
         let process = node.process
         try await process.waitUntilFounded(within: .seconds(Limits.readySeconds))
         try FileManager.default.copyItem(atPath: process.authority, toPath: "\(folder)/ca.pem")
-        // An operator of the run's own: the first node's is revoked when that node is removed.
+        // The run needs its own operator, because the founding one is revoked when the first node is removed.
         try await process.wait(until: "able to create an operator", within: .seconds(Limits.readySeconds)) {
             unlink(tokenFile)
             let command = [program, "operator", "create", "chaos", "--data", process.data]
@@ -109,7 +109,7 @@ actor ChaosCluster {
         try nodes[name]?.start(program, through: through)
     }
 
-    /// SIGTERM; whether it ended by itself, and how long that took.
+    /// Sends SIGTERM. Returns whether the node exited without being killed, and how long it took.
     func stop(_ name: String) async -> Double? {
         guard let child = nodes[name]?.askToStop() else { return nil }
         let began = ContinuousClock.now
@@ -142,7 +142,8 @@ actor ChaosCluster {
         }
     }
 
-    /// Waits until all who should be members are, and each shard is led and where it should be; how long that took.
+    /// Waits until all expected nodes are members, and each shard has a leader and is placed correctly. Returns the
+    /// time taken.
     func settled(within seconds: Double = Limits.settleSeconds) async -> Double? {
         guard let operate else { return nil }
         let began = ContinuousClock.now
@@ -152,14 +153,14 @@ actor ChaosCluster {
         return isSettled ? (ContinuousClock.now - began) / .seconds(1) : nil
     }
 
-    /// Looks after the processes until cancelled: one that ends by itself is an incident, and is started again.
+    /// Supervises the processes until cancelled. After an unexpected exit, records an incident and restarts the node.
     func watch() async {
         while !Task.isCancelled {
             for name in nodes.keys.sorted() {
                 guard let status = nodes[name]?.unexpectedEnd() else { continue }
                 guard let node = nodes[name] else { continue }
                 let words = node.lastWords
-                // Damage is no excuse for an end without a reason, nor for one that has nothing to do with its files.
+                // Damage excuses an exit only if the node gives its files as the reason.
                 if node.isSuspect, status == 1, words.contains(node.data) {
                     damagedNodes.insert(name)
                     narrator.say("  \(name), whose files were damaged, has noticed: \(words)")
@@ -207,7 +208,7 @@ actor ChaosCluster {
         return (status, node.lastWords)
     }
 
-    /// Waits until a node that was started is ready or has ended; in that case, how.
+    /// Waits until a started node is ready or has exited. Returns the exit, if any.
     func endsAtStart(_ name: String) async -> (status: Int32, words: String)? {
         let deadline = ContinuousClock.now + .seconds(Limits.readySeconds)
         while ContinuousClock.now < deadline, let node = nodes[name] {
@@ -218,7 +219,7 @@ actor ChaosCluster {
         return nil
     }
 
-    /// Brings back every node that does not run as it should.
+    /// Recovers every node that is not running normally.
     func recover() async {
         for node in ordered {
             switch node.state {

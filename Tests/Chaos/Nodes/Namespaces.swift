@@ -1,7 +1,7 @@
 import Foundation
 import LocalCluster
 
-/// Network namespaces, one a node, and the routing between them in this process's own.
+/// One network namespace per node. This process's namespace routes between them.
 enum Namespaces {
     /// The priority and the action of a routing rule.
     static let cut = ["pref", "100", "blackhole"]
@@ -10,7 +10,7 @@ enum Namespaces {
     /// The number of the routing table that has nothing but the tunnel.
     private static let table = "77"
 
-    /// Found by making one.
+    /// Checks the permission by creating a namespace.
     static func arePermitted() async -> Bool {
         do {
             try await ip("link", "set", "lo", "up")
@@ -23,9 +23,9 @@ enum Namespaces {
         }
     }
 
-    /// Makes that of a node, with a link to this one.
+    /// Creates a node's namespace, with a link to this process's namespace.
     ///
-    /// - Parameter host: the node's address, the second of its network of four.
+    /// - Parameter host: the node's address, the second in its network of four addresses.
     static func prepare(_ number: Int, host: String) async throws {
         let (space, link) = ("n\(number)", "v\(number)")
         let hub = host.dropLast() + "1"

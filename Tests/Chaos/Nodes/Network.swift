@@ -41,7 +41,7 @@ enum Network: Sendable {
     func httpPort(_ number: Int) -> Int {
         switch self {
         case .loopback(let basePort, _): basePort + 10 * number
-        // Those of the first node alone: each has its own address.
+        // All nodes use the first node's ports, because each has its own address.
         case .proxy(_, let basePort, _): basePort + 10
         case .namespaces: 7480
         }
@@ -49,7 +49,7 @@ enum Network: Sendable {
 
     func peerPort(_ number: Int) -> Int { httpPort(number) + 1 }
 
-    // Numbers are never used again: the two octets in the middle count nodes. 127.0 is where everybody's services are.
+    // The two middle octets hold the node's number, which is never reused. 127.0 is left to other services.
     static let firstProxied = 64
     private static let firstSpace = 200
     /// The number of nodes that fit into the address range.
@@ -59,7 +59,7 @@ enum Network: Sendable {
         "\(first).\(second + number >> 8).\(number & 255).\(last)"
     }
 
-    /// Makes the place where that node is to run.
+    /// Prepares the network for the node.
     func prepare(_ number: Int) async throws {
         guard number <= Self.mostNodes else { throw ChaosError.noAddress(node: number, "there are \(Self.mostNodes)") }
         switch self {
@@ -85,7 +85,7 @@ enum Network: Sendable {
         if case .namespaces = self { Namespaces.entry(number) } else { [] }
     }
 
-    /// That node is now that process.
+    /// Records the node's current process.
     func node(_ number: Int, is process: Int32) {
         if case .proxy(let proxy, _, _) = self { proxy.owners.node(number, is: process) }
     }
@@ -153,8 +153,7 @@ extension Network {
 extension Network {
     typealias Change = @Sendable (Network, (Int, Int)) async throws -> Void
 
-    /// Changes something between pairs of nodes for as long as the body takes. It is undone however that ends, for each pair for
-    /// which it was begun.
+    /// Applies a change to pairs of nodes while the body runs. Always undoes it for each pair for which it was begun.
     func during<Outcome: Sendable>(
         _ pairs: [(Int, Int)], begin: Change, end: Change, _ body: () async throws -> Outcome
     ) async throws -> Outcome {

@@ -2,7 +2,7 @@ import ChaosChecker
 import Foundation
 import LocalCluster
 
-/// One node: its folder, where it runs, and the process that serves it now.
+/// One node: its folder, its place in the network and its current process.
 struct Node: Sendable {
     enum State: Sendable, Equatable {
         case running, paused, down
@@ -32,7 +32,7 @@ struct Node: Sendable {
     var log: String { process.log }
     /// The last line of its log.
     var lastWords: String { Files.lines(log).last ?? "" }
-    /// Where its peers look for it.
+    /// The address that its peers dial.
     var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
     var endpoint: Endpoint { Endpoint(name: name, url: process.base) }
 
@@ -78,7 +78,7 @@ struct Node: Sendable {
         return child
     }
 
-    /// How it ended, if it did without having been asked to.
+    /// Describes its exit, if that was unexpected.
     mutating func unexpectedEnd() -> Int32? {
         guard state == .running, let child, !child.isRunning else { return nil }
         self.child = nil

@@ -7,7 +7,7 @@ struct RemovedData {
 
     private var kept: [(folder: String, bytes: Int)] = []
 
-    /// - Returns: whose data went for it.
+    /// - Returns: the nodes whose data was deleted to make room.
     mutating func keep(_ node: Node) -> [String] {
         let folder = "\(node.folder)/\(Self.name)"
         do {

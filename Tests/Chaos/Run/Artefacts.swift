@@ -10,7 +10,7 @@ struct Artefacts {
     static let faults = "faults.json"
     static let final = "final.json"
 
-    /// The history is on disk already, call by call, and the nodes' logs where they ran.
+    /// The history and the nodes' logs are on disk already.
     func write(_ judgement: Judgement, log: [String]) throws {
         let history = judgement.history
         let encoder = JSONEncoder()
@@ -27,7 +27,7 @@ struct Artefacts {
             to: file("timeline.html"), atomically: true, encoding: .utf8)
     }
 
-    /// The nodes' data, which is large and tells nothing when everything held.
+    /// Deletes the nodes' data, which is large and of no use after a successful run.
     func removeData() {
         for name in (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [] {
             for data in ["data", RemovedData.name] {

@@ -37,7 +37,7 @@ struct Circumstances: Codable {
         self.incidents = incidents
     }
 
-    /// Those of every run, as ``Limits`` has them.
+    /// The settings from ``Limits``, which all runs share.
     static let settings = Settings(graceSeconds: Double(Limits.graceSeconds))
 }
 
@@ -78,7 +78,7 @@ func complain(_ text: String) {
 /// A history and its violations.
 struct Judgement: Sendable {
     let history: History
-    /// The final state was read.
+    /// Whether the final state was read.
     let isComplete: Bool
     let violations: [Violation]
 

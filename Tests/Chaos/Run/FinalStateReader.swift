@@ -4,7 +4,7 @@ import Foundation
 import LocalCluster
 import NIOHTTP1
 
-/// Reads everything that the checker compares from a cluster in which nothing happens any more.
+/// Reads everything that the checker needs from an idle cluster.
 struct FinalStateReader {
     let operate: Operator
 
@@ -21,7 +21,7 @@ struct FinalStateReader {
         var statistics: Statistics
     }
 
-    /// - Parameter users: everyone who may exist.
+    /// - Parameter users: all users that may exist.
     func read(users: Set<String>, clients: Set<String>) async throws -> FinalState {
         var final = FinalState()
         guard let export = await operate.ask(.GET, "/v1/export?format=ndjson", patience: 60), export.outcome == .done
@@ -49,7 +49,7 @@ struct FinalStateReader {
         return final
     }
 
-    /// Leases of users that are gone, and of volunteers that are, run until they expire: that is waited for.
+    /// Waits for the expiry of leases whose users or volunteers are gone.
     private func read(_ clients: Set<String>) async -> [String: FinalState.Client] {
         let deadline = ContinuousClock.now + .seconds(Limits.lastLeaseSeconds)
         var found: [String: FinalState.Client] = [:]

@@ -15,8 +15,8 @@ enum Interruption {
         return set
     }
 
-    /// From now on none of them ends the program: they wait until ``watch(attended:_:)`` takes them. Blocked, and not handled, they
-    /// also reach the first process of a process tree, which hears nothing else.
+    /// Blocks the signals, so that they stay pending until ``watch(attended:_:)`` takes them. Blocked signals also
+    /// reach the first process of a namespace, which would otherwise ignore them.
     static func block() {
         var set = set
         pthread_sigmask(SIG_BLOCK, &set, nil)
@@ -42,8 +42,7 @@ enum Interruption {
         }
     }
 
-    /// Leaves nothing behind that can be ended: as the first of its process group, or of its process tree, it takes the others with
-    /// it.
+    /// Exits at once. If this is the first process of its group or process tree, the other processes end too.
     static func endAtOnce(_ status: Int32) {
         if getpgrp() == getpid() { kill(0, SIGKILL) }
         _exit(status)

@@ -4,7 +4,7 @@ import CrawlModel
 import Foundation
 import NIOHTTP1
 
-/// One run: a cluster, load, faults, healing, the end of the work, and the check.
+/// One run: starts a cluster, applies load and faults, heals, finishes the work and checks the history.
 struct Run: Sendable {
     let program: String
     let folder: String
@@ -13,13 +13,13 @@ struct Run: Sendable {
     let size: Int
     let kinds: [FaultKind]
     let means: Means
-    /// Seconds for the work to end.
+    /// Timeout for the remaining work, in seconds.
     let patience: Double
     let narrator: Narrator
 
     private enum Ending: Sendable {
         case complete
-        /// There was no cluster that anything could be done to.
+        /// The cluster did not start.
         case nothing(String)
         case stopped(Int32)
     }
@@ -204,7 +204,7 @@ extension Run {
         }
     }
 
-    /// Waits until no task waits any more, three times in a row: the operator may still be in its last call.
+    /// Waits until three successive polls show no waiting task. The operator's last call may still be in progress.
     private func drain(_ operate: Operator, _ injector: Injector, _ crawl: CrawlLoad) async {
         let deadline = ContinuousClock.now + .seconds(patience)
         var empty = 0

@@ -2,7 +2,7 @@ import ArgumentParser
 import ChaosChecker
 import Foundation
 
-/// A run from its options to its exit status.
+/// Executes a run with the given options and determines the exit status.
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Makes a run; the command that is meant when none is named.")

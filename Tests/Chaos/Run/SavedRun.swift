@@ -4,7 +4,7 @@ import Foundation
 /// A run, read back from its folder.
 struct SavedRun {
     let history: History
-    /// There is a final state.
+    /// Whether there is a final state.
     let isComplete: Bool
     /// A line for each missing part and the default that replaced it.
     let remarks: [String]
