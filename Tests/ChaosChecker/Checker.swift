@@ -1,8 +1,8 @@
 import CrawlModel
 
-/// Holds a history against what must always be true.
+/// Checks a history against the invariants.
 package enum Checker {
-    /// Everything that is wrong, in the order of the invariants; empty when nothing is.
+    /// All violations, in the order of the invariants.
     package static func violations(of history: History) -> [Violation] {
         let book = LeaseBook(history)
         let crawl: [Violation] = history.final.crawl?.violations.map { Violation($0) } ?? []

@@ -1,13 +1,14 @@
 import CrawlModel
 
-/// Something that must never be so, as a history shows it.
+/// A violation of an invariant, found in a history.
 package struct Violation: Codable, Sendable, Hashable {
     package enum Invariant: String, Codable, Sendable, CaseIterable {
-        /// Two live leases of one service with one user.
+        /// A user is in two live leases of one service.
         case i1 = "I1"
-        /// An acknowledged write is not there.
+        /// An acknowledged write is missing.
         case i2 = "I2"
-        /// A result counted that came from another than the holder, under a lease that had ended, or for a user that was not in it.
+        /// A result was accepted from a client other than the holder, under an ended lease, or for a user outside the
+        /// lease.
         case i3 = "I3"
         /// A client's accounts do not balance.
         case i4 = "I4"
@@ -27,7 +28,8 @@ package struct Violation: Codable, Sendable, Hashable {
         case revert
         /// A node without a majority acknowledged a write.
         case lone = "minority"
-        /// A node ended by itself, did not come back, answered 500 or what nobody can read; or nothing was tested.
+        /// A node exited unexpectedly, failed to restart, or answered with 500 or a malformed body; or nothing was
+        /// tested.
         case run = "run"
     }
 

@@ -1,9 +1,9 @@
 import Foundation
 
 extension Call {
-    /// Why there is no answer, as far as it matters.
+    /// The reason why a call has no answer.
     package enum Failure: Sendable {
-        /// There was no connection: nothing was said to anyone.
+        /// There was no connection, so nothing was sent.
         case notConnected
         /// The operating system's error.
         case system(errno: Int32)
@@ -16,7 +16,7 @@ extension Call.Outcome {
         var outcome: String?
     }
 
-    /// What an answer says. What a node does not say of a failure of its own may have happened.
+    /// The outcome of an answered call. After a server error it is unknown, unless the answer states it.
     package init(status: Int, body: Data) {
         switch status {
         case 200..<300: self = .done
@@ -27,7 +27,7 @@ extension Call.Outcome {
         }
     }
 
-    /// What may be concluded when there is no answer.
+    /// The outcome of a call without an answer.
     package init(_ failure: Call.Failure) {
         switch failure {
         case .notConnected: self = .notApplied

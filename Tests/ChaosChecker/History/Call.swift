@@ -1,4 +1,4 @@
-/// One request of one client as that client saw it; a request that is made again is another call.
+/// One request as its client saw it. A retry is a separate call.
 ///
 /// Times are seconds since 1970 by the clock that driver and nodes share.
 package struct Call: Codable, Sendable {
@@ -11,9 +11,9 @@ package struct Call: Codable, Sendable {
     package enum Outcome: String, Codable, Sendable {
         /// Acknowledged: 2xx.
         case done
-        /// An answer that says no: 4xx. Nothing has changed.
+        /// Refused: 4xx. Nothing has changed.
         case refused
-        /// It did not happen: the answer says so, or nobody was there to hear it.
+        /// Not applied: the answer says so, or the request reached no node.
         case notApplied
         /// It may have happened, or may still happen.
         case unknown
@@ -59,7 +59,7 @@ package struct Call: Codable, Sendable {
     package var outcome: Outcome
     /// The client in whose name it was made.
     package var client: String?
-    /// The `Idempotency-Key`: calls with the same one are the same wish.
+    /// The `Idempotency-Key`: calls with the same one are attempts of the same request.
     package var key: String?
     /// How many leases were asked for.
     package var asked = 0
@@ -71,15 +71,15 @@ package struct Call: Codable, Sendable {
     package var discarded = 0
     package var rejected: [String] = []
     package var release = false
-    /// The deadline that a renewal was answered with.
+    /// The deadline in the answer to a renewal.
     package var deadline: Double?
-    /// Whom an operator's call names.
+    /// The users that an operator's call names.
     package var users: [String] = []
-    /// Why there is no answer, or what a problem said.
+    /// The reason for a missing answer, or the detail of an error response.
     package var detail: String?
-    /// Why the body of an answer that says yes is not what the interface says.
+    /// Why the body of a successful answer does not match the API.
     package var malformed: String?
-    /// The caller went away on purpose before there was an answer: that it has none is no failure.
+    /// Whether the caller hung up on purpose. The missing answer is then not a failure.
     package var isAbandoned: Bool?
 
     package init(
@@ -97,11 +97,11 @@ package struct Call: Codable, Sendable {
     /// Whether it writes.
     var isWrite: Bool { kind != .recollect }
 
-    /// Whether it came to nothing, or nobody knows, although its caller waited.
+    /// Whether the caller waited, but the call was not applied or its outcome is unknown.
     var hasFailed: Bool { (outcome == .notApplied || outcome == .unknown) && isAbandoned != true }
 
-    /// The rows that the answer says are stored under this lease: all that were neither rejected nor discarded. With a
-    /// discarded row the answer does not say which one it was: then none is certain.
+    /// The rows that are certainly stored under this lease: those neither rejected nor discarded. Empty if a row was
+    /// discarded, because the answer does not say which one.
     var acknowledgedRows: [Row] {
         guard kind == .report, outcome == .done, discarded == 0, malformed == nil else { return [] }
         let refused = Set(rejected)

@@ -1,6 +1,6 @@
 /// A fault that was injected, with what was done to end it.
 package struct FaultRecord: Codable, Sendable {
-    /// A node that no other could hear, nor it them.
+    /// A node that was cut off from all others, in both directions.
     package struct Isolation: Codable, Sendable {
         package var node: String
         package var from: Double
@@ -12,7 +12,7 @@ package struct FaultRecord: Codable, Sendable {
             self.to = to
         }
 
-        /// Whether the node was alone for the whole of a call.
+        /// Whether the node was isolated during the whole call.
         func holds(_ call: Call) -> Bool { call.node == node && call.start > from && call.end < to }
     }
 
@@ -20,9 +20,9 @@ package struct FaultRecord: Codable, Sendable {
     package var kind: String
     package var text: String
     package var start: Double
-    /// When it was undone, or was complete by itself.
+    /// When it was undone or ended by itself.
     package var end: Double
-    /// What it took to get back, in words.
+    /// A description of the recovery.
     package var ending: String
     package var isolation: Isolation?
 

@@ -1,6 +1,6 @@
 import CrawlModel
 
-/// What the cluster says of itself when all faults are healed and the work has ended.
+/// The state that the cluster reports after all faults are healed and the work has ended.
 package struct FinalState: Codable, Sendable {
     package struct User: Codable, Sendable {
         /// The state of its task.
@@ -37,7 +37,7 @@ package struct FinalState: Codable, Sendable {
         package var held: Int
         /// Accepted results, of any verdict.
         package var results: Int?
-        /// Whether it is registered, as the interface has it.
+        /// The state of its registration, as the API names it.
         package var state: String?
 
         package init(
@@ -52,11 +52,11 @@ package struct FinalState: Codable, Sendable {
         }
     }
 
-    /// What a replica says of what it holds.
+    /// A replica's report about its contents.
     package struct Replica: Codable, Sendable {
         package var node: String
         package var digest: String?
-        /// The applied index at which the digest was made; nil when the node does not say.
+        /// The applied index of the digest; `nil` if the node does not report it.
         package var index: UInt64?
 
         package init(node: String, digest: String?, index: UInt64? = nil) {
@@ -68,12 +68,12 @@ package struct FinalState: Codable, Sendable {
 
     /// Only the users that exist.
     package var users: [String: User] = [:]
-    /// Whom the export names.
+    /// The users in the export.
     package var exported: Set<String> = []
     package var clients: [String: Client] = [:]
-    /// The leases of those who are gone were waited for: none lives any more.
+    /// Whether the run waited until all abandoned leases had expired.
     package var hasEnded = false
-    /// Tasks that are neither done nor failed, as the counts say.
+    /// Tasks that are neither done nor failed, according to the counts.
     package var waiting = 0
     package var shards: [String: [Replica]] = [:]
     /// `nil` in runs that older programs saved.
@@ -93,7 +93,7 @@ package struct FinalState: Codable, Sendable {
         crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
     }
 
-    /// Whether every replica of every shard has said what it holds, those of one shard at one index.
+    /// Whether every replica has reported its digest, and those of each shard at the same index.
     package var isDigested: Bool {
         !shards.isEmpty
             && shards.values.allSatisfy { replicas in

@@ -1,13 +1,13 @@
 import Foundation
 
-/// Everything that is known of a run.
+/// The complete record of a run.
 package struct History: Codable, Sendable {
     package var seed: UInt64
     package var settings: Settings
     package var calls: [Call]
     package var faults: [FaultRecord]
     package var final: FinalState
-    /// What the run itself saw go wrong: a node that ended by itself, one that did not come back.
+    /// Problems that the run noticed itself, such as an unexpected exit or a failed restart.
     package var incidents: [String]
 
     package init(

@@ -1,7 +1,7 @@
-/// Until when a call may still take effect of which nobody knows whether it has.
+/// The time until which a call with an unknown outcome may still take effect.
 ///
-/// A call whose client has given up may lie in the socket of a node that is stopped, or in the log of a leader that has lost its
-/// majority. Nothing brings it forward once the faults of its time are healed and a node's own deadline has passed.
+/// A call that timed out may wait in the socket of a paused node, or in the log of a leader without a majority. It
+/// cannot take effect once the faults active at that time are healed and the node's own deadline has passed.
 struct Horizon {
     private let seconds: Double
     private let faults: [FaultRecord]
@@ -11,7 +11,7 @@ struct Horizon {
         faults = history.faults
     }
 
-    /// When its effect has happened at the latest, if it ever does.
+    /// The latest time at which the call can take effect.
     func latestEffect(of call: Call) -> Double {
         guard call.outcome == .unknown else { return call.end }
         let healed = faults.filter { $0.start <= call.end && $0.end >= call.start }.map(\.end).max()

@@ -6,22 +6,23 @@ struct LeaseBook {
         var client: String
         var users: [String]
         var grantedAt: Double
-        /// An answer to the wish for it named all of its users.
+        /// Whether an answer to the lease request named all of its users.
         var isWhole: Bool
-        /// The start of the first call that may have made it; the beginning of time when only its client's list has shown it.
+        /// The start of the first call that may have created it. Infinitely early if it appeared only in its client's
+        /// list.
         var asked: Double
-        /// The end of the first answer that showed it: from here on it is certain.
+        /// The end of the first call that showed it. From then on it certainly exists.
         var answered: Double
         /// The latest deadline that was acknowledged.
         var deadline: Double
-        /// From when on each user may have left it, by something its holder or an operator did.
+        /// For each user, the earliest time at which a call of the holder or an operator may have removed it.
         var mayEnd: [String: Double] = [:]
-        /// When it was certainly over: the end of the first acknowledged call that ends it whole.
+        /// When it was certainly over: the end of the first acknowledged call that ends the whole lease.
         var over: Double = .infinity
     }
 
     private(set) var leases: [String: Lease] = [:]
-    /// The leases of each client: a long run has tens of thousands, and clients that leave often.
+    /// The leases indexed by client. A long run has tens of thousands, and clients unregister often.
     private var ofClient: [String: [String]] = [:]
 
     init(_ history: History) {
@@ -32,7 +33,7 @@ struct LeaseBook {
             wishes[Wish(call)] = min(wishes[Wish(call)] ?? .infinity, call.start)
         }
         for call in calls {
-            // An answer may show what an earlier call with the same key has made.
+            // An answer may show a lease that an earlier call with the same key created.
             let asked = call.kind == .lease ? wishes[Wish(call)] ?? call.start : -.infinity
             for grant in call.grants { enter(grant, of: call, asked: asked) }
         }
@@ -44,13 +45,13 @@ struct LeaseBook {
             let rows = call.acknowledgedRows
             guard !rows.isEmpty else { continue }
             reported[id, default: []].formUnion(rows.map(\.user))
-            // Calls are in the order in which they ended: this is the last that was needed.
+            // Calls are ordered by their end, so this one completed the lease.
             if lease.isWhole, reported[id]?.isSuperset(of: lease.users) ?? false { finish(id, at: call.end) }
         }
         endDeleted(calls, horizon)
     }
 
-    /// Calls with one key are one wish.
+    /// Identifies a lease request. Calls with the same key are its attempts.
     private struct Wish: Hashable {
         var client: String?
         var key: String?
@@ -61,7 +62,7 @@ struct LeaseBook {
         }
     }
 
-    /// A deletion takes a user out of the leases that it was in, not out of those that were asked for when the deletion was over.
+    /// A deletion removes a user from its leases, except those that were requested after the deletion.
     private mutating func endDeleted(_ calls: [Call], _ horizon: Horizon) {
         let holders = Dictionary(
             grouping: leases.values.flatMap { lease in lease.users.map { ($0, lease.id) } }, by: \.0)
@@ -78,7 +79,7 @@ struct LeaseBook {
     private mutating func enter(_ grant: Call.Grant, of call: Call, asked: Double) {
         guard let client = call.client else { return }
         let isWhole = call.kind == .lease
-        // What is shown later may lack users that were reported meanwhile: the first answer names them all.
+        // Only the first answer names all users. Later ones may omit those that were reported.
         guard var known = leases[grant.id] else {
             leases[grant.id] = Lease(
                 id: grant.id, service: grant.service, client: client, users: grant.users, grantedAt: grant.grantedAt,
@@ -115,7 +116,7 @@ struct LeaseBook {
             for id in call.client.flatMap({ ofClient[$0] }) ?? [] {
                 guard let lease = leases[id], lease.asked <= latest else { continue }
                 for user in lease.users { end(user, of: lease.id, from: call.start) }
-                // What was asked for after it began may belong to the next registration.
+                // A lease requested after the call began may belong to the next registration.
                 if call.outcome == .done, lease.answered < call.start { finish(lease.id, at: call.end) }
             }
         default: break

@@ -1,13 +1,14 @@
-/// What the checker must know of the service under test.
+/// The settings of the service under test that the checker needs.
 package struct Settings: Codable, Sendable {
-    /// From its deadline to the moment at which a lease may be taken away, in seconds.
+    /// The time after its deadline at which a lease may be released, in seconds.
     package var graceSeconds: Double
     /// How far two nodes' clocks may be apart before one of them stops stamping (500 ms), in seconds.
     package var clockSlackSeconds: Double
-    /// How long after its client has given up, and all faults of its time are healed, a call may still take effect, in seconds: a
-    /// node's own deadline (10), and as long as a call took that arrived just then (10), and that much again for a busy machine.
+    /// How long a call may still take effect after its client's timeout and the end of all active faults, in seconds.
+    /// It is the sum of the node's deadline (10), the duration of a call that arrives just then (10), and a margin for
+    /// a busy machine.
     package var unknownEffectSeconds: Double
-    /// How many shards there are, and how many replicas of each: so many must say at the end what they hold.
+    /// The number of shards and of replicas per shard. All of them must report a digest at the end.
     package var shards: Int
     package var replicas: Int
 
@@ -22,7 +23,7 @@ package struct Settings: Codable, Sendable {
         self.replicas = replicas
     }
 
-    /// Runs of older programs have not said everything.
+    /// Runs saved by older programs lack some fields.
     package init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         self.init(graceSeconds: try container.decode(Double.self, forKey: .graceSeconds))

@@ -1,4 +1,4 @@
-/// I2: what was acknowledged is there.
+/// I2: acknowledged writes are not lost.
 enum AcknowledgedWrites {
     static func check(_ history: History) -> [Violation] {
         let deletions = UserDeletions(history)
@@ -14,7 +14,7 @@ enum AcknowledgedWrites {
                     }
                 }
             case .mark:
-                // Everyone who is there was marked when it was added, too.
+                // Every user was also marked when it was added.
                 for user in call.users where history.final.users[user]?.state == "unmarked" {
                     guard !deletions.mayHaveTaken(user, since: call.start) else { continue }
                     if missing.insert("!\(user)").inserted {
@@ -52,6 +52,6 @@ struct UserDeletions {
                 .flatMap { call in call.users.map { ($0, horizon.latestEffect(of: call)) } }, uniquingKeysWith: max)
     }
 
-    /// Whether a deletion may have come after what began then.
+    /// Whether a deletion may have taken effect after that time.
     func mayHaveTaken(_ user: String, since start: Double) -> Bool { (latest[user] ?? -.infinity) >= start }
 }

@@ -1,8 +1,8 @@
-/// I4: `assigned = done + released + held` for every client, what it was given is counted, and no wish is granted twice.
+/// I4: `assigned = done + released + held` for every client, every grant is counted, and no request is granted twice.
 enum ClientAccounts {
     static func check(_ history: History, _ book: LeaseBook) -> [Violation] {
         let known = Dictionary(grouping: book.leases.values, by: \.client).mapValues(\.count)
-        /// Wishes of which nobody knows whether they were granted.
+        /// Lease requests with an unknown outcome.
         var open: [String: Int] = [:]
         let wishes = Dictionary(
             grouping: history.calls.filter { $0.kind == .lease }, by: { "\($0.client ?? "")/\($0.key ?? "")" })
@@ -49,7 +49,7 @@ enum ClientAccounts {
 }
 
 extension FaultRecord {
-    /// How long after its end a fault may still be why something failed, in seconds.
+    /// How long after its end a fault may still cause failures, in seconds.
     private static let aftermath = 5.0
 
     fileprivate func mayTouch(_ call: Call) -> Bool { call.end >= start && call.start <= end + Self.aftermath }

@@ -1,7 +1,7 @@
 /// I4 for results: each is counted once with its client, however often it was sent.
 enum ClientResults {
     static func check(_ history: History) -> [Violation] {
-        /// By client, what was certainly stored and what may have been: a lease and a user each.
+        /// For each client, the results that were certainly or possibly stored, as pairs of lease and user.
         var certain: [String: Set<String>] = [:]
         var possible: [String: Set<String>] = [:]
         for call in history.calls where call.kind == .report && call.outcome.mayHaveHappened {

@@ -1,4 +1,5 @@
-/// I8: replicas at one index have the same contents; and at rest each shard has all of its replicas, at one index.
+/// I8: replicas at the same index have the same contents. In an idle cluster each shard has all of its replicas, at the
+/// same index.
 enum Digests {
     static func check(_ history: History) -> [Violation] {
         let shards = history.final.shards
@@ -25,7 +26,7 @@ enum Digests {
     private static func difference(between replicas: [FinalState.Replica]) -> String? {
         let indices = Dictionary(grouping: replicas, by: \.index)
         let differ = indices.values.contains { Set($0.map(\.digest)).count > 1 }
-        // Where nothing happens any more everyone has applied everything. Older nodes do not say what.
+        // In an idle cluster all replicas have applied everything. Older nodes do not report their index.
         let isApart = Set(replicas.compactMap(\.index)).count > 1
         guard differ || isApart else { return nil }
         let shown = replicas.map { "\($0.node) \($0.digest?.prefix(12) ?? "-")\($0.index.map { " at \($0)" } ?? "")" }

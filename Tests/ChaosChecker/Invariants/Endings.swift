@@ -1,6 +1,6 @@
 /// I6: every marked task ends done or failed.
 enum Endings {
-    /// At least this share of the tasks is done, not failed: where volunteers find nothing else to do most are, whatever the faults.
+    /// The minimum share of tasks that must be done rather than failed. Most tasks get done under any faults.
     private static let doneShare = 0.5
 
     static func check(_ final: FinalState) -> [Violation] {

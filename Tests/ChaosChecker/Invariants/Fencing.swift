@@ -1,4 +1,4 @@
-/// I3: no result from anyone but the holder counts, and none under an ended lease.
+/// I3: a result counts only if it comes from the holder of a live lease.
 enum Fencing {
     static func check(_ history: History, _ book: LeaseBook) -> [Violation] {
         strangers(history.calls, book) + late(history.calls, book) + twice(history.calls, Horizon(history))
@@ -32,7 +32,7 @@ enum Fencing {
                     .i3,
                     "results were accepted at \(stamp(call.end)) under \(id), which had ended at \(stamp(lease.over))")
             }
-            // Only when every row counted as new is it certain that this one did.
+            // This row was certainly accepted only if all rows were.
             guard call.accepted == call.rows.count - call.rejected.count else { return nil }
             let successor = call.acknowledgedRows.lazy.compactMap { row in
                 later["\(lease.service)/\(row.user)"]?.first {
@@ -48,7 +48,7 @@ enum Fencing {
         }
     }
 
-    /// A result under a second lease needs a recheck, or a new life of the user, between the two.
+    /// A result under a second lease is allowed only if the user was rechecked or added again in between.
     private static func twice(_ calls: [Call], _ horizon: Horizon) -> [Violation] {
         struct Acceptance {
             var lease: String

@@ -1,5 +1,5 @@
-/// I3 for what is not a result of a user in the lease: nobody but its holder does anything with a lease, nothing is done with one that
-/// has ended, and no row is taken for a user that is not in it.
+/// The rest of I3: only the holder can use a lease, an ended lease cannot be used, and no row is accepted for a user
+/// outside the lease.
 enum Holders {
     static func check(_ calls: [Call], _ book: LeaseBook) -> [Violation] {
         calls.filter { $0.outcome == .done }.compactMap { call in
@@ -17,7 +17,7 @@ enum Holders {
     }
 
     private static func stranger(_ call: Call, _ lease: LeaseBook.Lease) -> Violation? {
-        // Results that count are another matter.
+        // `Fencing` checks calls with accepted results.
         guard [.report, .renew, .giveBack].contains(call.kind), call.accepted == 0 else { return nil }
         return Violation(
             .i3,
@@ -25,7 +25,7 @@ enum Holders {
                 + "\(call.status ?? 0) by \(call.node) at \(stamp(call.end))")
     }
 
-    /// A row that was discarded is none that counts, and the answer does not say which one it was.
+    /// A discarded row does not count, and the answer does not say which row it was.
     private static func outsiders(_ call: Call, _ lease: LeaseBook.Lease) -> Violation? {
         guard lease.isWhole, call.malformed == nil else { return nil }
         let known = Set(lease.users).union(call.rejected)

@@ -1,4 +1,4 @@
-/// Whatever is done to a cluster, no node answers that it does not know what happened to itself, or what nobody can read.
+/// Under any fault, no node answers with an internal error or a malformed body.
 enum InternalErrors {
     static func check(_ calls: [Call]) -> [Violation] {
         calls.filter { $0.status == 500 || $0.malformed != nil }.map { call in

@@ -1,8 +1,8 @@
 /// I1: a user is in at most one live lease of a service.
 ///
-/// A lease is certainly live from the first answer that showed it to the first moment at which something may have ended
-/// it: a call that began then, whatever became of it, or the end of the grace period. Two such spans of one user that
-/// share a moment are two holders at once, whatever happened to the calls of unknown outcome.
+/// A lease is certainly live from the first answer that showed it until the earliest time at which it may have ended.
+/// That is the start of a call that could end it, or the end of the grace period. If two such spans of one user
+/// overlap, there were two holders, regardless of the calls with an unknown outcome.
 enum LiveLeases {
     private struct Span {
         var lease: String

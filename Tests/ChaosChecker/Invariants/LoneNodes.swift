@@ -1,4 +1,4 @@
-/// A node that is cut off from the majority grants nothing and stores nothing: whatever it acknowledged, the others would not know.
+/// A node that is cut off from the majority must not acknowledge a write, because the others would not have it.
 enum LoneNodes {
     static func check(_ history: History) -> [Violation] {
         history.faults.compactMap(\.isolation).flatMap { isolation in

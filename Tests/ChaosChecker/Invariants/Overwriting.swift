@@ -1,4 +1,4 @@
-/// I7: a re-run adds; what was valid stays in the history, each with its time.
+/// I7: a recheck adds a verdict. Earlier verdicts stay in the history with their times.
 enum Overwriting {
     static func check(_ final: FinalState) -> [Violation] {
         var found: [Violation] = []

@@ -1,4 +1,4 @@
-/// I2 for rechecks: a task that was requeued, or waited, and is done has a verdict from after that.
+/// I2 for rechecks: a task that is done after a recheck has a verdict that is newer than the recheck.
 enum Rechecks {
     static func check(_ history: History) -> [Violation] {
         let horizon = Horizon(history)
@@ -15,7 +15,7 @@ enum Rechecks {
             }
         }
         return rechecks.sorted { $0.key < $1.key }.compactMap { name, recheck in
-            // One that failed has had its attempts, and one that was deleted meanwhile begins anew.
+            // A failed task has used up its attempts, and a deleted user starts without a history.
             guard let user = history.final.users[name], user.state == "done",
                 !deletions.mayHaveTaken(name, since: recheck.start)
             else { return nil }

@@ -1,4 +1,5 @@
-/// I2 for what ends leases: a client's list shows none that had ended when it asked, and no user that it had reported by then.
+/// I2 for calls that end leases: a client's list shows no lease that had ended and no user that was reported before the
+/// request.
 enum Recollections {
     static func check(_ calls: [Call], _ book: LeaseBook) -> [Violation] {
         var reported: [String: [String: Double]] = [:]

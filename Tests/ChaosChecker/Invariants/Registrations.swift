@@ -1,4 +1,4 @@
-/// I2 for clients: who registered is there, and is what it said last.
+/// I2 for clients: a registered client exists, and its state matches its last call.
 enum Registrations {
     static func check(_ history: History) -> [Violation] {
         let horizon = Horizon(history)
@@ -14,7 +14,7 @@ enum Registrations {
                 continue
             }
             guard let last = done.max(by: { $0.start < $1.start }), let state = client.state else { continue }
-            // What may have come after it decides, and nobody knows how.
+            // The state is unknown if another call may have taken effect later.
             let isLast = calls.allSatisfy {
                 $0.kind == last.kind || !$0.outcome.mayHaveHappened || horizon.latestEffect(of: $0) < last.start
             }

@@ -1,16 +1,17 @@
 /// I10: a lease whose client is silent ends a few seconds after its deadline and grace period, whatever happened before.
 enum SilentLeases {
-    /// How long a lease may outlive its grace period where nothing goes wrong, in seconds.
+    /// How long a lease may outlive its grace period without a fault, in seconds.
     private static let tolerance = 5.0
 
     static func check(_ history: History, _ book: LeaseBook) -> [Violation] {
         shown(history) + held(history.final)
     }
 
-    /// Leases that were left to end by themselves.
+    /// The leases that were left to expire.
     static func compared(_ book: LeaseBook) -> Int { book.leases.values.count { $0.over == .infinity } }
 
-    /// A client's own list shows what lives. What a fault may have held up is given its time when the fault is over.
+    /// A client's list shows its live leases. If a fault may have delayed an expiry, the tolerance starts after the
+    /// fault.
     private static func shown(_ history: History) -> [Violation] {
         history.calls.filter { $0.kind == .recollect && $0.outcome == .done }.flatMap { call in
             call.grants.compactMap { grant -> Violation? in
@@ -25,7 +26,7 @@ enum SilentLeases {
         }
     }
 
-    /// At the end the last leases have been waited for.
+    /// No lease may be held at the end, because the run waited for the last ones.
     private static func held(_ final: FinalState) -> [Violation] {
         guard final.hasEnded else { return [] }
         return final.clients.sorted { $0.key < $1.key }.filter { $0.value.held > 0 }.map { id, client in

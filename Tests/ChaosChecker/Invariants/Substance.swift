@@ -1,4 +1,4 @@
-/// A run in which nothing was done shows nothing: a history must have leases and results.
+/// A history must contain leases and results. Otherwise the run has tested nothing.
 enum Substance {
     static func check(_ calls: [Call], _ book: LeaseBook) -> [Violation] {
         var found: [Violation] = []

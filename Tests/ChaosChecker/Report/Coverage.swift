@@ -1,6 +1,6 @@
 import CrawlModel
 
-/// How much of a history each invariant was held against: a check that compared nothing has shown nothing.
+/// How much of a history each invariant was checked against. A check that compared nothing proves nothing.
 package struct Coverage: Sendable {
     package struct Extent: Sendable {
         package var compared: Int

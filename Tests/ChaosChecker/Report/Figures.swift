@@ -30,7 +30,7 @@ package struct Figures: Sendable {
         self.lines = lines
     }
 
-    /// The worst of what clients saw, by kind of fault.
+    /// The worst effect on clients, by kind of fault.
     private static func recovery(_ recoveries: [Recovery]) -> [String] {
         guard !recoveries.isEmpty else { return [] }
         let figures: [(String, (Recovery) -> Double)] = [
@@ -43,7 +43,7 @@ package struct Figures: Sendable {
         return figures.map { "\($0), worst: \(worst(of: recoveries, $1))" }
     }
 
-    /// What nodes said that were cut off from the majority, and how soon.
+    /// How isolated nodes answered, and how quickly.
     private static func loneNodes(of history: History) -> [String] {
         let calls = history.faults.compactMap(\.isolation).flatMap { isolation in
             history.calls.filter { $0.isWrite && isolation.holds($0) }

@@ -1,13 +1,12 @@
-/// A stretch in which one node, or one shard, acknowledged nothing to those who asked it.
+/// A period in which one node or shard received writes but acknowledged none.
 package struct Outage: Sendable {
-    /// Of what.
+    /// The node or shard.
     package var of: String
     package var seconds: Double
 
-    /// The longest of the stretches that begin with a write that failed and end with the next one that was acknowledged, or with the
-    /// last that failed.
+    /// The longest period from a failed write to the next acknowledged one, or to the last failed one.
     ///
-    /// - Parameter subject: of what a call tells something, if of anything.
+    /// - Parameter subject: the node or shard that a call belongs to, if any.
     static func longest(_ calls: [Call], by subject: (Call) -> String?) -> Outage? {
         let writes = calls.filter(\.isWrite)
         let outages = Dictionary(grouping: writes, by: { subject($0) ?? "" }).compactMap { name, calls -> Outage? in
@@ -34,8 +33,7 @@ package struct Outage: Sendable {
 }
 
 extension Call {
-    /// The shard that holds its lease: the first two bytes of a lease's 18, in base64. Clients need not know that; it is only for
-    /// reports.
+    /// The shard of its lease: the first two of the 18 bytes in the base64 id. Only reports rely on this layout.
     package var shard: String? {
         guard let lease, lease.count == 24 else { return nil }
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")

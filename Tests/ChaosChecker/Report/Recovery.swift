@@ -1,4 +1,4 @@
-/// What clients saw of one fault.
+/// The effect of one fault on the clients.
 package struct Recovery: Sendable {
     package var fault: FaultRecord
     package var calls = 0
@@ -8,10 +8,10 @@ package struct Recovery: Sendable {
     package var unknown = 0
     /// From the fault to the end of the first acknowledged write that began after it, in seconds.
     package var firstWrite: Double?
-    /// From the fault to the end of the last call without an effect or an answer, in seconds; nil when there was none. Whom nobody
-    /// waited for does not count.
+    /// From the fault to the end of the last call without an effect or an answer, in seconds; nil when there was none.
+    /// Abandoned calls do not count.
     package var lastFailure: Double?
-    /// The longest time in which no write was acknowledged by anyone, in seconds.
+    /// The longest time in which no write was acknowledged by any node, in seconds.
     package var longestGap: Double = 0
     /// The longest time in which one node acknowledged no write although it was asked for some, and the same for one shard's leases.
     package var nodeOutage: Outage?
@@ -45,7 +45,7 @@ package struct Recovery: Sendable {
         shardOutage = Outage.longest(later, by: \.shard)
     }
 
-    /// In one line.
+    /// A one-line summary.
     package var summary: String {
         let shown = { (seconds: Double?) in seconds.map { "\(tenths($0)) s" } ?? "never" }
         return "\(calls) calls: \(done) done, \(refused) refused, \(notApplied) not applied, \(unknown) unknown; first "
@@ -63,7 +63,7 @@ package func tenths(_ number: Double) -> String {
 }
 
 extension History {
-    /// Each fault with what clients saw of it, until the next.
+    /// Each fault with its effect on the clients until the next fault.
     package var recoveries: [Recovery] {
         let end = calls.map(\.end).max() ?? 0
         return faults.enumerated().map { position, fault in

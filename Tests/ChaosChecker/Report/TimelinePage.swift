@@ -1,4 +1,4 @@
-/// The run on one self-contained page: faults as bands over the latencies of the calls, and what failed.
+/// The run on one self-contained page: faults as bands over the latencies of the calls, and the failed calls.
 package struct TimelinePage {
     package let html: String
 
@@ -46,7 +46,7 @@ package struct TimelinePage {
     }
 
     private static func points(_ calls: [Call], x: (Double) -> Double) -> String {
-        // What failed is rare, and what one looks for: all of it is shown.
+        // Failed calls are rare and important, so all of them are shown.
         let step = max(1, calls.count / shownPoints)
         return calls.enumerated().filter { $0.offset % step == 0 || $0.element.outcome != .done }.map { _, call in
             "<circle cx='\(tenths(x(call.start)))' cy='\(tenths(y(call.end - call.start)))' r='1.5' "
