@@ -2,10 +2,10 @@ import ChaosChecker
 import Foundation
 import Testing
 
-@Suite("What a caller may conclude from an answer, or from none")
+@Suite("The outcome of a call with or without an answer")
 struct AnswerTests {
     @Test(
-        "the status says it, and for a node's own failures the body",
+        "the status decides the outcome; for server errors the body does",
         arguments: [
             (200, "{}", Call.Outcome.done), (201, "", .done), (204, "", .done),
             (400, "{}", .refused), (401, "{}", .refused), (410, #"{"outcome": "unknown"}"#, .refused),
@@ -20,7 +20,7 @@ struct AnswerTests {
         #expect(Call.Outcome(status: status, body: Data(body.utf8)) == outcome)
     }
 
-    @Test("without a connection nothing was said; a connection that broke may have carried everything")
+    @Test("a call without a connection is not applied; after a broken connection its outcome is unknown")
     func failures() {
         #expect(Call.Outcome(.notConnected) == .notApplied)
         for errno in [ECONNREFUSED, EHOSTUNREACH, ENETUNREACH] {

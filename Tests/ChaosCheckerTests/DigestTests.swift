@@ -9,7 +9,7 @@ struct DigestTests {
         return Checker.invariants(of: history)
     }
 
-    @Test("replicas that differ, at one index or at any")
+    @Test("replicas with different digests")
     func different() {
         #expect(invariants([.init(node: "n1", digest: "aa"), .init(node: "n2", digest: "ab")]) == [.i8])
         #expect(
@@ -18,13 +18,13 @@ struct DigestTests {
             invariants([.init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "aa", index: 7)]) == [])
     }
 
-    @Test("replicas that do not come to one index")
+    @Test("replicas that do not reach the same index")
     func apart() {
         #expect(
             invariants([.init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "ab", index: 8)]) == [.i8])
     }
 
-    @Test("one that does not say, although the others agree; and too few of them")
+    @Test("a replica without a digest although the others agree, and too few replicas")
     func silent() {
         let two: [FinalState.Replica] = [.init(node: "n1", digest: "aa"), .init(node: "n2", digest: "aa")]
         #expect(invariants(two) == [])
@@ -32,7 +32,7 @@ struct DigestTests {
         #expect(invariants(Array(two.prefix(1))) == [.i8])
     }
 
-    @Test("shards of which nothing is said")
+    @Test("shards that are missing from the final state")
     func missing() {
         var history = History.clean
         history.settings.shards = 2
@@ -41,7 +41,7 @@ struct DigestTests {
         #expect(Checker.invariants(of: history) == [])
     }
 
-    @Test("the final state is complete when all have spoken, at one index each")
+    @Test("the final state is complete when all replicas of each shard report the same index")
     func complete() {
         var final = FinalState()
         #expect(!final.isDigested)

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("I3 in the checker of chaos runs")
 struct FencingTests {
-    /// Somebody accepts a result for the user under that lease, and it counts.
+    /// Adds an accepted result for the user under that lease.
     private func counted(_ history: History, _ lease: String, _ client: String, _ user: String, at time: Double)
         -> History
     {
@@ -12,21 +12,21 @@ struct FencingTests {
         return history
     }
 
-    @Test("a stranger's result that was accepted")
+    @Test("an accepted result from a client that is not the holder")
     func stranger() {
         var history = History.clean.with(.reported("l2", by: "1", ["d"], at: 4.5))
         history.final.clients["1"]?.results = 3
         #expect(Checker.invariants(of: history) == [.i3])
     }
 
-    @Test("a result under a lease that nobody was granted")
+    @Test("a result under a lease that was never granted")
     func nobodysLease() {
         let history = counted(.clean.with(.operate(.recheck, ["a"], at: 8, .done)), "l0", "1", "a", at: 9)
         #expect(Checker.invariants(of: history) == [.i3])
     }
 
     @Test(
-        "anything that a stranger does with a lease, unless it is refused",
+        "any call on another client's lease, unless it is refused",
         arguments: [Call.Kind.renew, .giveBack, .report])
     func misuse(kind: Call.Kind) {
         #expect(Checker.invariants(of: .clean.with(.on("l2", kind, by: "1", at: 3, .done))) == [.i3])
@@ -59,18 +59,18 @@ struct FencingTests {
         let history = History.oneMore().with(
             .operate(.recheck, ["c"], at: 29, .done), end, .on(nil, .register, by: "1", at: 32, .done))
         #expect(Checker.invariants(of: counted(history, "l7", "1", "c", at: 33)) == [.i3])
-        // That one had begun before the end was acknowledged.
+        // This report began before the end of the lease was acknowledged.
         #expect(Checker.invariants(of: counted(history, "l7", "1", "c", at: 31.05)) == [])
     }
 
-    @Test("a result of before the lease was given back")
+    @Test("a result that was reported before the lease was given back")
     func beforeItsEnd() {
         let history = History.oneMore().with(
             .operate(.recheck, ["c"], at: 29, .done), .on("l7", .giveBack, by: "1", at: 35, .done))
         #expect(Checker.invariants(of: counted(history, "l7", "1", "c", at: 33)) == [])
     }
 
-    @Test("a result under a lease whose user another had by then")
+    @Test("a result for a user that another client held by then")
     func afterSuccessor() {
         var history = History.oneMore().with(.operate(.recheck, ["c"], at: 29, .done))
         history.calls.append(.granted("l8", to: "2", ["c"], at: 45))
@@ -87,7 +87,7 @@ struct FencingTests {
         #expect(Checker.invariants(of: counted(asked, "l7", "1", "c", at: 31)) == [])
     }
 
-    @Test("a renewal of a lease that was given back, or reported whole")
+    @Test("a renewal of a lease that was given back, or fully reported")
     func renewedAfterItsEnd() {
         let given = History.oneMore().with(.on("l7", .giveBack, by: "1", at: 31, .done))
         #expect(Checker.invariants(of: given.with(.on("l7", .renew, by: "1", at: 33, .done))) == [.i3])

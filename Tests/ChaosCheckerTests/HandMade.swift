@@ -1,7 +1,7 @@
 import ChaosChecker
 
 extension History {
-    /// Two clients, four users, one of them deleted: everything as it should be.
+    /// A history without violations: two clients and four users, one of them deleted.
     static var clean: History {
         var history = History(settings: Settings(graceSeconds: 3, shards: 1, replicas: 2))
         history.calls = [
@@ -29,7 +29,7 @@ extension History {
         return history
     }
 
-    /// The same, and then a lease of one user that the first client gave back, or lost.
+    /// The clean history, plus a lease of one user that the first client gave back or lost.
     static func oneMore(_ lease: String = "l7", _ users: [String] = ["c"], at time: Double = 30) -> History {
         var history = clean
         history.calls.append(.granted(lease, to: "1", users, at: time))
@@ -38,7 +38,7 @@ extension History {
         return history
     }
 
-    /// The same, and then one user in two leases of two clients, which begin at these times and are never heard of again.
+    /// The clean history, plus two abandoned leases of the same user. Two clients get them at these times.
     static func twoLeases(at first: Double, _ second: Double) -> History {
         var history = clean
         history.calls += [.granted("l7", to: "1", ["c"], at: first), .granted("l8", to: "2", ["c"], at: second)]
@@ -89,14 +89,14 @@ extension Call {
 }
 
 extension History {
-    /// These calls and no others in addition.
+    /// The history with these calls added.
     func with(_ calls: Call...) -> History {
         var history = self
         history.calls += calls
         return history
     }
 
-    /// A user's verdict, and the end of the one before it.
+    /// Adds a verdict for the user and closes the previous one.
     mutating func decide(_ user: String, at time: Double, by client: String, under lease: String) {
         let last = (final.users[user]?.verdicts.count ?? 0) - 1
         if last >= 0 { final.users[user]?.verdicts[last].validTo = time }

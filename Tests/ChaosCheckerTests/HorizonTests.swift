@@ -1,26 +1,26 @@
 import ChaosChecker
 import Testing
 
-@Suite("What is unknown to the checker does not stay unknown for ever")
+@Suite("A call with an unknown outcome can take effect only for a limited time")
 struct HorizonTests {
-    @Test("I1: an unregistration without an answer excuses what was asked for within half a minute of it")
+    @Test("I1: an unregistration without an answer excuses leases requested within half a minute of it")
     func unregistration() {
         let unregistration = Call.on(nil, .unregister, by: "1", at: 20, .unknown)
         #expect(Checker.invariants(of: .twoLeases(at: 30, 33).with(unregistration)) == [])
         #expect(Checker.invariants(of: .twoLeases(at: 60, 63).with(unregistration)) == [.i1])
     }
 
-    @Test("I1: what a fault holds up may happen as long after the fault")
+    @Test("I1: a fault extends the time in which a call may take effect")
     func fault() {
         var history = History.twoLeases(at: 60, 63).with(.on(nil, .unregister, by: "1", at: 20, .unknown))
         history.faults = [.init(number: 1, kind: "pause", text: "", start: 19, end: 40, ending: "")]
         #expect(Checker.invariants(of: history) == [])
-        // That one began later.
+        // This fault began after the call.
         history.faults[0].start = 21
         #expect(Checker.invariants(of: history) == [.i1])
     }
 
-    @Test("I1: a deletion ends the leases that its user was in, and none that was asked for later")
+    @Test("I1: a deletion removes its user from existing leases, but not from later ones")
     func deletion() {
         let leases = History.twoLeases(at: 30, 33)
         let before = leases.with(.operate(.delete, ["c"], at: 25, .done), .operate(.add, ["c"], at: 26, .done))
@@ -43,7 +43,7 @@ struct HorizonTests {
         #expect(Checker.invariants(of: history) == [])
     }
 
-    @Test("I2, I5: a deletion without an answer excuses what it may have come after")
+    @Test("I2, I5: a deletion without an answer excuses the loss of writes that may precede it")
     func lostUser() {
         var history = History.clean
         history.final.users["a"] = nil

@@ -36,7 +36,7 @@ struct InvariantTests {
         fault.isolation = .init(node: call.node, from: call.start - 1, to: call.end + 1)
         history.faults = [fault]
         #expect(Checker.invariants(of: history) == [.lone])
-        // One that had begun before, that was answered afterwards, or that another node answered, may have been heard.
+        // No violation if the call began before the isolation, ended after it, or went to another node.
         for isolation: FaultRecord.Isolation in [
             .init(node: "another", from: call.start - 1, to: call.end + 1),
             .init(node: call.node, from: call.start + 0.01, to: call.end + 1),
@@ -47,35 +47,35 @@ struct InvariantTests {
         }
     }
 
-    @Test("I2: an acknowledged result that is not there")
+    @Test("I2: an acknowledged result that is missing")
     func lostResult() {
         var history = History.clean
         history.final.users["a"]?.verdicts = []
         #expect(Checker.invariants(of: history) == [.i2])
     }
 
-    @Test("I2: an acknowledged result that is there under another lease only")
+    @Test("I2: an acknowledged result that is stored only under another lease")
     func foreignResult() {
         var history = History.clean
         history.final.users["a"]?.verdicts[0].leases = ["l2"]
         #expect(Checker.invariants(of: history) == [.i2])
     }
 
-    @Test("I2: an added user that is not there")
+    @Test("I2: an added user that is missing")
     func lostUser() {
         var history = History.clean
         history.final.users["c"] = nil
         #expect(Checker.invariants(of: history) == [.i2])
     }
 
-    @Test("I2: a registered client that is not there")
+    @Test("I2: a registered client that is missing")
     func lostClient() {
         var history = History.clean
         history.calls.append(.on(nil, .register, by: "3", at: 1, .done))
         #expect(Checker.invariants(of: history) == [.i2])
     }
 
-    @Test("I2: what may have been deleted need not be there")
+    @Test("I2: a user that may have been deleted may be missing")
     func deleted() {
         var history = History.clean
         history.calls.append(.operate(.delete, ["a"], at: 40, .unknown))
@@ -83,7 +83,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [])
     }
 
-    @Test("I4: a result that counts twice with its client, or not at all")
+    @Test("I4: a result that counts twice for its client, or not at all")
     func countedTwice() {
         var history = History.clean
         history.final.clients["1"]?.results = 2
@@ -94,7 +94,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.i4])
     }
 
-    @Test("I4: no violation when a report without an answer may be what counts")
+    @Test("I4: no violation when a report without an answer explains the count")
     func countedPerhaps() {
         var history = History.clean
         history.calls.append(.granted("l7", to: "1", ["c"], at: 30))
@@ -119,7 +119,7 @@ struct InvariantTests {
     }
 
     /// Granted at 30 for ten seconds, and three of grace.
-    @Test("I10: a lease that its client still sees long after its grace period, unless a fault held it up")
+    @Test("I10: a lease that its client still sees long after its grace period, unless a fault delayed it")
     func I10_outlivesItsGrace() {
         func seen(at time: Double) -> History {
             var history = History.oneMore(at: 30)
@@ -149,7 +149,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.i4])
     }
 
-    /// The client asked for two leases, was given one, and is said to have been given two.
+    /// The client asked for two leases and received one, but its statistics count two.
     private var unsaid: History {
         var history = History.clean
         history.calls[3].asked = 2
@@ -158,12 +158,12 @@ struct InvariantTests {
         return history
     }
 
-    @Test("I4: a lease that nobody was told of")
+    @Test("I4: a counted lease that appears in no answer")
     func untold() {
         #expect(Checker.invariants(of: unsaid) == [.i4])
     }
 
-    @Test("I4: a lease that nobody was told of may have been left to recovery during a fault, but not before it")
+    @Test("I4: a lease in no answer may be left to recovery during a fault, but not before it")
     func untoldInFault() {
         var history = unsaid
         history.faults = [.init(number: 1, kind: "kill", text: "", start: 1, end: 2, ending: "")]
@@ -173,7 +173,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.i4])
     }
 
-    @Test("I4: a wish that is granted a second time, and one that is shown again")
+    @Test("I4: a repeated request may return the same lease, but not a second one")
     func grantedTwice() {
         var history = History.clean
         history.calls.append(.granted("l1", to: "1", ["a", "b"], at: 2.5))
@@ -208,14 +208,14 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.i6])
     }
 
-    @Test("I6: counts that say that tasks wait")
+    @Test("I6: the counts show waiting tasks")
     func waiting() {
         var history = History.clean
         history.final.waiting = 1
         #expect(Checker.invariants(of: history) == [.i6])
     }
 
-    @Test("I6: most tasks failed, and one of them")
+    @Test("I6: one task may fail, but not most of them")
     func failed() {
         var history = History.clean
         history.final.users["a"]?.state = "failed"
@@ -224,7 +224,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.i6])
     }
 
-    @Test("I7: two current verdicts, none, and one after another")
+    @Test("I7: two current verdicts, no verdict, and successive verdicts")
     func currentVerdicts() {
         var history = History.clean
         history.final.users["a"]?.verdicts[0].validTo = 9
@@ -244,7 +244,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.i7])
     }
 
-    @Test("an internal error is nobody's answer")
+    @Test("an internal error is a violation")
     func internalError() {
         var history = History.clean
         var call = Call.on("l1", .report, by: "1", at: 6, .unknown)
@@ -253,7 +253,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.run])
     }
 
-    @Test("an answer that says yes and cannot be read")
+    @Test("a successful answer with a malformed body")
     func malformed() {
         var history = History.clean
         var call = Call.on("l1", .renew, by: "1", at: 3, .done)
@@ -264,7 +264,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.run])
     }
 
-    @Test("a run in which nothing happened shows nothing")
+    @Test("a run without any work is a violation")
     func empty() {
         let invariants = Checker.invariants(of: History(settings: Settings(graceSeconds: 3)))
         #expect(invariants == [.run, .i8])
@@ -274,7 +274,7 @@ struct InvariantTests {
         #expect(Checker.invariants(of: history) == [.run])
     }
 
-    @Test("what the run itself saw go wrong counts")
+    @Test("an incident of the run is a violation")
     func incidents() {
         var history = History.clean
         history.incidents = ["n1 ended by itself with status 139"]

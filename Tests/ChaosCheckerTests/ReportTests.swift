@@ -16,7 +16,7 @@ struct ReportTests {
     private let shard1 = "AAE" + String(repeating: "x", count: 21)
     private let shard5 = "AAU" + String(repeating: "x", count: 21)
 
-    @Test("a lease's name tells its shard, others tell none")
+    @Test("a lease id gives its shard, and a malformed id gives none")
     func shards() {
         // The first 16 of 18 bits.
         #expect(call("n1", "AAU" + String(repeating: "x", count: 21), at: 1).shard == "5")
@@ -24,7 +24,7 @@ struct ReportTests {
         #expect(call("n1", "!AU" + String(repeating: "x", count: 21), at: 1).shard == nil)
     }
 
-    @Test("one node that is silent is seen beside others that serve, and so is one shard")
+    @Test("the outage of one node or shard is found while others serve")
     func outages() {
         var calls: [Call] = []
         for second in 10..<30 {
@@ -41,7 +41,7 @@ struct ReportTests {
         #expect(abs((seen.lastFailure ?? 0) - 7.6) < 0.01)
     }
 
-    @Test("whoever went away on purpose has seen no failure")
+    @Test("an abandoned call is not a failure")
     func abandoned() {
         var gone = call("n1", shard1, at: 12, .unknown)
         #expect(Recovery(fault, [gone], until: 30).lastFailure != nil)
@@ -62,7 +62,7 @@ struct ReportTests {
         #expect(Recovery(fault, [], until: 30).firstWrite == nil)
     }
 
-    @Test("each invariant says what it was held against, and that it was not exercised when that is nothing")
+    @Test("each invariant reports how much it checked, or that it was not exercised")
     func extents() {
         let lines = Figures(.clean, []).lines
         #expect(lines.contains("I1: holds (2 of 2 leases)"))
@@ -74,7 +74,7 @@ struct ReportTests {
         #expect(violated.last == "verdict: 1 VIOLATIONS")
     }
 
-    @Test("the figures name the worst of each kind of fault")
+    @Test("the figures name the worst case of each kind of fault")
     func worst() {
         var history = History.clean
         history.faults = [fault]
@@ -84,7 +84,7 @@ struct ReportTests {
         #expect(lines.contains("last failure after a fault, worst: kill 2.1 s"))
     }
 
-    @Test("the page shows the faults and escapes what they say")
+    @Test("the page shows the faults and escapes their descriptions")
     func page() {
         var history = History.clean
         history.faults = [fault]

@@ -2,9 +2,9 @@ import ChaosChecker
 import Foundation
 import Testing
 
-@Suite("What older runs have saved can still be read")
+@Suite("Runs saved by older programs can still be read")
 struct SavedRunTests {
-    @Test("a call without what was added since")
+    @Test("a call without the newer fields")
     func call() throws {
         let text = """
             {"kind":"register","discarded":0,"start":1.5,"outcome":"done","asked":0,"release":false,"accepted":0,"users":[],
@@ -16,7 +16,7 @@ struct SavedRunTests {
         #expect(call.isAbandoned == nil)
     }
 
-    @Test("settings, a client and a replica without what was added since")
+    @Test("settings, a client and a replica without the newer fields")
     func state() throws {
         let decoder = JSONDecoder()
         let settings = try decoder.decode(

@@ -1,9 +1,9 @@
 import ChaosChecker
 import Testing
 
-@Suite("I2 in the checker of chaos runs, for what leaves no result")
+@Suite("I2 in the checker of chaos runs, for writes other than results")
 struct WriteTests {
-    @Test("a recheck without a verdict since, unless the task failed or the user was deleted")
+    @Test("a recheck without a later verdict, unless the task failed or the user was deleted")
     func recheck() {
         var history = History.clean.with(.operate(.recheck, ["a"], at: 20, .done))
         #expect(Checker.invariants(of: history) == [.i2])
@@ -14,7 +14,7 @@ struct WriteTests {
         #expect(Checker.invariants(of: history) == [])
     }
 
-    @Test("a recheck whose verdict has come")
+    @Test("a recheck with a later verdict")
     func rechecked() {
         var history = History.clean.with(.operate(.recheck, ["a"], at: 20, .done))
         history.final.users["a"]?.verdicts[0].validTo = 21
@@ -64,7 +64,7 @@ struct WriteTests {
     @Test("a list with a lease that had ended")
     func endedLease() {
         #expect(Checker.invariants(of: .clean.with(list(["a", "b"], at: 4.2))) == [.i2])
-        // That one was asked for before the end was acknowledged.
+        // This list was requested before the end of the lease was acknowledged.
         #expect(Checker.invariants(of: .clean.with(list(["a", "b"], at: 4.05))) == [])
     }
 
