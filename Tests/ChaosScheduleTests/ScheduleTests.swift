@@ -7,7 +7,7 @@ struct ScheduleTests {
         Array(Schedule(seed: seed, kinds: kinds).prefix(count))
     }
 
-    @Test("one seed is one schedule: what, when, how long and whom")
+    @Test("equal seeds give equal kinds, times, durations and targets")
     func repeats() {
         let (one, other) = (Self.steps(7, FaultKind.allCases, 100), Self.steps(7, FaultKind.allCases, 100))
         #expect(one == other)
@@ -16,7 +16,7 @@ struct ScheduleTests {
     }
 
     @Test(
-        "every kind comes once before any comes again, in an order that changes",
+        "every kind is used once before any repeats, in a changing order",
         arguments: 1...20 as ClosedRange<UInt64>)
     func bags(seed: UInt64) {
         let kinds = FaultKind.allCases
@@ -26,7 +26,7 @@ struct ScheduleTests {
         #expect(Set(bags).count == bags.count)
     }
 
-    @Test("a calm before each, and an end to each; a late submit can come while it lasts")
+    @Test("each fault follows a pause, ends, and lasts long enough for a late report")
     func durations() throws {
         let steps = Self.steps(3, [.kill, .lateSubmits], 400)
         for step in steps { #expect((1...10).contains(step.calm), "\(step)") }
@@ -36,7 +36,7 @@ struct ScheduleTests {
         #expect(try #require(lates.min()) > (try #require(kills.max())))
     }
 
-    @Test("of nothing there is nothing to do")
+    @Test("without kinds the schedule is empty")
     func empty() {
         var schedule = Schedule(seed: 1, kinds: [])
         #expect(schedule.next() == nil)
