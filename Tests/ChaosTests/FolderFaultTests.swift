@@ -4,9 +4,9 @@ import NIOHTTP1
 import TestSupport
 import Testing
 
-@Suite("A folder that is not as it should be: a clear message, exit 1, nothing damaged further", .serialized)
+@Suite("An unusable data folder gives a clear message, exit status 1 and no further damage", .serialized)
 struct FolderFaultTests {
-    /// Starts the node and expects it to refuse with a line that says these words.
+    /// Starts the node and expects it to refuse with a line that contains these words.
     private func refuses(
         _ node: SingleNode, arguments: [String] = [], saying words: [String],
         sourceLocation: SourceLocation = #_sourceLocation
@@ -31,7 +31,7 @@ struct FolderFaultTests {
         }
     }
 
-    @Test("a file, or a folder with something else in it: it is left as it was")
+    @Test("a file, or a folder with other contents, is left unchanged")
     func foreign() async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -48,7 +48,7 @@ struct FolderFaultTests {
         #expect([try mode(folder), try mode(folder + "/letter")] == before)
     }
 
-    @Test("a port that is taken: the folder does not become a node's")
+    @Test("if the port is in use, the folder is not initialised")
     func takenPort() async throws {
         try await SingleNode.run { node, _ in
             let folder = node.folder + "-second"
@@ -121,7 +121,7 @@ struct FolderFaultTests {
     }
 
     @Test(
-        "a full disk: the node says so and ends, and everything acknowledged is there once there is room",
+        "with a full disk the node exits with the reason, and loses no acknowledged write",
         .enabled(if: SmallDisk.isPermitted))
     func fullDisk() async throws {
         try await SmallDisk.with(kibibytes: 8192) { disk in

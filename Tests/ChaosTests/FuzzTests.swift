@@ -6,10 +6,10 @@ import Testing
 
 @Suite("Bad input to a real node, at every call: no 5xx, no change of state, no growth of memory", .serialized)
 struct FuzzTests {
-    /// What resident memory may grow by under mutations, once the corpus has been played. The allocator keeps what a
-    /// few large bodies needed at once; a leak of one small body a request would be twice as much.
+    /// The allowed growth of resident memory during the mutations, after the corpus. The allocator keeps the memory of
+    /// a few concurrent large bodies. A leak of one small body per request would be twice as much.
     static let margin = 8 << 20
-    /// Mutations that are played, and how long they may take: the rest of a run on a slow machine is left out.
+    /// The number of mutations and their time limit. A slow machine skips the rest.
     static let mutations = ProcessInfo.processInfo.environment["DMCHECK_MUTATIONS"].flatMap(Int.init) ?? 8000
     static let time: Duration = mutations == 8000 ? .seconds(8) : .seconds(3600)
 
@@ -49,7 +49,7 @@ struct FuzzTests {
         }
     }
 
-    /// Users in every state, a client that holds a lease, and no limit that would spare the node some of it.
+    /// Creates users in every state and a client with a lease. Raises the limits, so that they filter out no input.
     private static func prepare(_ api: API) async throws {
         _ = try await api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 1_000_000])
         _ = try await api.operate(.PUT, "/v1/services/dmcheck", ["bucketSize": 10])
@@ -78,8 +78,8 @@ struct FuzzTests {
         return shards.flatMap { $0["replicas"].array.map { $0["applied"] } }
     }
 
-    /// Every call that the node says it has. The names in place of parameters are no one's; a client's id is malformed,
-    /// because registering needs no token.
+    /// All calls that the node lists. Parameters name nothing that exists. The client id is malformed, because
+    /// registering needs no token.
     private static func calls(of api: API) async throws -> [Fuzzer.Call] {
         guard case .object(let paths) = try await api.call(.GET, "/openapi.json").json["paths"] else { return [] }
         return paths.sorted { $0.key < $1.key }.flatMap { path, item -> [Fuzzer.Call] in
@@ -89,8 +89,8 @@ struct FuzzTests {
         }
     }
 
-    /// What must not change: how far each shard has come (a digest of its contents would say less: it is taken by an
-    /// entry, and holds the time of that entry), counts, settings, services and clients.
+    /// The state that must not change: each shard's index, counts, settings, services and clients. A digest would not
+    /// work here, because it is taken by a log entry and includes that entry's time.
     private static func state(_ api: API) async throws -> [JSON] {
         let applied = try await applied(api)
         #expect(applied.count == 4 && !applied.contains(.null))

@@ -5,12 +5,12 @@ import Synchronization
 import TestSupport
 import Testing
 
-@Suite("U14-U18: kill -9, again and again, under load", .serialized)
+@Suite("U14-U18: repeated kill -9 under load", .serialized)
 struct KillLoopTests {
-    /// How many times the node is killed; `DMCHECK_KILLS` asks for another number.
+    /// How many times the node is killed; `DMCHECK_KILLS` overrides it.
     static let kills = ProcessInfo.processInfo.environment["DMCHECK_KILLS"].flatMap(Int.init) ?? 50
 
-    @Test("killed at random moments: nothing acknowledged is missing, nobody shares a user, the accounts balance")
+    @Test("killed at random moments: nothing acknowledged is missing, no user is leased twice, the accounts balance")
     func U14_to_U18_randomMoments() async throws {
         let seed =
             ProcessInfo.processInfo.environment["DMCHECK_SEED"].flatMap(UInt64.init) ?? .random(in: 0 ... .max)
@@ -45,7 +45,7 @@ struct KillLoopTests {
     }
 
     @Test(
-        "killed at each step of each exchange: the same call again finishes it",
+        "killed at each step of each exchange: a retry finishes it",
         arguments: ["proposed", "durable", "applied"],
         [
             "register", "addUsers", "reserve", "grant", "granted", "report", "renew", "giveBack", "inbox",
@@ -60,7 +60,8 @@ struct KillLoopTests {
             let ledger = Ledger()
             let work = Workload(api: api, ledger: ledger)
             let exchange = Task { try await work.oneOfEach() }
-            // The exchange stops at the planned crash; the node comes back without one, and everything is repeated.
+            // The exchange stops at the planned crash; the node restarts without a crash point, and everything is
+            // repeated.
             #expect(node.waitUntilExit() == 128 + SIGKILL, "the crash point \(step):\(command) was not reached")
             try #require(try await node.start().served)
             work.resume()

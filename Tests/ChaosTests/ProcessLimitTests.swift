@@ -2,7 +2,7 @@ import NIOHTTP1
 import TestSupport
 import Testing
 
-@Suite("A node lives with what the system grants it", .serialized, .timeLimit(.minutes(2)))
+@Suite("A node works within its resource limits", .serialized, .timeLimit(.minutes(2)))
 struct ProcessLimitTests {
     /// A socket that can be kept in an array.
     private final class Held {
@@ -14,7 +14,7 @@ struct ProcessLimitTests {
         }
     }
 
-    @Test("more silent connections than files: newcomers are served, and what is sent is stored")
+    @Test("with more idle connections than file descriptors, new clients are served and their data is stored")
     func fewOpenFiles() async throws {
         try await SingleNode.run(arguments: ["--insecure-http"], openFiles: 300) { node, api in
             #expect(node.complaint.contains("the limit of open files"))

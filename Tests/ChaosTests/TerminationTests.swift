@@ -3,13 +3,13 @@ import NIOHTTP1
 import TestSupport
 import Testing
 
-@Suite("SIGTERM: what is under way is answered, what was acknowledged is there, exit 0", .serialized)
+@Suite("SIGTERM: open requests are answered, acknowledged writes are kept, and the exit status is 0", .serialized)
 struct TerminationTests {
-    /// What a node takes at most to answer what is under way and to close its files; a service manager waits three
+    /// The longest time that a node may take to answer open requests and close its files. A service manager waits three
     /// times as long before it kills.
     static let limit: Duration = .seconds(30)
 
-    @Test("under load, again and again: nothing acknowledged is missing, nothing is left to be recovered")
+    @Test("repeated stops under load lose no acknowledged write and leave nothing to recover")
     func underLoad() async throws {
         try await SingleNode.run { node, api in
             _ = try await api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 100_000])
@@ -42,7 +42,7 @@ struct TerminationTests {
         }
     }
 
-    @Test("a report of which half has arrived is answered, and what it says is there afterwards")
+    @Test("a half-received report is answered and stored")
     func reportUnderWay() async throws {
         try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             let (volunteer, lease) = try await Self.lease(api)
@@ -56,7 +56,7 @@ struct TerminationTests {
                 await onThread { () -> String? in
                     guard let socket = RawSocket(port: node.port, patience: 10) else { return nil }
                     socket.send(Array(head.utf8) + body.prefix(20))
-                    // It asks for the rest: from here on the report is under way.
+                    // The node asks for the rest, so the report is now in progress.
                     guard socket.receive().starts(with: Array("HTTP/1.1 100".utf8)) else { return nil }
                     node.askToStop()
                     while RawSocket(port: node.port, patience: 1) != nil {}
@@ -74,7 +74,7 @@ struct TerminationTests {
         }
     }
 
-    @Test("a client that waits for work is told at once that nothing has happened, and to ask again")
+    @Test("a long poll is answered at once as not applied, so that the client retries")
     func longPoll() async throws {
         try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             let volunteer = Volunteer(api, 1)
@@ -96,7 +96,7 @@ struct TerminationTests {
         }
     }
 
-    /// The node hears that nobody listens before, while or after it begins to wait; in each case it does not wait.
+    /// The node may see the close before, during or after the start of the wait. It must never keep waiting.
     @Test("a client that closes its side right after it asked to wait is answered at once", .timeLimit(.minutes(1)))
     func closedLongPoll() async throws {
         try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
@@ -115,7 +115,7 @@ struct TerminationTests {
         }
     }
 
-    /// A request that waits for work, as it goes over the connection; `further` header lines with their ends.
+    /// The raw request of a long poll. `further` holds extra header lines, including their line ends.
     private static func poll(by volunteer: Volunteer, _ further: String = "") -> String {
         """
         POST /v1/leases HTTP/1.1\r\nHost: localhost\r\nContent-Length: 18\r
@@ -126,7 +126,7 @@ struct TerminationTests {
     /// A registered volunteer with a lease.
     private static func lease(_ api: API) async throws -> (Volunteer, JSON) {
         _ = try await api.operate(.PUT, "/v1/services/dmcheck", ["bucketSize": 10])
-        // Users of one prefix may be in many shards; the first bucket formed is as good as any.
+        // The users may be in many shards. Any of their buckets will do.
         let names: [JSON] = (0..<10).map { ["screenName": .string("user\($0)")] }
         _ = try await api.operate(.POST, "/v1/users", ["users": .array(names), "mark": ["service": "dmcheck"]])
         let volunteer = Volunteer(api, 1)
@@ -134,7 +134,7 @@ struct TerminationTests {
         return (volunteer, try await volunteer.take())
     }
 
-    /// The write-ahead files in a data folder that still hold something.
+    /// The write-ahead files in a data folder that are not empty.
     private static func writeAhead(in folder: String) throws -> [String] {
         guard let files = FileManager.default.enumerator(atPath: folder) else { return ["no folder"] }
         return try files.compactMap { $0 as? String }.filter { $0.hasSuffix("-wal") }.filter { name in

@@ -1,13 +1,13 @@
 import Foundation
 import SeededRandom
 
-/// What a hostile sender has at hand: the corpus of bad input of the HTTP face's own tests.
+/// The corpus of bad input from the tests of the HTTP layer.
 struct BadInput {
     /// Whole requests, as they go over the wire.
     let requests: [[UInt8]]
-    /// What is not JSON.
+    /// Invalid JSON.
     let malformed: [[UInt8]]
-    /// JSON that no call takes.
+    /// Valid JSON that no call accepts.
     let misshapen: [[UInt8]]
     /// Paths with queries.
     let targets: [[UInt8]]
@@ -38,7 +38,7 @@ struct BadInput {
 }
 
 extension SplitMix64 {
-    /// One or a few of: a byte changed, a piece cut out, repeated or brought in from elsewhere, the end cut off.
+    /// Applies one or more mutations: changes a byte, removes, repeats or inserts a piece, or truncates.
     mutating func mutate(_ bytes: [UInt8], with others: [[UInt8]]) -> [UInt8] {
         var bytes = bytes
         for _ in 0..<Int.random(in: 1...3, using: &self) {

@@ -1,12 +1,12 @@
 import Foundation
 import SeededRandom
 
-/// Sends bad input to every call of a node and keeps what was answered otherwise than it should be.
+/// Sends bad input to every call of a node and records the wrong answers.
 ///
-/// None of it may have an effect: what could be well-formed by chance is sent with a token that nobody has, and what
-/// is sent with an operator's token is refused for its form, or only reads.
+/// No input may have an effect. Input that could be valid by chance carries an unknown token. Input with an operator's
+/// token is malformed or only reads.
 struct Fuzzer {
-    /// A call of the interface, with something in place of each parameter that names nothing.
+    /// A call of the API, with parameters that name nothing that exists.
     struct Call {
         var method: String
         var target: String
@@ -16,7 +16,7 @@ struct Fuzzer {
     let input: BadInput
     let calls: [Call]
     let operatorToken: String
-    /// Whatever was answered with a status of 500 or above, with what was sent.
+    /// The requests that were answered with a status of 500 or above.
     private(set) var failures: [String] = []
     private(set) var sent = 0
     private(set) var answered = 0
@@ -30,10 +30,10 @@ struct Fuzzer {
 
     private static let stranger = "op-root." + String(repeating: "x", count: 43)
 
-    /// Everything that is in the corpus, once, at every call.
+    /// Sends each input of the corpus once to every call.
     mutating func playCorpus() {
         for request in input.requests { play(request) }
-        // An empty body is none, and some calls want none.
+        // An empty body is valid for calls that need no body.
         let bodies = (input.malformed + input.misshapen).filter { !$0.isEmpty }
         for call in calls {
             for body in bodies { play(call, body, token: operatorToken) }
@@ -44,7 +44,7 @@ struct Fuzzer {
         }
     }
 
-    /// So many mutations, or as many as there is time for.
+    /// Sends the given number of mutations, or stops when the time is up.
     mutating func playMutations(_ count: Int, until end: ContinuousClock.Instant, using random: inout SplitMix64) {
         let bodies = input.malformed.filter { $0.count < 4096 } + input.misshapen
         for _ in 0..<count where ContinuousClock.now < end {
@@ -69,7 +69,7 @@ struct Fuzzer {
         play(Array("\(method) ".utf8) + target + Array(" HTTP/1.1".utf8) + head + Array("\r\n".utf8) + (body ?? []))
     }
 
-    /// One request on a connection of its own, which is closed on this side when it has been sent.
+    /// Sends one request on a new connection, then closes the sending side.
     private mutating func play(_ request: [UInt8]) {
         sent += 1
         guard let socket = RawSocket(port: port, patience: 2) else {
@@ -95,7 +95,7 @@ extension SplitMix64 {
         elements[Int.random(in: elements.indices, using: &self)]
     }
 
-    /// A target with one parameter that some call knows and a value that none expects.
+    /// A target with a known query parameter and an unexpected value.
     fileprivate mutating func query(of target: String) -> [UInt8] {
         let names = ["cursor", "limit", "from", "to", "asOf", "prefix", "state", "service", "digest", "consistency"]
         let alphabet = Array("ABCxyz019-_%+:.TZ".utf8)

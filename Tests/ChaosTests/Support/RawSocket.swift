@@ -1,6 +1,6 @@
 import Foundation
 
-/// A connection in plain HTTP on which any bytes can be sent. It blocks: for a thread that does nothing else.
+/// A connection without TLS for sending arbitrary bytes. It blocks, so it needs its own thread.
 struct RawSocket: ~Copyable {
     private let descriptor: Int32
 
@@ -25,7 +25,7 @@ struct RawSocket: ~Copyable {
 
     deinit { close(descriptor) }
 
-    /// Sends as much as the other side takes: it may well answer and close before it has all.
+    /// Sends as much as the peer accepts. The peer may answer and close early.
     func send(_ bytes: [UInt8]) {
         var rest = bytes[...]
         while !rest.isEmpty {
@@ -40,7 +40,7 @@ struct RawSocket: ~Copyable {
     /// Closes this side; answers can still be read.
     func finishSending() { shutdown(descriptor, Int32(SHUT_WR)) }
 
-    /// The next piece; empty at the end, and when patience is.
+    /// The next bytes. Empty at the end of the stream or after a timeout.
     func receive() -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: 65_536) { buffer, count in
             count = max(0, recv(descriptor, buffer.baseAddress, buffer.count, 0))

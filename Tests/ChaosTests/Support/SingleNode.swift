@@ -25,7 +25,7 @@ final class SingleNode: Sendable {
 
     var folder: String { process.data }
     var port: Int { process.port }
-    /// What the last process has written.
+    /// The output of the last process.
     var complaint: String { Files.lines(process.log).joined(separator: "\n") }
 
     static func freePort() throws -> Int { try Ports.freeBase(for: 1) + 10 }
@@ -52,16 +52,16 @@ final class SingleNode: Sendable {
         return waitUntilExit()
     }
 
-    /// What the system grants the process, as `/proc` has it.
+    /// The process's resource limits, from `/proc`.
     var limits: String { Files.lines("/proc/\(process.pid ?? 0)/limits").joined(separator: "\n") }
 
-    /// What the process holds in memory now, in bytes; 0 when it is not there.
+    /// The process's resident memory in bytes; 0 if it is not running.
     var residentBytes: Int {
         let line = Files.lines("/proc/\(process.pid ?? 0)/status").first { $0.hasPrefix("VmRSS:") }
         return (line.flatMap { Int($0.filter(\.isNumber)) } ?? 0) * 1024
     }
 
-    /// A way to call it, once its folder has been founded.
+    /// A client for the node. The cluster must have been founded.
     func api() throws -> API {
         let isPlain = arguments.contains("--insecure-http")
         var tls = TLSConfiguration.makeClientConfiguration()
@@ -74,7 +74,7 @@ final class SingleNode: Sendable {
             http: http, base: "\(isPlain ? "http" : "https")://127.0.0.1:\(port)", operatorToken: try process.token())
     }
 
-    /// Runs `body` with a founded node that serves, and takes everything down.
+    /// Runs `body` with a founded node that serves, and then cleans up.
     static func run(
         shards: Int = 4, arguments: [String] = [], openFiles: Int? = nil,
         _ body: (SingleNode, API) async throws -> Void

@@ -4,7 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-/// Volunteers and an operator that go on through crashes: a call without an answer is made again as it is, once the node is back.
+/// Volunteers and an operator that work through crashes. They retry an unanswered call after the node has restarted.
 final class Workload: Sendable {
     private struct State {
         var finished = false
@@ -22,7 +22,7 @@ final class Workload: Sendable {
         self.ledger = ledger
     }
 
-    /// The node is back: whoever waits calls again.
+    /// Lets the waiting calls retry after a restart.
     func resume() {
         let woken = state.withLock { state in
             state.generation += 1
@@ -40,7 +40,7 @@ final class Workload: Sendable {
 
     private var finished: Bool { state.withLock { $0.finished } }
 
-    /// Makes the call until it is answered. Between two attempts it waits for the node's return, not for time.
+    /// Retries the call until it is answered. Each retry waits for the node's restart, not for a timer.
     private func answered(_ call: () async throws -> Answer) async throws -> Answer {
         var failures = 0
         while true {
@@ -92,7 +92,7 @@ final class Workload: Sendable {
         ledger.added(names)
     }
 
-    /// Takes, reports in parts, gives back now and then, until the end.
+    /// Takes leases, reports in parts and sometimes gives a lease back, until the run ends.
     func volunteer(_ number: Int) async throws {
         let volunteer = Volunteer(api, number)
         var turn = number
@@ -145,7 +145,7 @@ final class Workload: Sendable {
             let renewed = try await answered { try await volunteer.call(.POST, "/v1/leases/\(lease.id)/renew") }
             #expect([200, 409].contains(renewed.status))
             try await finish(lease, of: volunteer, givingBack: turn == 1)
-            // Statistics are told after what other shards had to say has arrived.
+            // Reading the statistics waits for the events from other shards.
             _ = try await answered { try await api.operate(.GET, "/v1/clients/\(volunteer.id)") }
         }
         let last = try await answered { try await volunteer.lease(key: "each-last") }
