@@ -23,7 +23,7 @@ struct CheckingTests {
         }
     }
 
-    @Test("a checker's line is a result, blank, or told with what is wrong about it")
+    @Test("a checker's line is a result, blank, or an error with a reason")
     func lines() {
         #expect(
             CheckerLine(#"{"screenName":"a","verdict":"dm","extra":1}"#)
@@ -58,7 +58,7 @@ struct CheckingTests {
         #expect(try #require(result.checkedAt).timeIntervalSince1970.rounded(.down) == 1_795_486_091)
     }
 
-    /// What a checker behind a URL said about users, and how it failed, if it did.
+    /// The results of an HTTP checker for the users, and its failure, if any.
     private func ask(
         _ names: String..., answers: [StubAnswer], seconds: Double = 15
     ) async throws -> (said: [CheckerLine], failure: CheckerFailure?, requests: [StubRequest]) {
@@ -83,7 +83,7 @@ struct CheckingTests {
         .result(CheckResult(screenName: name, verdict: verdict))
     }
 
-    @Test("the checker behind a URL is asked user by user; one that it cannot answer does not keep the others")
+    @Test("the HTTP checker is asked for each user, and one failure does not block the others")
     func httpChecker() async throws {
         let asked = try await ask(
             "a", "b", "c",
@@ -97,7 +97,7 @@ struct CheckingTests {
         #expect(asked.requests.first?.body == #"{"screenName":"a"}"#)
     }
 
-    @Test("the checker behind a URL fails when it has no answer several times in a row", arguments: [true, false])
+    @Test("the HTTP checker fails after several unanswered requests in a row", arguments: [true, false])
     func httpFailure(hangs: Bool) async throws {
         let asked = try await ask(
             "a", "b", "c", "d", "e", answers: [hangs ? .headOnly : .json(500, "broken")], seconds: hangs ? 0.3 : 15)
@@ -105,7 +105,7 @@ struct CheckingTests {
         #expect(asked.requests.count <= Limits.checkerFailures)
     }
 
-    @Test("a profile is made once, private, and read again as it is")
+    @Test("a profile is created once, is private, and is read back unchanged")
     func profile() throws {
         let path = NSTemporaryDirectory() + "Jane Doe-\(UUID().uuidString).json"
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -119,7 +119,7 @@ struct CheckingTests {
     }
 
     @Test(
-        "a file's name becomes a screen name that is allowed",
+        "a file's name is converted to a valid screen name",
         arguments: [
             ("/a/b/v1.json", "v1"), ("jane-the_2nd-of-her-name.json", "janethe_2ndofhe"), ("…", "volunteer"),
         ])

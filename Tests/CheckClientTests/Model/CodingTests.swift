@@ -2,7 +2,7 @@ import CheckClient
 import Foundation
 import Testing
 
-@Suite("What goes over the wire")
+@Suite("The encoding of requests and answers")
 struct CodingTests {
     @Test("times are RFC 3339 with milliseconds, and are read with or without them")
     func times() throws {
@@ -14,20 +14,20 @@ struct CodingTests {
         #expect(HTTPDate.moment("today") == nil)
     }
 
-    @Test("a time that was read is written as it was", arguments: [0, 1, 9, 99, 135, 501, 650, 999])
+    @Test("a time that was read is written unchanged", arguments: [0, 1, 9, 99, 135, 501, 650, 999])
     func sameTime(milliseconds: Int) throws {
         let digits = String(1000 + milliseconds).dropFirst()
         let text = "2026-11-27T21:23:38.\(digits)Z"
         #expect(JSONCoding.text(try #require(JSONCoding.moment(text))) == text)
     }
 
-    @Test("what is left out of a body is not written as null")
+    @Test("an absent field is not written as null")
     func leftOut() throws {
         let body = try JSONCoding.encode(CheckResult(screenName: "a", verdict: .nonDM))
         #expect(String(decoding: body, as: UTF8.self) == #"{"screenName":"a","verdict":"non_dm"}"#)
     }
 
-    @Test("a marking says whom it is about in one of three ways")
+    @Test("a marking selects its users in one of three ways")
     func marking() throws {
         #expect(try body(.mark(.names(["a", "b"]))) == #"{"users":["a","b"]}"#)
         #expect(try body(.mark(.unmarked)) == #"{"users":"unmarked"}"#)
@@ -63,7 +63,7 @@ struct CodingTests {
         #expect(Call.user("a/../b c").target == "/v1/users/a%2F..%2Fb%20c")
     }
 
-    @Test("an event keeps what depends on its kind")
+    @Test("an event keeps the fields specific to its kind")
     func event() throws {
         let text = #"{"at":"2026-03-01T12:34:56.789Z","kind":"leased","client":"7","attempt":2}"#
         let event = try JSONCoding.decode(Event.self, from: text.utf8)
@@ -84,7 +84,7 @@ struct CodingTests {
         #expect(nodes.map(\.description) == ["https://a:1", "https://b:2"])
     }
 
-    @Test("a token file is read with its newline, and refused when it is something else")
+    @Test("a token file may end with a newline, and is refused if it holds no token")
     func token() throws {
         #expect(try Credential(token: "op-root.abc\n") == Credential(id: "op-root", secret: "abc"))
         for text in ["", "abc", ".abc", "a.b.c", "a.b c"] {
@@ -107,7 +107,7 @@ struct CodingTests {
         #expect(cluster.shards.first?.replicas.first?.applied == 12)
     }
 
-    @Test("a service's settings are its whole numbers")
+    @Test("a service's settings are its integer fields")
     func service() throws {
         let text = #"{"name":"dmcheck","schema":"verdict","state":"active","bucketSize":180,"leaseSeconds":1200}"#
         let service = try JSONCoding.decode(Service.self, from: text.utf8)

@@ -7,7 +7,7 @@ enum PlatformTime {
     static let header = "Tue, 14 Nov 2023 22:13:20 GMT"
 }
 
-/// X's user look-up, lists and token endpoint, after its OpenAPI document (2.167) and RFC 6749.
+/// X's user look-up, lists and token endpoint, modelled on its OpenAPI document (2.167) and RFC 6749.
 ///
 /// The beginning of a name says what kind of account it is. `listN` has the id N, N followers and N + 1 followings.
 actor XStandIn: PlatformAPI {
@@ -128,7 +128,7 @@ actor XStandIn: PlatformAPI {
     }
 }
 
-/// Bluesky's profiles and lists, after their lexicons.
+/// Bluesky's profiles and lists, modelled on their lexicons.
 ///
 /// The account `NAME.example` has the DID `did:plc:NAME`, and its name says what kind of account it is. Each has 350
 /// followers and follows 2. The first entry of a list has a broken handle, and the second hundred is hidden.
@@ -205,7 +205,7 @@ private func queryFields(_ address: String) -> [String: [String]] {
         .mapValues { $0.compactMap(\.value) }
 }
 
-/// What one run of a platform's checker said, and how it ended.
+/// The results of one run of a platform's checker, and how it ended.
 struct PlatformRun {
     var lines: [CheckerLine] = []
     var failure: PlatformFailure?

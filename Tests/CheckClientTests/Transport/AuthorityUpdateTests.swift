@@ -3,11 +3,11 @@ import Foundation
 import NIOSSL
 import Testing
 
-@Suite("A client takes the cluster's next authority by itself", .timeLimit(.minutes(1)))
+@Suite("A client adopts the cluster's next authority automatically", .timeLimit(.minutes(1)))
 struct AuthorityUpdateTests {
     private typealias Member = MemberKey
 
-    /// What a node says whose authority has this certificate.
+    /// The answer of a node whose authority has this certificate.
     private static func answer(_ certificate: String, _ members: [Member] = []) throws -> StubAnswer {
         let answer = Authority.with { ($0.certificate, $0.members) = (certificate, members) }
         return .json(200, String(decoding: try JSONCoding.encode(answer), as: UTF8.self))
@@ -26,7 +26,7 @@ struct AuthorityUpdateTests {
         return try await ClusterClient.with(client) { try await AuthorityUpdate(file: file).check($0) }
     }
 
-    /// Three members that are known in a file's folder, and what each of them says.
+    /// Runs three members with the given answers. They are recorded as known in the file's folder.
     private func withMembers(
         saying certificates: [String], _ body: (_ file: String, [StubNode]) async throws -> Void
     ) async throws {
@@ -45,7 +45,7 @@ struct AuthorityUpdateTests {
         }
     }
 
-    @Test("it does so when most of the members that it knew name the same one")
+    @Test("it adopts an authority that most of the known members name")
     func majority() async throws {
         let authority = Certificates.authority
         try await withMembers(saying: [authority, authority, Certificates.otherAuthority]) { file, nodes in
@@ -53,7 +53,7 @@ struct AuthorityUpdateTests {
             #expect(isNew)
             let written = try String(contentsOfFile: file, encoding: .utf8)
             #expect(written == authority)
-            // From now on the nodes are believed.
+            // From now on the nodes are trusted.
             let again = try await Self.check(file, [nodes[0]])
             #expect(!again)
         }
@@ -72,7 +72,7 @@ struct AuthorityUpdateTests {
         }
     }
 
-    @Test("it does not for the word of one, and says who can help")
+    @Test("one member is not enough, and the error says who can help")
     func minority() async throws {
         let (new, old) = (Certificates.authority, Certificates.otherAuthority)
         try await withMembers(saying: [new, old, old.replacing("MIIB", with: "AAAA")]) { file, nodes in
@@ -85,7 +85,7 @@ struct AuthorityUpdateTests {
         }
     }
 
-    @Test("whoever has not the key of a member has no say")
+    @Test("a node without a member's key is not counted")
     func impostors() async throws {
         let authority = Certificates.authority
         try await withMembers(saying: [authority, authority, authority]) { file, nodes in
@@ -98,7 +98,7 @@ struct AuthorityUpdateTests {
         }
     }
 
-    @Test("the members of the first answer that it believes are remembered")
+    @Test("the members in the first trusted answer are remembered")
     func remembers() async throws {
         let known = [Member(http: "192.0.2.1:7480", key: "00")]
         let answers = [try Self.answer(Certificates.authority, known)]

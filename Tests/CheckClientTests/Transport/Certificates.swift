@@ -17,7 +17,7 @@ enum Certificates {
         -----END CERTIFICATE-----
         """
 
-    /// The authority of somebody else.
+    /// An unrelated authority.
     static let otherAuthority = """
         -----BEGIN CERTIFICATE-----
         MIIBozCCAUmgAwIBAgIUCuahEaCMHdC7Fz4LjJ3tUBbapVEwCgYIKoZIzj0EAwIw

@@ -12,7 +12,7 @@ struct FailOverTests {
         #expect(failOver.after(.unreachable, now: 0) == .wait(seconds: 0.25, node: 1))
     }
 
-    @Test("pauses double, and end with the caller's patience")
+    @Test("pauses double, and end at the caller's timeout")
     func patience() {
         var failOver = FailOver(nodes: 1, first: 0, now: 0, patience: 4)
         var now = 0.0
@@ -31,13 +31,13 @@ struct FailOverTests {
         #expect(failOver.after(.unavailable(retryAfter: 3), now: 0) == .wait(seconds: 7, node: 0))
     }
 
-    @Test("a caller that asks too much waits, and does not go to another node")
+    @Test("a rate-limited caller waits and does not try another node")
     func limited() {
         var failOver = FailOver(nodes: 2, first: 0, now: 0, patience: 60)
         #expect(failOver.after(.limited(retryAfter: 5), now: 0) == .wait(seconds: 5, node: 0))
     }
 
-    @Test("when no node's certificate is trusted there is nothing to wait for")
+    @Test("the call fails at once if no node's certificate is trusted")
     func untrusted() {
         var failOver = FailOver(nodes: 2, first: 0, now: 0, patience: 60)
         #expect(failOver.after(.untrusted, now: 0) == .send(node: 1))

@@ -29,7 +29,7 @@ enum StubAnswer: Sendable {
     }
 }
 
-/// A node's HTTP face on loopback, whose answers are written down beforehand; the last one is given again and again.
+/// A stub of a node's HTTP API on loopback. Its answers are scripted, and the last one repeats.
 final class StubNode: Sendable {
     private let script: StubScript
     let address: NodeAddress
@@ -108,7 +108,7 @@ final class StubScript: Sendable {
     let requests = Mutex<[StubRequest]>([])
     private let answer: @Sendable (Int, StubRequest) -> StubAnswer
 
-    /// Answers each request by its number, from 0, and by what it is.
+    /// Answers each request by its number, from 0, and by its contents.
     init(_ answer: @escaping @Sendable (Int, StubRequest) -> StubAnswer) { self.answer = answer }
 
     func answer(to request: StubRequest) -> StubAnswer {

@@ -73,13 +73,13 @@ struct TransportTests {
             try await body()
             Issue.record("it must not be trusted")
         } catch ClientError.untrusted {
-            // As it should be.
+            // The expected error.
         } catch {
             Issue.record("another error: \(error)")
         }
     }
 
-    @Test("a node that is gone is passed over, and the one that answered is asked first from then on")
+    @Test("an unreachable node is skipped, and the one that answered is tried first from then on")
     func failOver() async throws {
         let gone = try StubNode.nobody()
         try await StubNode.with([.json(200, "{}")]) { node in
@@ -112,7 +112,7 @@ struct TransportTests {
         }
     }
 
-    @Test("a Retry-After beyond the caller's patience is told at once")
+    @Test("a Retry-After beyond the caller's timeout fails the call at once")
     func longRetryAfter() async throws {
         try await StubNode.with([.problem("rate-limited", 429, headers: ["Retry-After": "600"])]) { node in
             try await ClusterClient.with(client([node.address])) { client in
@@ -128,7 +128,7 @@ struct TransportTests {
         }
     }
 
-    @Test("503 at one node is answered by the next")
+    @Test("after a 503 the next node is tried")
     func unavailableThere() async throws {
         try await StubNode.with([.problem("unavailable", 503, headers: ["Retry-After": "60"])]) { first in
             try await StubNode.with([.json(200, "{}")]) { second in
@@ -140,7 +140,7 @@ struct TransportTests {
         }
     }
 
-    @Test("with no node left, the one that said when to come again is heard, not the one that is gone")
+    @Test("with no node left, an error with Retry-After is preferred to a connection error")
     func toldWhen() async throws {
         let gone = try StubNode.nobody()
         try await StubNode.with([.problem("unavailable", 503, headers: ["Retry-After": "7"])]) { node in
@@ -155,7 +155,7 @@ struct TransportTests {
         }
     }
 
-    @Test("no answer in time is like no connection: the next node is asked")
+    @Test("after a timeout the next node is tried")
     func timeouts() throws {
         let node = try NodeAddress("https://127.0.0.1:1")
         for error in [ChannelError.connectTimeout(.seconds(5)), ChannelError.eof] {
@@ -179,7 +179,7 @@ struct TransportTests {
         }
     }
 
-    @Test("a refusal is not repeated, and says what, why and what to do")
+    @Test("a refusal is not retried, and gives the problem, the reason and the remedy")
     func refusal() async throws {
         let body = """
             {"type":"urn:dmcheck:problem:identity-taken","title":"Identity taken","status":403,"detail":"known under another secret"}
@@ -198,7 +198,7 @@ struct TransportTests {
         }
     }
 
-    @Test("what is not dmcheck's is told as such")
+    @Test("an answer from a server other than dmcheck is reported as such")
     func notOurs() async throws {
         try await StubNode.with([.json(404, "<html>")]) { node in
             try await ClusterClient.with(client([node.address])) { client in

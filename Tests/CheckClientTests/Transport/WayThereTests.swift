@@ -1,9 +1,9 @@
 import CheckClient
 import Testing
 
-@Suite("The way to a node")
+@Suite("URL schemes and proxies")
 struct WayThereTests {
-    /// What a call to `node` ends with, as a person reads it.
+    /// The error message of a call to `node`.
     private func complaint(
         _ node: NodeAddress, authority: String? = nil, proxies: ProxySettings = .none
     ) async throws -> String {
@@ -20,7 +20,7 @@ struct WayThereTests {
         }
     }
 
-    @Test("https:// to a node that speaks plain HTTP says what to write")
+    @Test("https:// to a node that speaks plain HTTP suggests the right URL")
     func noTLSThere() async throws {
         try await StubNode.with([.json(200, "{}")]) { node in
             let wrong = try NodeAddress(node.address.inOtherScheme)
@@ -51,12 +51,12 @@ struct WayThereTests {
         }
     }
 
-    /// The proxy to a host, as the environment says it.
+    /// The proxy that the environment sets for a host.
     private func proxy(_ host: String, _ environment: [String: String]) throws -> String? {
         try ProxySettings(environment: environment, exceptLoopback: false).proxy(to: "https://\(host)/")?.description
     }
 
-    @Test("small letters come before capitals, the scheme's own proxy before that of all")
+    @Test("lowercase variables override uppercase ones, and the scheme's proxy overrides all_proxy")
     func precedence() throws {
         #expect(try proxy("a", ["https_proxy": "p:1", "HTTPS_PROXY": "p:2", "all_proxy": "p:3"]) == "p:1")
         #expect(try proxy("a", ["https_proxy": "", "HTTPS_PROXY": "p:2", "all_proxy": "p:3"]) == "p:2")
@@ -65,7 +65,7 @@ struct WayThereTests {
     }
 
     @Test(
-        "no_proxy names domains with what is below them, addresses, networks and ports",
+        "no_proxy names domains with their subdomains, addresses, networks and ports",
         arguments: [
             ("example.org", "www.example.org", true), (".example.org", "example.org", true),
             ("*.example.org", "www.example.org", true), ("example.org", "badexample.org", false),
@@ -86,7 +86,7 @@ struct WayThereTests {
         #expect(try settings.proxy(to: "https://node.example:7480") != nil)
     }
 
-    @Test("what is no proxy's address is told", arguments: ["https://p:1", "ftp://p", "http://"])
+    @Test("an invalid proxy address is reported", arguments: ["https://p:1", "ftp://p", "http://"])
     func wrong(text: String) {
         #expect(throws: ClientError.self) { try proxy("a", ["https_proxy": text]) }
     }

@@ -4,14 +4,14 @@ import Testing
 
 @Suite("A volunteer watches its checker")
 struct CheckerWatchTests {
-    /// A volunteer with one lease of so many users.
+    /// A volunteer with one lease of the given number of users.
     private func holding(_ users: Int, seconds: Double = 1200) -> VolunteerWorld {
         var world = VolunteerWorld.working()
         world.answer(world.grant(world.lease("a", users: users, seconds: seconds)))
         return world
     }
 
-    /// Answers a whole lease in runs of which each takes some seconds; returns their sizes.
+    /// Answers a whole lease in runs of some seconds each. Returns their sizes.
     private func runs(of lease: String, in world: inout VolunteerWorld) -> [Int] {
         var sizes: [Int] = []
         while let users = world.inChecker[lease], !users.isEmpty {
@@ -40,7 +40,7 @@ struct CheckerWatchTests {
         #expect(world.volunteer.totals.accepted == 360)
     }
 
-    @Test("what the platform's limit does not allow yet is another run")
+    @Test("users beyond the platform's limit wait for another run")
     func inParts() {
         var world = holding(100)
         world.check("a")
@@ -55,7 +55,7 @@ struct CheckerWatchTests {
     }
 
     @Test(
-        "a checker that ends at once ends the volunteer within seconds, whatever the platform's limit",
+        "a checker that exits at once stops the volunteer within seconds, whatever the platform's limit",
         arguments: [0, 177])
     func neverWorks(lookedUpBefore: Int) {
         var world = VolunteerWorld(saved: SavedWork(lookups: [.init(at: VolunteerWorld().now, count: lookedUpBefore)]))
@@ -77,7 +77,7 @@ struct CheckerWatchTests {
         #expect(world.volunteer.totals.checked <= 15, "the next start has users left to look up")
     }
 
-    @Test("a checker that dies in the middle of a lease goes on at once, and loses little of the platform's limit")
+    @Test("a checker that crashes during a lease is restarted at once and wastes little of the platform's limit")
     func diesInTheMiddle() {
         var world = holding(180)
         world.check("a", 89)
@@ -89,7 +89,7 @@ struct CheckerWatchTests {
             world.volunteer.totals.accepted == 164, "only those that the failed run did not answer for have to wait")
     }
 
-    @Test("a checker that never answers is ended when its lease cannot be extended; the users go back, work goes on")
+    @Test("a checker that never answers is stopped when its lease cannot be renewed, and its users are released")
     func neverAnswers() {
         var world = holding(10)
         world.pass(801)
@@ -106,7 +106,7 @@ struct CheckerWatchTests {
         #expect(world.begun.last == "b")
     }
 
-    @Test("a checker that falls silent is ended after the time of a lease; what it found is reported")
+    @Test("a checker that goes silent is stopped after one lease length, and its results are reported")
     func fallsSilent() {
         var world = holding(10)
         world.check("a", 4)
@@ -120,7 +120,7 @@ struct CheckerWatchTests {
         #expect(world.reports.first?.report == Report(results: [], release: true))
     }
 
-    @Test("a checker that has answered everything and does not end is ended, and blocks no other lease")
+    @Test("a checker that has answered everything and does not exit is stopped, and blocks no other lease")
     func doesNotEnd() {
         var world = holding(2)
         for user in world.inChecker["a"] ?? [] {
@@ -135,7 +135,7 @@ struct CheckerWatchTests {
         #expect(world.begun == ["a", "b"])
     }
 
-    @Test("a user that the checker cannot bear ends no volunteer: its lease goes back, and after a rest comes the next")
+    @Test("if a user crashes the checker, the volunteer gives the lease back, pauses and takes the next")
     func oneBadUser() {
         var world = holding(3)
         world.check("a", 1)
@@ -154,7 +154,7 @@ struct CheckerWatchTests {
         #expect(world.outcome == nil)
     }
 
-    @Test("a checker that writes its log among the results is told so, not each time")
+    @Test("log lines among a checker's results cause a warning, but not for every line")
     func remarks() {
         var world = holding(10)
         for number in 0..<50 { world.give(.remark(lease: "a", "looking up \(number)")) }
@@ -163,9 +163,9 @@ struct CheckerWatchTests {
     }
 }
 
-@Suite("A volunteer says what it waits for")
+@Suite("A volunteer reports why it waits")
 struct WaitingTests {
-    @Test("without work it says so once")
+    @Test("lack of work is reported once")
     func nothingToDo() {
         var world = VolunteerWorld.working()
         for _ in 0..<20 {
@@ -175,7 +175,7 @@ struct WaitingTests {
         #expect(world.waits == [.work])
     }
 
-    @Test("with the platform's limit used up it says until when, once for each window, and asks for nothing")
+    @Test("at the platform's limit it reports the end of the wait once per window, and requests no lease")
     func window() {
         var world = VolunteerWorld.working()
         for round in 1...3 {
@@ -189,7 +189,7 @@ struct WaitingTests {
         }
     }
 
-    @Test("the reason of a wait is told once, however its text changes")
+    @Test("the reason for a wait is reported once, even if its text changes")
     func changingText() {
         var world = VolunteerWorld.working()
         for seconds in 1...5 {

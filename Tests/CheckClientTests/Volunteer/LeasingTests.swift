@@ -55,7 +55,7 @@ struct LeasingTests {
         #expect(world.leaseRequests.isEmpty)
     }
 
-    @Test("a lease is renewed before its deadline, and again")
+    @Test("a lease is renewed before each deadline")
     func renews() {
         var world = VolunteerWorld.working(speed: 0.1)
         world.answer(world.grant(world.lease("a", users: 180, seconds: 1200)))
@@ -68,7 +68,7 @@ struct LeasingTests {
         #expect(world.waitingCalls == [.renew(lease: "a")])
     }
 
-    @Test("nobody of a lease that comes after its deadline is looked up before it is renewed")
+    @Test("a lease that arrives after its deadline is renewed before any user is looked up")
     func comesLate() {
         var world = VolunteerWorld.working()
         world.answer(world.grant(world.lease("late", users: 3, seconds: -10)))
@@ -107,7 +107,7 @@ struct LeasingTests {
         #expect(world.waitingCalls.contains(.renew(lease: "a")))
     }
 
-    @Test("quarantined, it delivers what it holds and asks again later")
+    @Test("in quarantine it finishes its leases and asks again later")
     func quarantined() {
         var world = VolunteerWorld.working(holding: [VolunteerWorld().lease("a", users: 2)])
         #expect(world.leaseRequests.count == 1)
@@ -122,7 +122,7 @@ struct LeasingTests {
         #expect(world.outcome == nil)
     }
 
-    @Test("a revoked service ends it, after what it holds is delivered")
+    @Test("if the service is revoked, it finishes its leases and exits")
     func revoked() {
         var world = VolunteerWorld.working(holding: [VolunteerWorld().lease("a", users: 2)])
         world.answer(VolunteerWorld.refusal("conflict", 409), to: .lease)

@@ -46,7 +46,7 @@ struct ListWorld {
         world.give(.found(lease: "a", CheckResult(screenName: name, outcome: .listed, list: part)))
     }
 
-    /// The cluster takes all reports.
+    /// The cluster accepts all reports.
     mutating func deliver() {
         while let report = world.reports.first?.report {
             reports.append(report)

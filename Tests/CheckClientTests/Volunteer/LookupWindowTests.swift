@@ -31,7 +31,7 @@ struct LookupWindowTests {
         #expect(window.available(now: 100 + seconds) == 180)
     }
 
-    @Test("what began within a minute may begin together again")
+    @Test("look-ups that began within one minute can begin together again")
     func opensSoon() {
         var window = LookupWindow(speed: 1)
         #expect(window.nextOpening(now: 0) == nil)
@@ -44,7 +44,7 @@ struct LookupWindowTests {
         #expect(window.available(now: 960) == 135)
     }
 
-    @Test("at the moment it names something is available, whatever the rounding")
+    @Test("a look-up is available at the announced time, despite rounding")
     func momentIsRight() {
         var window = LookupWindow(speed: 997)
         var now = 1_800_000_000.123
@@ -56,7 +56,7 @@ struct LookupWindowTests {
         }
     }
 
-    @Test("what a volunteer says of itself fits what it does", arguments: [0.5, 1, 10, 100, 1000, 5000])
+    @Test("a volunteer's declared capability matches its speed", arguments: [0.5, 1, 10, 100, 1000, 5000])
     func capability(speed: Double) throws {
         let capability = Capability.volunteer(speed: speed)
         let users = Double(try #require(capability.usersPerWindow))

@@ -2,7 +2,7 @@ import CheckClient
 import Foundation
 import Testing
 
-@Suite("A volunteer registers and recollects")
+@Suite("A volunteer registers and recovers its leases")
 struct RegisteringTests {
     @Test("it registers first, then lists its leases, then asks for work")
     func order() {
@@ -16,7 +16,7 @@ struct RegisteringTests {
         #expect(world.leaseRequests.first?.request.count == 1)
     }
 
-    @Test("started again after a crash it goes on with the lease it held, before it takes another")
+    @Test("after a crash it continues its old lease before it takes another")
     func F5_goesOnAfterCrash() {
         var world = VolunteerWorld(saved: SavedWork(leases: ["old"]))
         let held = world.lease("old", users: 3, seconds: 700)
@@ -63,7 +63,7 @@ struct RegisteringTests {
     }
 
     @Test(
-        "it ends with a message when the cluster will never take it",
+        "it exits with a message if it is refused permanently",
         arguments: [("identity-taken", 403), ("invite-required", 403), ("invalid-fields", 422)])
     func hopeless(slug: String, status: Int) throws {
         var world = VolunteerWorld()
@@ -76,7 +76,7 @@ struct RegisteringTests {
         #expect(message.contains("cannot register"))
     }
 
-    @Test("a certificate of another authority ends it: no later attempt would end otherwise")
+    @Test("it exits on a certificate of another authority, because a retry cannot help")
     func untrusted() {
         var world = VolunteerWorld()
         world.give(.start)
@@ -84,7 +84,7 @@ struct RegisteringTests {
         #expect(world.outcome != nil)
     }
 
-    @Test("told 401 it registers again and goes on with what the cluster says it still holds")
+    @Test("after a 401 it registers again and continues the leases that the cluster lists")
     func registersAgain() {
         var world = VolunteerWorld.working(workers: 2)
         world.answer(world.grant(world.lease("a", users: 2), world.lease("b", users: 2)))
@@ -100,7 +100,7 @@ struct RegisteringTests {
         #expect(world.outcome == nil)
     }
 
-    @Test("what it asked for before it registered again is not asked for again by the same key")
+    @Test("an idempotency key is not reused after a new registration")
     func newKey() {
         var world = VolunteerWorld.working()
         let before = world.leaseRequests.first?.key
@@ -111,7 +111,7 @@ struct RegisteringTests {
         #expect(world.leaseRequests.first?.key != before)
     }
 
-    @Test("refused again right after registering it ends")
+    @Test("it exits if it is refused again right after registering")
     func refusedAgain() {
         var world = VolunteerWorld()
         world.give(.start)

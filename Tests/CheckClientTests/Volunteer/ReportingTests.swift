@@ -3,14 +3,14 @@ import Testing
 
 @Suite("A volunteer reports what it finds")
 struct ReportingTests {
-    /// A volunteer with one lease of so many users.
+    /// A volunteer with one lease of the given number of users.
     private func holding(_ users: Int, workers: Int = 1) -> VolunteerWorld {
         var world = VolunteerWorld.working(workers: workers)
         world.answer(world.grant(world.lease("a", users: users)))
         return world
     }
 
-    @Test("partial results leave when there are enough of them")
+    @Test("partial results are sent when there are enough of them")
     func byCount() {
         var world = holding(180)
         world.check("a", 59)
@@ -20,7 +20,7 @@ struct ReportingTests {
         #expect(world.reports.first?.report.release == false)
     }
 
-    @Test("a few results leave when they are old enough")
+    @Test("a few results are sent when they are old enough")
     func byAge() {
         var world = holding(180)
         world.check("a", 2)
@@ -30,7 +30,7 @@ struct ReportingTests {
         #expect(world.reports.first?.report.results.count == 2)
     }
 
-    @Test("a lost answer: the same rows leave again with what came meanwhile")
+    @Test("after a lost answer the rows are sent again, together with newer ones")
     func lostAnswer() {
         var world = holding(3)
         world.check("a", 1)
@@ -52,7 +52,7 @@ struct ReportingTests {
         #expect(world.outcome == nil)
     }
 
-    @Test("a row that is refused is told, and what stays open of the lease is given back")
+    @Test("a rejected row causes a warning, and the rest of the lease is given back")
     func rowRefused() {
         var world = holding(2)
         world.check("a")
@@ -78,7 +78,7 @@ struct ReportingTests {
         #expect(world.reports.first?.report.release == true)
     }
 
-    @Test("a result about a user that was not asked about is told and not reported")
+    @Test("a result for a user that was not requested causes a warning and is not reported")
     func notAsked() {
         var world = holding(1)
         world.give(.found(lease: "a", CheckResult(screenName: "somebody", verdict: .dm)))
@@ -93,7 +93,7 @@ struct ReportingTests {
         #expect(world.reports.first?.report.results.map(\.screenName) == ["a_0"])
     }
 
-    @Test("a crash of the checker is told; what it left is handed out again")
+    @Test("a crash of the checker causes a warning, and its remaining users are retried")
     func crash() {
         var world = holding(3)
         world.check("a", 1)
@@ -104,7 +104,7 @@ struct ReportingTests {
         #expect(world.inChecker["a"]?.map(\.screenName) == ["a_1", "a_2"])
     }
 
-    @Test("a checker that only crashes ends the volunteer; the lease goes back")
+    @Test("if the checker always crashes, the volunteer gives the lease back and exits")
     func onlyCrashes() {
         var world = holding(3)
         for _ in 0..<3 {

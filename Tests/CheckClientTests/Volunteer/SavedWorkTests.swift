@@ -41,7 +41,7 @@ struct SavedWorkTests {
     }
 
     @Test(
-        "a lease of another process with the same profile is left to it as long as it renews it, and taken up when it is dead"
+        "the lease of another process with the same profile is taken over only when it is dead"
     )
     func othersLeases() {
         var world = VolunteerWorld()
@@ -93,7 +93,7 @@ struct SavedWorkTests {
         }
     }
 
-    @Test("processes that run together have files of their own; what both leave is found by the next")
+    @Test("concurrent processes have separate files, and the next process reads both")
     func together() throws {
         try withProfile { profile in
             var files = [try SavedWorkFile(beside: profile), try SavedWorkFile(beside: profile)]
@@ -116,7 +116,7 @@ struct SavedWorkTests {
         }
     }
 
-    @Test("a damaged file is as good as none")
+    @Test("a damaged file is ignored")
     func damaged() throws {
         try withProfile { profile in
             try "{\"file\":".write(toFile: profile + ".state", atomically: false, encoding: .utf8)

@@ -11,7 +11,7 @@ struct SeveralNodesTests {
     private static let done = StubAnswer.json(
         200, #"{"accepted":2,"replayed":0,"discarded":0,"rejected":[],"remaining":0,"state":"done"}"#)
 
-    /// What a node that serves everything answers.
+    /// The answers of a healthy node.
     private static func serve(_ request: StubRequest) -> StubAnswer {
         switch (request.method, request.target) {
         case ("PUT", _): .json(201, VolunteerRunTests.client)
@@ -22,7 +22,7 @@ struct SeveralNodesTests {
         }
     }
 
-    /// The first two nodes that a volunteer is given, and what they were asked until a report was taken.
+    /// Runs a volunteer with two nodes until a report is accepted. Returns the requests that they received.
     private func work(
         first: @escaping @Sendable (StubRequest) -> StubAnswer,
         second: @escaping @Sendable (StubRequest) -> StubAnswer, gone: [NodeAddress] = []
@@ -55,7 +55,7 @@ struct SeveralNodesTests {
     }
 
     @Test(
-        "a node without a leader (503) or that breaks off is passed over, under the same key", arguments: [true, false])
+        "after a 503 or a broken connection the next node is tried with the same key", arguments: [true, false])
     func sameKeyElsewhere(answers: Bool) async throws {
         let asked = try await work(
             first: { request in
@@ -67,14 +67,14 @@ struct SeveralNodesTests {
         #expect(keys.1.first == "k-1")
     }
 
-    @Test("a node that is gone is passed over from the beginning")
+    @Test("a node that is unreachable from the start is skipped")
     func gone() async throws {
         let asked = try await work(first: Self.serve, second: Self.serve, gone: [try StubNode.nobody()])
         #expect(asked.first.contains { $0.target.hasSuffix("/results") })
         #expect(asked.second.isEmpty)
     }
 
-    @Test("a report that was taken by a node that then broke off is repeated elsewhere")
+    @Test("a report whose connection breaks is repeated at another node")
     func reportElsewhere() async throws {
         let asked = try await work(
             first: { $0.target.hasSuffix("/results") ? .lost : Self.serve($0) }, second: Self.serve)
@@ -83,7 +83,7 @@ struct SeveralNodesTests {
         #expect(reports.first?.body == reports.last?.body)
     }
 
-    @Test("when every node says when to come again the volunteer waits for so long, and keeps its key")
+    @Test("if every node sends Retry-After, the volunteer waits that long and keeps its key")
     func waits() async throws {
         let asked = Mutex<[ContinuousClock.Instant]>([])
         let answer: @Sendable (StubRequest) -> StubAnswer = { request in

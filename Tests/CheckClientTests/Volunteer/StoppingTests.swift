@@ -3,7 +3,7 @@ import Testing
 
 @Suite("A volunteer stops cleanly")
 struct StoppingTests {
-    @Test("what was found is reported, the rest goes back, then it ends")
+    @Test("it reports its results, gives the rest back and exits")
     func deliversAndGivesBack() {
         var world = VolunteerWorld.working(workers: 2)
         world.answer(world.grant(world.lease("a", users: 5), world.lease("b", users: 5)))
@@ -31,7 +31,7 @@ struct StoppingTests {
         #expect(world.outcome == .stopped)
     }
 
-    @Test("with nothing in its hands it ends at once")
+    @Test("without leases it exits at once")
     func nothingHeld() {
         var world = VolunteerWorld.working()
         world.answer(world.grant(retryAfter: 30))
@@ -39,7 +39,7 @@ struct StoppingTests {
         #expect(world.outcome == .stopped)
     }
 
-    @Test("asked twice it ends at once")
+    @Test("a second request to stop makes it exit at once")
     func twice() {
         var world = VolunteerWorld.working(holding: [VolunteerWorld().lease("a", users: 5)])
         world.give(.stop)
@@ -50,7 +50,7 @@ struct StoppingTests {
         #expect(world.outcome == .stopped)
     }
 
-    @Test("a cluster that does not answer cannot hold it")
+    @Test("it exits even if the cluster does not answer")
     func deadline() {
         var world = VolunteerWorld.working(holding: [VolunteerWorld().lease("a", users: 5)])
         world.give(.stop)

@@ -20,7 +20,7 @@ struct VolunteerRunTests {
         return Profile(screenName: "v", using: &generator)
     }
 
-    /// Runs a volunteer against a stub until `stopping` says that a request was the last that matters.
+    /// Runs a volunteer against a stub until `stopping` returns true for a request.
     private func run(
         _ answer: @escaping @Sendable (StubRequest) -> StubAnswer,
         stopping: @escaping @Sendable (StubRequest) -> Bool
@@ -74,7 +74,7 @@ struct VolunteerRunTests {
             })
     }
 
-    @Test("started again it goes on with the lease that it held")
+    @Test("after a restart it continues its lease")
     func F5_goesOn() async throws {
         let life = try await run { request in
             switch (request.method, request.target) {
@@ -92,7 +92,7 @@ struct VolunteerRunTests {
         #expect(life.requests.contains { $0.target == "/v1/leases/L1/results" })
     }
 
-    @Test("refused for good it ends with the reason")
+    @Test("after a permanent refusal it exits with the reason")
     func refused() async throws {
         let life = try await run { _ in
             .problem("identity-taken", 403)

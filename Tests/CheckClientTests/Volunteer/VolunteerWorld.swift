@@ -2,7 +2,7 @@ import CheckClient
 import Foundation
 import Testing
 
-/// A volunteer in virtual time, with its calls and its checker in the test's hands.
+/// A volunteer in virtual time. The test answers its calls and acts as its checker.
 struct VolunteerWorld {
     var volunteer: Volunteer
     var now = 1_800_000_000.0
@@ -27,7 +27,7 @@ struct VolunteerWorld {
             VolunteerConfiguration(workers: workers, speed: speed, keyPrefix: "run", seed: 42, saved: saved))
     }
 
-    /// A volunteer that registered and holds nothing, or leases of its own.
+    /// A registered volunteer, optionally with leases.
     static func working(workers: Int = 1, speed: Double = 1, holding leases: [Lease] = []) -> VolunteerWorld {
         var world = VolunteerWorld(workers: workers, speed: speed, saved: SavedWork(leases: leases.map(\.id)))
         world.give(.start)
@@ -90,7 +90,7 @@ struct VolunteerWorld {
         }
     }
 
-    /// The cluster takes every report on a lease of so many users.
+    /// The cluster accepts every report on a lease of the given size.
     mutating func deliver(_ lease: String, users count: Int) {
         var left = count
         while let report = reports.first(where: { $0.lease == lease })?.report {
@@ -107,7 +107,7 @@ struct VolunteerWorld {
         give(.runEnded(lease: lease, failure: failure))
     }
 
-    /// What a person was told that the volunteer waits for.
+    /// The reasons for waiting that the volunteer has shown.
     var waits: [VolunteerNotice.Wait] {
         notices.compactMap { if case .waiting(let wait, _) = $0 { wait } else { nil } }
     }
@@ -141,7 +141,7 @@ struct VolunteerWorld {
     }
 }
 
-/// What a call is about, its details left out.
+/// The kind of a call, without its details.
 enum CallKind {
     case register, listServices, listLeases, lease, renew, report, giveBack
 }
