@@ -7,7 +7,7 @@ struct AccountsTests {
     private let exact = "1134030472427835393"
     private let rounded = "1134030472427835000"
 
-    /// Adds one user, as an operator's list has it.
+    /// Adds one user, as from an operator's list.
     private func add(
         _ shards: Shards, _ account: String, replacing: Bool = false, mark: Bool = false
     ) throws -> UserTally {
@@ -29,7 +29,7 @@ struct AccountsTests {
         return receipt
     }
 
-    @Test("an id that lost its last digits is one account with the exact one; no other is")
+    @Test("an id that lost its last digits matches the exact one, and other ids do not")
     func rounding() throws {
         func isRounded(_ text: String, from other: String) throws -> Bool {
             try #require(AccountID(text)).isRounded(from: try #require(AccountID(other)))
@@ -54,7 +54,7 @@ struct AccountsTests {
         #expect(try shards.user("a")?.user.accountID?.text == exact)
     }
 
-    @Test("a stored id that lost digits costs no result, and the operator sees what it should be")
+    @Test("a stored id that lost digits loses no result, and the operator sees the correct id")
     func N14_roundedAccount() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -68,7 +68,7 @@ struct AccountsTests {
     }
 
     @Test(
-        "another account under the name is seen by the operator, who corrects the id; the same client may check it then"
+        "the operator sees a mismatch and corrects the id; the same client may then check the user"
     )
     func N14_otherAccount() throws {
         let shards = try Shards()
@@ -102,7 +102,7 @@ struct AccountsTests {
         #expect(kinds == ["accountMismatch", "accountReplaced"])
     }
 
-    @Test("a mismatch is the client's part done: the lease ends, the same report again is answered the same")
+    @Test("a mismatch completes the lease, and a repeated report gets the same answer")
     func mismatchEndsTheLease() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -117,7 +117,7 @@ struct AccountsTests {
     }
 
     @Test(
-        "when two clients that finish buckets find the same account, the task fails with that reason until it is corrected"
+        "if two proven clients find the same other account, the task fails until the id is corrected"
     )
     func agreeingMismatches() throws {
         let shards = try Shards()
@@ -147,7 +147,7 @@ struct AccountsTests {
         #expect(try shards.state("a") == .done)
     }
 
-    @Test("a client's wrong word is dismissed by giving the same id again, and goes with a deleted user")
+    @Test("a wrong mismatch is cleared by setting the same id again, or by deleting the user")
     func dismissing() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -165,7 +165,7 @@ struct AccountsTests {
         #expect(counts.possiblyRenamed == 0)
     }
 
-    @Test("an id is corrected after the holder found another account: the user waits as if nobody had looked")
+    @Test("if the id is corrected after a mismatch, the user waits as if it had not been checked")
     func correctedAfterTheMismatch() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -185,7 +185,7 @@ struct AccountsTests {
         #expect(try shards.state("a") == .done)
     }
 
-    @Test("an id is corrected before the holder names the old one: that is no word about the new one")
+    @Test("a report with the old id after a correction does not count against the new id")
     func correctedBeforeTheMismatch() throws {
         let shards = try Shards()
         try shards.register(one)

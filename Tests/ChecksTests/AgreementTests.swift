@@ -2,7 +2,7 @@ import Checks
 import HashRing
 import Testing
 
-@Suite("What the system believes: agreement, conditions, history")
+@Suite("Verdicts: agreement, conditions, history")
 struct AgreementTests {
     private let one = Volunteer(11)
     private let two = Volunteer(12)
@@ -39,7 +39,7 @@ struct AgreementTests {
         #expect(try shards.statistics(two).judged == 2)
     }
 
-    @Test("a user raised to urgent before it had a bucket has its verdict once")
+    @Test("a user raised to urgent before it had a bucket gets one verdict")
     func I7_raisedBeforeItHadABucket() throws {
         let shards = try shards()
         try shards.add(["a", "b"])
@@ -49,7 +49,7 @@ struct AgreementTests {
         #expect(try shards.user("b")?.verdicts.count == 1)
     }
 
-    @Test("disagreement is retried with a third client, and the odd one out is known")
+    @Test("disagreement is retried with a third client, and the outvoted client is recorded")
     func N14_disagreement() throws {
         let shards = try shards(redundancy: 2)
         try shards.add(["a"])
@@ -89,7 +89,7 @@ struct AgreementTests {
         #expect(verdicts[0].validTo == shards.now)
     }
 
-    @Test("rounds without agreement end: the task fails when its time is over, visibly")
+    @Test("without agreement the task is shown as failed when its time is over")
     func I6_roundsAreBounded() throws {
         var settings = ServiceSettings()
         settings.maxAttempts = 1
@@ -106,7 +106,7 @@ struct AgreementTests {
         #expect(try shards.user("a")?.tasks.first?.failure == .noAgreement)
     }
 
-    @Test("another account id is refused by row and flags the user; the rest is taken")
+    @Test("a row with another account id is rejected and flags the user; other rows are accepted")
     func N14_accountMismatch() throws {
         let shards = try shards()
         let known = UserReference(screenName: name("a"), accountID: AccountID("007"))
@@ -161,7 +161,7 @@ struct AgreementTests {
         #expect(counts.byVerdict == [VerdictCount(verdict: .protected, count: 1)])
     }
 
-    @Test("recheck by age is a job: only what is older runs again")
+    @Test("a recheck by age is a job that requeues only older verdicts")
     func F12_recheckOlder() throws {
         let shards = try shards()
         try shards.add(["a"])

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 import Testing
 
-@Suite("Nobody can use up a user's chances")
+@Suite("No client can use up a user's attempts")
 struct AttemptsTests {
     private let proven = Volunteer(1)
 
@@ -14,14 +14,14 @@ struct AttemptsTests {
         return shards
     }
 
-    /// Clients that nobody knows yet.
+    /// New clients that have not finished a bucket.
     private func strangers(_ numbers: ClosedRange<UInt64>, in shards: Shards) throws -> [Volunteer] {
         let strangers = numbers.map { Volunteer($0) }
         for stranger in strangers { try shards.register(stranger) }
         return strangers
     }
 
-    @Test("what is given back is no attempt, in whatever way, by however many clients")
+    @Test("giving a user back never counts as an attempt")
     func givingBackIsNoAttempt() throws {
         let shards = try shards()
         try shards.add(["a", "b", "c"])
@@ -38,7 +38,7 @@ struct AttemptsTests {
         #expect(try shards.lease(proven).first?.users.count == 3)
     }
 
-    @Test("expiries under strangers fail nobody: the users are leased one by one, to proven clients first")
+    @Test("expiries under new clients fail no user: users are then leased singly, to proven clients first")
     func expiriesUnderStrangers() throws {
         let shards = try shards()
         try shards.add(["a", "b", "c"])
@@ -50,7 +50,7 @@ struct AttemptsTests {
         #expect(alone.users.count == 1)
         try shards.report(proven, alone)
         #expect(try shards.counts().done == 2)
-        // With no proven client in sight strangers get them too, and cannot keep them for long.
+        // Without a proven client, new clients get them too, but not for long.
         shards.advance(seconds: 1200)
         let held = try #require(try shards.lease(strangers[2]).first)
         #expect(held.users.count == 1)
@@ -59,7 +59,7 @@ struct AttemptsTests {
         #expect(names.count == 1 && names != held.users.map(\.screenName))
     }
 
-    @Test("a user that only strangers had, and none reported, is failed after the longest wait, with the reason")
+    @Test("a user that new clients leased but never reported fails after the longest wait, with the reason")
     func noProvenClient() throws {
         let shards = try shards()
         try shards.add(["poison"])
@@ -85,7 +85,7 @@ struct AttemptsTests {
         #expect(last.details.contains { $0.name == "reason" && $0.value == .text("noProvenClient") })
     }
 
-    @Test("a user that ends every client takes nobody else with it")
+    @Test("a user that crashes every client does not make other users fail")
     func poisonTravelsAlone() throws {
         let shards = try shards()
         try shards.add(["a", "b", "poison", "c"])
@@ -104,7 +104,7 @@ struct AttemptsTests {
         for other in ["a", "b", "c"] { #expect(try shards.state(other) == .done) }
     }
 
-    @Test("who only ever says `unknown`, or `dm` under a condition, has finished nothing", arguments: [false, true])
+    @Test("a client that reports only `unknown` or conditional `dm` is not proven", arguments: [false, true])
     func openQuestionsProveNothing(isConditional: Bool) throws {
         let shards = try shards(maxAttempts: 1)
         let stranger = try strangers(10...10, in: shards)[0]
@@ -118,7 +118,7 @@ struct AttemptsTests {
         #expect(try shards.state("b") == .bucketed)
     }
 
-    @Test("conditional reports fail nobody: the next client's plain word still counts")
+    @Test("conditional results fail no user, and the next client's unconditional result counts")
     func conditionsEndNoChance() throws {
         let shards = try shards()
         try shards.add(["a", "b"])
@@ -151,7 +151,7 @@ struct AttemptsTests {
         #expect(try shards.user("hopeless")?.tasks.first?.failure == .noProvenClient)
     }
 
-    @Test("a bucket of which a part was reported keeps what was said when it is split")
+    @Test("a partly reported bucket keeps its results when it is split")
     func splittingKeepsReports() throws {
         let shards = try shards()
         let names = (0..<10).map { "user\($0)" }

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 import Testing
 
-@Suite("What a client can repeat at will does not fill the disk")
+@Suite("Repeated calls of a client do not fill the disk")
 struct BoundsTests {
     private let one = Volunteer(11)
 
@@ -17,7 +17,7 @@ struct BoundsTests {
         return items
     }
 
-    @Test("faults and repeated registrations are counted in one entry an hour, each kind in its own")
+    @Test("faults and repeated registrations are counted in one entry per hour and kind")
     func repetitions() throws {
         let shards = try Shards()
         for _ in 0..<50 {
@@ -34,7 +34,7 @@ struct BoundsTests {
         #expect(try activity(of: one, in: shards).count == 5)
     }
 
-    @Test("of each client's activity the newest entries are kept, also when clients take turns")
+    @Test("the newest activity entries of each client are kept, also when clients take turns")
     func activityIsBounded() throws {
         let shards = try Shards()
         let clients = [one, Volunteer(12)]
@@ -52,7 +52,7 @@ struct BoundsTests {
         }
     }
 
-    @Test("of a client's idempotency keys the last are remembered")
+    @Test("only a client's latest idempotency keys are kept")
     func keysAreBounded() throws {
         var settings = ServiceSettings()
         settings.bucketSize = 1

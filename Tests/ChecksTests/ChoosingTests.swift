@@ -3,7 +3,7 @@ import HashRing
 import SeededRandom
 import Testing
 
-@Suite("Which bucket a client gets is drawn, fair and not to be chosen")
+@Suite("Buckets are assigned randomly and fairly, and a client cannot choose")
 struct ChoosingTests {
     private func grant(_ shards: Shards, _ volunteer: Volunteer, allowance: Int = 1000, lane: Lane = .normal) throws
         -> LeaseRecord?
@@ -18,10 +18,10 @@ struct ChoosingTests {
         return lease
     }
 
-    /// Half of the grants go to clients that have just registered, the others to such as have waited for their cool-down: what
-    /// somebody does who takes and gives back until the right user comes.
+    /// Half of the grants go to new clients, the rest to clients whose cool-down has ended. An attacker would use both
+    /// ways to take and give back leases until it gets a certain user.
     @Test(
-        "over 10^5 grants every bucket of an epoch is as likely as any other, whoever gives back, waits and registers anew"
+        "over 10^5 grants all buckets of an epoch are equally likely, even if clients give back or register again"
     )
     func N12_grantsAreUniform() throws {
         var settings = ServiceSettings()
@@ -41,7 +41,7 @@ struct ChoosingTests {
             shards.advance(seconds: 60)
             if number.isMultiple(of: 32) { try shards.apply(.purge) }
         }
-        // Chi-square over 19 degrees of freedom: 43.8 is the thousandth's quantile.
+        // For chi-square with 19 degrees of freedom, 43.8 is the 99.9 % quantile.
         let expected = Double(grants) / Double(buckets)
         let chiSquare = hits.values.reduce(0) { $0 + (Double($1) - expected) * (Double($1) - expected) / expected }
         #expect(hits.count == buckets)
@@ -77,7 +77,7 @@ struct ChoosingTests {
         #expect(order == Array(repeating: true, count: 5) + Array(repeating: false, count: 5))
     }
 
-    @Test("a bucket that comes back stands in its old epoch, ahead of younger ones")
+    @Test("a released bucket keeps its epoch, ahead of younger ones")
     func I6_backIntoItsEpoch() throws {
         var settings = ServiceSettings()
         settings.bucketSize = 2
@@ -90,7 +90,7 @@ struct ChoosingTests {
         #expect(try grant(shards, Volunteer(2))?.users.map(\.screenName.folded) == ["old1", "old2"])
     }
 
-    @Test("giving back buys no new draw of the same users during the cool-down; an expired lease excludes nobody")
+    @Test("a client does not get users that it gave back during the cool-down; an expiry excludes nobody")
     func N12_coolDown() throws {
         let shards = try Shards()
         try shards.add(["a", "b", "c"])

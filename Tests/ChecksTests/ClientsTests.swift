@@ -2,7 +2,7 @@ import Checks
 import HashRing
 import Testing
 
-@Suite("Clients: registered once, counted exactly, held to what they can do")
+@Suite("Clients: registration, statistics and limits")
 struct ClientsTests {
     private let one = Volunteer(11)
 
@@ -16,7 +16,7 @@ struct ClientsTests {
         if case .registered(let record, _) = outcome { record } else { nil }
     }
 
-    @Test("registering is idempotent, keeps the first moment and the leases, and replaces the capability")
+    @Test("registering is idempotent, keeps the original time and the leases, and replaces the capability")
     func T_7_1_2_registeringAgain() throws {
         let shards = try Shards()
         guard case .registered(let first, created: true) = try shards.apply(.register(one.id, registration())) else {
@@ -67,7 +67,7 @@ struct ClientsTests {
         #expect(try shards.query(.authenticate(one.id, secret(99))) == .authenticated)
     }
 
-    @Test("the home foretells how many users a request could come to, within cap and window")
+    @Test("the home predicts how many users a request can get, within cap and window")
     func foretoldUsers() throws {
         let shards = try Shards()
         try shards.register(one, Capability(usersPerWindow: 250, maxBuckets: 2))
@@ -84,7 +84,7 @@ struct ClientsTests {
         #expect(try users(count: 1) == 0)
     }
 
-    @Test("a client that waits for its window need not wait for something to happen in its home")
+    @Test("a client's window opens even if its home writes no entries")
     func windowInQuietHome() throws {
         let shards = try Shards()
         try shards.register(one, Capability(usersPerWindow: 5))
@@ -249,7 +249,7 @@ struct ClientsTests {
         #expect(books.malformed == 2 && books.unknownBucket == 1 && books.notOwnBucket == 0)
     }
 
-    @Test("clients are listed in parts, each once, those with nineteen digits too")
+    @Test("clients are listed in pages, each once, including ids with nineteen digits")
     func listing() throws {
         let shards = try Shards()
         let ids: [UInt64] = [9_999_999_999_999_999_999, 1, 500, 9_300_000_000_000_000_000, 42]

@@ -4,14 +4,14 @@ import HashRing
 import SeededRandom
 import Testing
 
-@Suite("Random lives of shards: the invariants hold, and replicas are equal")
+@Suite("Random workloads: the invariants hold, and replicas are equal")
 struct DeterminismTests {
-    /// One random life: clients take, report, give back and forget leases, operators add, mark, delete and recheck, time
-    /// passes, events come late. Whatever happens, the books must balance.
+    /// One random run: clients take, report, give back and forget leases, operators add, mark, delete and recheck, time
+    /// passes, events come late. Whatever happens, the accounts must balance.
     func live(_ shards: Shards, steps: Int) throws {
         let volunteers = (1...4).map { Volunteer(UInt64($0)) }
         for volunteer in volunteers.dropLast() { try shards.register(volunteer) }
-        // One whose window is smaller than a bucket: what it is given has to be split off.
+        // This client's window is smaller than a bucket, so its leases split buckets.
         let slow = Capability(usersPerWindow: 5, windowSeconds: 60)
         try shards.register(volunteers[3], slow)
         var held: [(volunteer: Volunteer, lease: LeaseRecord)] = []
@@ -78,7 +78,7 @@ struct DeterminismTests {
         try checkBooks(shards, volunteers)
     }
 
-    /// The whole operation of leaving, and coming back.
+    /// Unregisters the client completely and registers it again.
     private func unregister(_ volunteer: Volunteer, _ shards: Shards, again: Capability) throws {
         let home = shards.home(of: volunteer.id)
         guard
@@ -144,7 +144,7 @@ struct DeterminismTests {
         }
     }
 
-    @Test("the invariants hold in random lives", arguments: [1, 2, 3, 4, 5, 6] as [UInt64])
+    @Test("the invariants hold in random runs", arguments: [1, 2, 3, 4, 5, 6] as [UInt64])
     func I1_I4_randomLives(seed: UInt64) throws {
         var settings = ServiceSettings()
         settings.bucketSize = 8
@@ -153,7 +153,7 @@ struct DeterminismTests {
         try live(try Shards(3, seed: seed, settings: settings), steps: 250)
     }
 
-    @Test("two replicas of one log are equal, one of them restarted again and again", arguments: [7, 8, 9] as [UInt64])
+    @Test("two replicas of one log are equal, even if one restarts repeatedly", arguments: [7, 8, 9] as [UInt64])
     func I8_replicasAreEqual(seed: UInt64) throws {
         var settings = ServiceSettings()
         settings.bucketSize = 8
@@ -182,7 +182,7 @@ struct DeterminismTests {
                 case 0: try replica.commit()
                 case 1: _ = try replica.checkpoint()
                 case 2:
-                    // As after a kill: what was not committed is applied again.
+                    // As after a kill: uncommitted entries are applied again.
                     replica = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
                     replica = try ShardMachine(path: path, shard: id, keys: Shards.keys)
                     applied = Int(replica.appliedIndex)

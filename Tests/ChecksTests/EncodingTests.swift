@@ -3,7 +3,7 @@ import Coding
 import HashRing
 import Testing
 
-@Suite("Commands survive their encoding, and what is not understood halts")
+@Suite("Commands survive a round trip, and an unknown entry halts the machine")
 struct EncodingTests {
     private let lease: LeaseID
     private let shard: ShardID
@@ -96,7 +96,7 @@ struct EncodingTests {
         }
     }
 
-    @Test("a later version, an unknown command and bytes that are no entry are told apart")
+    @Test("a later version, an unknown command and malformed bytes give different errors")
     func unknown() throws {
         let entry = CommandEnvelope(
             stamp: Timestamp(milliseconds: 1), seed: RandomSeed(rawValue: 1), command: .purge
@@ -109,7 +109,7 @@ struct EncodingTests {
         #expect(throws: CodingError.self) { try CommandEnvelope(encoded: [255, 255, 255]) }
     }
 
-    @Test("an entry cut short anywhere never passes for another one and never traps")
+    @Test("a truncated entry is never read as another one and never traps")
     func truncated() {
         for command in commands {
             let bytes = CommandEnvelope(
@@ -122,7 +122,7 @@ struct EncodingTests {
         }
     }
 
-    @Test("a machine that meets an entry it does not know halts, and goes on from its last commit")
+    @Test("a machine halts at an unknown entry and continues from its last commit")
     func halts() throws {
         let machine = try ShardMachine(path: nil, shard: shard, keys: Shards.keys)
         #expect(throws: UnreadableEntry.self) { try machine.apply([(1, 1, [8, 1])]) }

@@ -2,8 +2,8 @@ import Checks
 import HashRing
 import Testing
 
-/// Each design that fails in the model of the exchange between a home and its user shards has its scenario here: what goes
-/// wrong with it, and that it does not go wrong.
+/// One scenario for each design that fails in the model of the exchange between a home and its user shards. Each shows
+/// that the real design does not have that failure.
 @Suite("The exchange between home and user shard survives loss, repetition and reordering")
 struct FencingTests {
     private let one = Volunteer(11)
@@ -25,14 +25,14 @@ struct FencingTests {
         return answer.slots[0]
     }
 
-    @Test("a grant that was answered none stays refused when it arrives again and there is work")
+    @Test("a grant that found no work stays refused if it is repeated when there is work")
     func noneIsRemembered() throws {
         let shards = try twoShards()
         try shards.add(["a1", "a2", "a3", "a4"])
         let home = shards.home(of: one.id)
         let ask = try reserved(shards, one)
         let order = shards.order(ask, of: one, home: home)
-        // Another client takes what there is; the order comes too late, then again when there is work.
+        // Another client takes all work. The order arrives too late, and again when there is new work.
         let everything = try shards.lease(two, count: 4)
         #expect(!everything.isEmpty)
         #expect(try shards.apply(.grant(order), to: ask.lease.shard) == .nothingToGrant)
@@ -53,7 +53,7 @@ struct FencingTests {
         #expect(try shards.apply(.grant(order), to: ask.lease.shard) == .nothingToGrant)
     }
 
-    @Test("a fence never ends a granted lease: it answers what was granted")
+    @Test("a fence never ends a granted lease: it returns the grant")
     func fenceFindsGranted() throws {
         let shards = try twoShards()
         try shards.add((0..<20).map { "b\($0)" })
@@ -82,7 +82,7 @@ struct FencingTests {
             return
         }
         #expect(next.lease != ask.lease && next.lease.shard == other && next.slot == ask.slot)
-        // A repeated step after the first ask changes nothing, and a word about it does not touch the slot.
+        // A repeated step after the first ask changes nothing, and an event about it does not touch the slot.
         #expect(
             try shards.apply(.ask(slot: ask.slot, after: ask.lease, shard: other), to: home) == .refused(.notFinished))
         try shards.apply(.granted(slot: ask.slot, lease: ask.lease, users: 5, deadline: shards.now), to: home)
@@ -91,7 +91,7 @@ struct FencingTests {
         #expect(try shards.query(.slots(one.id), of: home) == .slots([next]))
     }
 
-    @Test("the end of a lease may be told before its grant, and twice: a slot is counted and closed once")
+    @Test("the end of a lease may arrive before its grant, and twice: a slot is counted and closed once")
     func endBeforeGrant() throws {
         let shards = try twoShards()
         try shards.add((0..<20).map { "b\($0)" })
@@ -116,7 +116,7 @@ struct FencingTests {
         #expect(try shards.query(.slots(one.id), of: home) == .slots([]))
     }
 
-    @Test("events are taken once, whatever is repeated, and never past a gap")
+    @Test("repeated events are applied once, and never past a gap")
     func inboxTakesOnce() throws {
         let shards = try twoShards()
         try shards.add((0..<40).map { "b\($0)" })
@@ -128,7 +128,7 @@ struct FencingTests {
                     case .outbox(let first, let events) = try shards.query(
                         .outbox(target: head.target, after: 0, limit: 100), of: source)
                 else { continue }
-                // The second before the first: a gap. Then all, twice, then the tail alone.
+                // The second event arrives first, which leaves a gap. Then all arrive twice, then only the tail.
                 if events.count > 1 {
                     #expect(
                         try shards.apply(
@@ -149,7 +149,7 @@ struct FencingTests {
         #expect(home == shards.home(of: one.id))
     }
 
-    @Test("a cancel that outruns its grant refuses the grant; the slot closes by the committed cancel")
+    @Test("a cancel that overtakes its grant refuses the grant; the slot closes by the committed cancel")
     func cancelBeforeGrant() throws {
         let shards = try twoShards()
         try shards.add((0..<20).map { "b\($0)" })
@@ -173,7 +173,7 @@ struct FencingTests {
         #expect(try shards.query(.authenticate(one.id, one.secret), of: home) == .refused(.unauthenticated))
     }
 
-    @Test("what is left of an unregistration knows nothing of the leases of a later registration")
+    @Test("the remaining steps of an unregistration do not affect the leases of a later registration")
     func leasesOfLaterRegistration() throws {
         let shards = try twoShards()
         try shards.add((0..<20).map { "b\($0)" })
@@ -191,7 +191,7 @@ struct FencingTests {
         #expect(try shards.query(.authenticate(one.id, one.secret), of: home) == .authenticated)
     }
 
-    @Test("one unregisters, one updates: accepted before, refused after, and the books balance either way")
+    @Test("a report is accepted before an unregistration and refused after it; the accounts always balance")
     func T_7_4_3_unregisterAgainstUpdate() throws {
         for reportFirst in [true, false] {
             let shards = try twoShards()
@@ -236,7 +236,7 @@ struct FencingTests {
     }
 
     @Test(
-        "a call to unregister that goes on after its client has registered again begins nothing",
+        "an unregistration that continues after its client has registered again has no effect",
         arguments: [false, true])
     func unregistrationOfEarlierRegistration(hasEnded: Bool) throws {
         let shards = try twoShards()
@@ -287,7 +287,7 @@ struct FencingTests {
         #expect(try shards.apply(.reserve(other), to: home) == .refused(.idempotencyMismatch))
     }
 
-    @Test("a word about a slot that was never opened changes nothing")
+    @Test("an event about a slot that was never opened changes nothing")
     func unknownSlot() throws {
         let shards = try twoShards()
         let home = shards.home(of: one.id)
@@ -308,7 +308,7 @@ struct FencingTests {
         #expect(try shards.statistics(one) == ClientStatistics())
     }
 
-    @Test("a report that released the rest is answered the same again")
+    @Test("a repeated report that released the rest gets the same answer")
     func releaseIsRepeated() throws {
         let shards = try twoShards()
         try shards.add((0..<20).map { "b\($0)" })

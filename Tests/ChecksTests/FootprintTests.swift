@@ -7,7 +7,7 @@ import Testing
 @Suite("What a checked user costs on disk and in statements")
 struct FootprintTests {
     @Test(
-        "a user takes at most 120 bytes once it is checked, and a handful of statements, most of them its own two rows")
+        "a checked user takes at most 120 bytes and a few statements, mostly for its own two rows")
     func N7_bytesAndStatements() throws {
         let folder = NSTemporaryDirectory() + "footprint-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -45,7 +45,7 @@ struct FootprintTests {
         #expect(checkedRows <= UInt64(users) * 3, "\(Double(checkedRows) / Double(users)) rows a checked user")
     }
 
-    @Test("a shard is opened without reading what it holds")
+    @Test("a shard is opened without reading its contents")
     func opensInConstantTime() throws {
         let folder = NSTemporaryDirectory() + "opening-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

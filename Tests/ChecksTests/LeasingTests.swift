@@ -31,7 +31,7 @@ struct LeasingTests {
         #expect(try shards.user("user7")?.verdicts.map(\.verdict) == [.dm])
     }
 
-    @Test("several buckets are disjoint, and a part is formed on demand")
+    @Test("several buckets are disjoint, and a partial one is formed on demand")
     func T_7_2_2_severalBuckets() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -42,7 +42,7 @@ struct LeasingTests {
         #expect(try shards.lease(two).isEmpty)
     }
 
-    @Test("only the holder may report, and a stranger learns only that it is another's")
+    @Test("only the holder may report; another client learns only that the lease is not its own")
     func T_7_3_2_notOwned() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -106,7 +106,7 @@ struct LeasingTests {
         #expect(try shards.statistics(one).unassignedUser == 1)
     }
 
-    @Test("the same rows again are replayed, other words for the same user conflict, counters move once")
+    @Test("repeated rows are replayed, different results for a user conflict, and counters change once")
     func T_7_4_2_sameRowsTwice() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -135,7 +135,7 @@ struct LeasingTests {
         #expect(try shards.statistics(one).usersByVerdict == [VerdictCount(verdict: .dm, count: 3)])
     }
 
-    @Test("a silent client is dead at the deadline, counted once, released after the grace; its late write is gone")
+    @Test("a silent client's lease is dead at the deadline, counted once and released; a late report is refused")
     func T_7_3_8_neverUpdates() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -158,7 +158,7 @@ struct LeasingTests {
         statistics = try shards.statistics(one)
         #expect(statistics.bucketsAssigned == 1 && statistics.bucketsReleased == 1 && statistics.bucketsHeld == 0)
         let again = try shards.lease(two)
-        // A client that never finished a bucket is no measure of its users.
+        // An expiry under a client that never finished a bucket does not count against the users.
         #expect(again[0].attempt == 1)
     }
 

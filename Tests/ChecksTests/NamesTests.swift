@@ -46,7 +46,7 @@ struct NamesTests {
         #expect(two - one == 16)
     }
 
-    @Test("a screen name is folded; what holds another character, none or more than fifteen is none")
+    @Test("a screen name is folded, and must have one to fifteen valid characters")
     func screenNames() {
         #expect(ScreenName("Some_Body9")?.folded == "some_body9")
         let line = "x,AbCdEfGhIjKlMnO,y"

@@ -1,8 +1,8 @@
 import Checks
 import Testing
 
-/// What a leader asks before it writes a report: only what changes anything goes to the log.
-@Suite("What a call on a lease would come to is known before it is written")
+/// A leader previews a report before it writes it, so that only rows with an effect go to the log.
+@Suite("The outcome of a call on a lease is known before it is written")
 struct ReportPreviewTests {
     private let one = Volunteer(11)
 
@@ -41,7 +41,7 @@ struct ReportPreviewTests {
         return receipt
     }
 
-    @Test("to write the rows that change anything is as good as to write all of them", arguments: [false, true])
+    @Test("writing only the rows with an effect gives the same result as writing all", arguments: [false, true])
     func partIsEnough(release: Bool) throws {
         let (shards, lease) = try holder()
         let (twin, same) = try holder()
@@ -59,7 +59,7 @@ struct ReportPreviewTests {
         #expect(try preview.answer(with: report(shards, lease, preview.written(of: rows), release: release)) == whole)
     }
 
-    @Test("rows that were taken, and strangers, leave nothing to write; the last open user's end does")
+    @Test("replayed rows and users outside the lease need no write, but ending the last open user does")
     func nothingToWrite() throws {
         let (shards, lease) = try holder()
         #expect(try !preview(shards, lease, [row("u0"), row("stranger")]).changesAnything)
@@ -94,7 +94,7 @@ struct ReportPreviewTests {
         #expect(try shards.query(others) == .refused(.leaseGone))
     }
 
-    @Test("a lease that was given back is told from others that are gone")
+    @Test("a lease that was given back is distinguished from other ended leases")
     func givenBack() throws {
         let (shards, lease) = try holder()
         try shards.apply(.giveBack(lease.id, one.id, one.secret))

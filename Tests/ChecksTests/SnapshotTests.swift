@@ -17,7 +17,7 @@ struct SnapshotTests {
         return bytes
     }
 
-    /// Some life: users, reports, a deletion, leases under way.
+    /// A workload with users, reports, a deletion and live leases.
     private func work(_ shards: Shards, round: Int) throws {
         let one = Volunteer(1)
         try shards.add((0..<40).map { "user\(round)x\($0)" })
@@ -40,7 +40,7 @@ struct SnapshotTests {
             path: path, shard: ShardID.first, keys: Shards.keys, creating: false)
     }
 
-    /// The rest of the log, as a replica gets it that started from the snapshot.
+    /// Applies the rest of the log to a replica that started from the snapshot.
     private func follow(_ replica: ShardMachine, _ shards: Shards) throws {
         let log = shards.logs[.first] ?? []
         let entries = (Int(replica.appliedIndex)..<log.count).map {
@@ -50,7 +50,7 @@ struct SnapshotTests {
         #expect(outcomes == Array((shards.outcomes[.first] ?? []).suffix(outcomes.count)))
     }
 
-    @Test("in a file and as bytes, what is not committed included, with the digest and the summary of the original")
+    @Test("as a file or as bytes, it includes uncommitted entries and has the original's digest and summary")
     func I8_snapshotEqualsOriginal() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -70,7 +70,7 @@ struct SnapshotTests {
         }
     }
 
-    @Test("taken between entries, it is of its moment; a replica that starts from it and follows the log is the same")
+    @Test("a replica that starts from a snapshot and follows the log equals the original")
     func I8_appliedOn() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -127,7 +127,7 @@ struct SnapshotTests {
         #expect(try digest(replica) == digest(shards[1]))
     }
 
-    @Test("while it is copied the machine goes on, and nothing of that is in it")
+    @Test("entries that are applied during the copy are not in the snapshot")
     func I8_goesOn() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -160,7 +160,7 @@ struct SnapshotTests {
         #expect(try digest(open(folder + "/copy.db")) == digest(shards[1]))
     }
 
-    @Test("a snapshot cut short, of another shard or of another cluster is refused by name")
+    @Test("a truncated snapshot, or one of another shard or cluster, is refused with the reason")
     func refused() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -199,7 +199,7 @@ extension ShardID {
 }
 
 extension ShardMachine {
-    /// A snapshot as a file, all at once.
+    /// Writes a snapshot to a file in one step.
     fileprivate func copy(into path: String) throws -> UInt64 {
         let frozen = try freeze()
         defer { thaw() }

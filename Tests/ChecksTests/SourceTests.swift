@@ -11,7 +11,7 @@ struct SourceTests {
         #expect(Source("192.0.2.7") != Source("192.0.2.8"))
     }
 
-    @Test("an IPv4 address is one source however IPv6 spells it")
+    @Test("an IPv4 address is one source in every IPv6 notation")
     func mapped() {
         for spelling in ["::ffff:192.0.2.7", "::FFFF:c000:207", "0:0:0:0:0:ffff:192.0.2.7", "64:ff9b::192.0.2.7"] {
             #expect(Source(spelling) == Source("192.0.2.7"), "\(spelling)")
@@ -19,7 +19,7 @@ struct SourceTests {
     }
 
     @Test(
-        "it is written as an operator would write it",
+        "a source is printed in the usual notation",
         arguments: [
             ("192.0.2.7", "192.0.2.7"), ("0.0.0.0", "0.0.0.0"), ("2001:db8::7", "2001:db8:0:0::/64"),
             ("::1", "0:0:0:0::/64"),
@@ -29,7 +29,7 @@ struct SourceTests {
         #expect(Source(address).map { Source(rawValue: $0.rawValue) } == Source(address))
     }
 
-    @Test("what is no address is none")
+    @Test("an invalid address is refused")
     func malformed() {
         let texts = [
             "", "1.2.3", "1.2.3.4.5", "256.1.1.1", "01.2.3.4", "1.2.3.+4", "::1::", ":::", "1:2:3:4:5:6:7",

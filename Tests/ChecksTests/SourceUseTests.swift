@@ -1,12 +1,12 @@
 import Checks
 import Testing
 
-@Suite("What a network may see: a budget of users that it does not report")
+@Suite("Each network has a budget of users that it leases but does not report")
 struct SourceUseTests {
     private let start = Timestamp(milliseconds: 1_700_000_000_000)
     private let budget = 2000
 
-    @Test("what was shown and not reported counts for an hour")
+    @Test("users that were leased and not reported count for an hour")
     func unreported() {
         var use = SourceUse()
         use.show(1800, at: start)
@@ -18,7 +18,7 @@ struct SourceUseTests {
         #expect(use.room(in: budget, at: start.adding(seconds: 5700)) == 2000)
     }
 
-    @Test("whoever reports what it sees has ever more room")
+    @Test("reporting users increases the budget")
     func reported() {
         var use = SourceUse()
         for round in 0..<10 {
@@ -29,18 +29,18 @@ struct SourceUseTests {
         #expect(use.unreported == 0)
     }
 
-    @Test("what was counted beforehand and not shown is room again")
+    @Test("a reservation that was not used returns to the budget")
     func takenBack() {
         var use = SourceUse()
         use.show(500, at: start)
         use.show(1500, at: start.adding(seconds: 600))
         use.takeBack(1400)
         #expect(use.room(in: budget, at: start.adding(seconds: 600)) == 1400)
-        // The newest were taken back: what is left is gone with the old ones but for a hundred.
+        // The newest were taken back, so only a hundred remain after the old ones expire.
         #expect(use.room(in: budget, at: start.adding(seconds: 3900)) == 1900)
     }
 
-    @Test("a leader's successor goes on from what was written, and it is forgotten after the hour")
+    @Test("a new leader continues from the stored use, which expires after an hour")
     func written() throws {
         let shards = try Shards()
         var use = SourceUse()

@@ -7,7 +7,7 @@ struct UsersTests {
     private let one = Volunteer(11)
     private let marking = Marking(service: .dmcheck, lane: .normal)
 
-    @Test("existing users are joined, another account id is told by row")
+    @Test("existing users are merged, and a different account id is reported for its row")
     func addingJoins() throws {
         let shards = try Shards()
         let known = UserReference(screenName: name("a"), accountID: AccountID("5"))
@@ -61,7 +61,7 @@ struct UsersTests {
         #expect(statistics.bucketsDone == 1 && statistics.bucketsDead == 0 && statistics.bucketsHeld == 0)
     }
 
-    @Test("deleting takes observations, verdicts and counts with it; only an explicit add brings the name back, anew")
+    @Test("deleting removes observations, verdicts and counts; only an explicit add creates the user again")
     func F9_I5_deletion() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -81,7 +81,7 @@ struct UsersTests {
         #expect(try shards.counts().deleted == 0)
     }
 
-    @Test("users by state, lane and prefix, in parts, each once")
+    @Test("users are listed by state, lane and prefix, in pages, each once")
     func F7_listing() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -108,7 +108,7 @@ struct UsersTests {
         #expect(prefixed.count == 111 && Set(prefixed.map(\.user.screenName)).count == 111)
     }
 
-    @Test("marking everyone unmarked is a job with bounded steps")
+    @Test("marking all unmarked users is a job with bounded steps")
     func markUnmarked() throws {
         let shards = try Shards()
         try shards.add((0..<1200).map { "user\($0)" }, mark: nil)
@@ -122,7 +122,7 @@ struct UsersTests {
         #expect(try shards.counts().unmarked == 0)
     }
 
-    @Test("every event of a user, in order")
+    @Test("a trace lists every event of a user, in order")
     func N13_trace() throws {
         let shards = try Shards()
         try shards.register(one)
@@ -138,7 +138,7 @@ struct UsersTests {
         #expect(trace.items.last?.client == one.id && trace.items.last?.lease == lease.id)
     }
 
-    @Test("a trace says each time that a user waits again, whatever was said of it under the lease (N13)")
+    @Test("a trace shows each time that a user is requeued, whatever was reported under the lease (N13)")
     func traceOfReturns() throws {
         let shards = try Shards()
         let two = Volunteer(2)

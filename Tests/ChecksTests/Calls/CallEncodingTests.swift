@@ -2,9 +2,9 @@ import Checks
 import Coding
 import Testing
 
-@Suite("What nodes ask each other survives its encoding, and no bytes break a reader")
+@Suite("The encoding of calls between nodes")
 struct CallEncodingTests {
-    /// Every case has samples, they are samples of it, and each is read back as it was written.
+    /// Checks that every case has matching samples, and that each survives a round trip.
     private func check<Case: CallCase>(_ cases: Case.Type) throws where Case.Value: Coded {
         for sort in Case.allCases {
             #expect(!sort.samples.isEmpty, "\(sort)")
@@ -35,7 +35,7 @@ struct CallEncodingTests {
         try check(OutcomeCase.self)
     }
 
-    @Test("what a shard can grant is read back as it was written")
+    @Test("a shard's summary of available work is read back as it was written")
     func readiness() throws {
         for list in [ReadinessMessage(ready: []), Sample.readiness] {
             #expect(try ReadinessMessage(encoded: list.encoded()) == list)
@@ -55,16 +55,16 @@ struct CallEncodingTests {
         #expect(throws: CodingError.unknownCase) { try Command(encoded: [8, 1]) }
     }
 
-    @Test("a list that claims more rows than there are bytes is refused before room is made for it")
+    @Test("a list that claims more rows than there are bytes is refused before memory is allocated")
     func claims() {
-        // Slots, as many as a varint can say.
+        // The number of slots is the largest varint.
         let count: [UInt8] = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F]
         #expect(throws: CodingError.self) {
             try QueryResult(encoded: [0x3A, UInt8(count.count)] + count)
         }
     }
 
-    @Test("a name that no user can have is refused in a command, too")
+    @Test("an invalid user name is also refused in a command")
     func names() throws {
         let bytes = Command.deleteUser(name("abc")).encoded()
         let position = try #require(bytes.firstIndex(of: UInt8(ascii: "b")))

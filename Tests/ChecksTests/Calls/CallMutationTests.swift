@@ -3,9 +3,9 @@ import Coding
 import SeededRandom
 import Testing
 
-/// Bytes that are nearly right. What is read from them is a value that can be written and read again, or a typed error: a trap
-/// would end the test process.
-@Suite("No bytes from another node break a reader")
+/// Decodes slightly damaged messages. Each must give a typed error or a value that survives a round trip. A trap would
+/// end the test process.
+@Suite("Damaged messages never crash a decoder")
 struct CallMutationTests {
     /// 20 seeds of 5000 inputs each for every kind of message.
     private static let seeds: [UInt64] = Array(1...20)
@@ -41,12 +41,12 @@ struct CallMutationTests {
         mutate(seed, OutcomeCase.allSamples)
     }
 
-    @Test("what a shard can grant", arguments: seeds)
+    @Test("summaries of available work", arguments: seeds)
     func readiness(seed: UInt64) {
         mutate(seed, [Sample.readiness])
     }
 
-    @Test("no message cut short anywhere breaks a reader")
+    @Test("a message truncated at any point never crashes a decoder")
     func cutShort() {
         for bytes in QueryResultCase.allSamples.map({ $0.encoded() }) {
             for length in 0..<bytes.count { _ = try? QueryResult(encoded: Array(bytes[..<length])) }
@@ -57,7 +57,8 @@ struct CallMutationTests {
     }
 }
 
-/// Encodings with one to four accidents: a byte changed, a bit flipped, bytes lost, doubled, or taken from another encoding.
+/// Encodings with one to four mutations: a byte changed, a bit flipped, bytes lost, doubled, or taken from another
+/// encoding.
 private struct Mutation {
     private let corpus: [[UInt8]]
     private var random: SplitMix64

@@ -1,6 +1,6 @@
 import Checks
 
-/// What listings and views are made of.
+/// Sample values for listings and views.
 extension Sample {
     static let results =
         Verdict.allCases.map { ReportedResult(screenName: name("b"), verdict: $0) } + [

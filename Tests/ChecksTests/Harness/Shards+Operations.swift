@@ -11,7 +11,7 @@ func secret(_ byte: UInt8) -> SecretHash {
     return hash
 }
 
-/// A volunteer as tests know it.
+/// A test volunteer.
 struct Volunteer: Hashable {
     var id: ClientID
     var secret: SecretHash
@@ -25,7 +25,7 @@ struct Volunteer: Hashable {
     }
 }
 
-/// The operations of a leader, without a leader.
+/// The operations of a leader, run directly on the shards.
 extension Shards {
     @discardableResult
     func register(_ volunteer: Volunteer, _ capability: Capability? = Capability(usersPerWindow: 100_000)) throws
@@ -40,7 +40,7 @@ extension Shards {
             to: home(of: volunteer.id))
     }
 
-    /// Looks which registration there is, and begins to end it.
+    /// Looks up the current registration and begins to end it.
     func beginUnregister(_ client: ClientID, by cause: EndingCause) throws -> Outcome {
         var generation: UInt64 = 0
         if case .registration(let found) = try query(.mayUnregister(client, by: cause), of: home(of: client)) {
@@ -127,7 +127,7 @@ extension Shards {
         try deliver()
     }
 
-    /// The lease's holder never says a word: its time passes, and the grace period.
+    /// Lets the lease's deadline and grace period pass without a call from its holder.
     func expire(_ lease: LeaseRecord) throws {
         now = max(now, lease.deadline.adding(seconds: service.graceSeconds))
         try apply(.release([LeaseDeadline(lease: lease.id, deadline: lease.deadline)]), to: lease.id.shard)
@@ -144,7 +144,7 @@ extension Shards {
             .report(lease.id, volunteer.id, volunteer.secret, rows: rows, release: release), to: lease.id.shard)
     }
 
-    /// Delivers what the network lets through: some outboxes not at all, some twice, some without the acknowledgement.
+    /// Delivers unreliably: skips some outboxes, repeats some, and drops some acknowledgements.
     func deliverCarelessly() throws {
         for source in ids {
             for head in summaries[source]?.outbox ?? [] {

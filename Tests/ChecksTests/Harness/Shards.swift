@@ -99,7 +99,7 @@ final class Shards {
 
     func advance(seconds: Int) { now = now.adding(seconds: seconds) }
 
-    /// Where a user is kept: any function of the name will do here.
+    /// The user's shard. Any function of the name will do here.
     func shard(of name: ScreenName) -> ShardID {
         ids[Int(Self.hash(name) % UInt64(ids.count))]
     }

@@ -3,7 +3,7 @@ import HashRing
 import ShardStore
 import Testing
 
-/// Shards with the services `followings` and `followers`, and what a test of lists does with them.
+/// Shards with the services `followings` and `followers`, and helpers for tests of lists.
 final class Crawl {
     let shards: Shards
     let (ann, bob, eve) = (Volunteer(1), Volunteer(2), Volunteer(3))
@@ -64,7 +64,7 @@ final class Crawl {
         return batches.receipt
     }
 
-    /// Has one whole list reported, and returns when that was.
+    /// Reports one whole list and returns the time of the report.
     @discardableResult
     func list(_ user: String, _ related: [String], by volunteer: Volunteer? = nil) throws -> Timestamp {
         #expect(try report([Self.part(user, related)], lease(user, to: volunteer), by: volunteer)?.accepted == 1)

@@ -22,7 +22,7 @@ struct DiscoveryTests {
     }
 
     @Test(
-        "what is found within maxDepth does not depend on the order of reports", arguments: 1...4 as ClosedRange<UInt64>
+        "the users found within maxDepth do not depend on the order of reports", arguments: 1...4 as ClosedRange<UInt64>
     )
     func N2_shortestPaths(seed: UInt64) throws {
         var depths = ["user0": 0]

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("F9: a deleted user leaves all lists")
 struct ErasureTests {
-    @Test("relations from and to the user go, also from a report that is under way")
+    @Test("relations from and to the user are deleted, also from a report that is under way")
     func F9_bothEnds() throws {
         let crawl = try Crawl()
         for user in ["a", "b", "c"] { try crawl.list(user, ["goneforgood"]) }

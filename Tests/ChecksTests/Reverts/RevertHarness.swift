@@ -68,7 +68,7 @@ extension Shards {
         return items
     }
 
-    /// A second from now, the volunteer says the same about every user that it can get.
+    /// A second from now, the volunteer reports the same result for every user that it can get.
     ///
     /// - Returns: the number of those users.
     @discardableResult

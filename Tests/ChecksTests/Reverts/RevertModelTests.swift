@@ -19,7 +19,7 @@ struct RevertModelTests {
     }
 }
 
-/// Random work on two shards, and a model that knows only who said what.
+/// Random work on two shards, and a model that knows only each client's results.
 private final class RevertRun {
     private struct Said {
         var client: ClientID
@@ -34,10 +34,10 @@ private final class RevertRun {
     private let users = (0..<24).map { "u\($0)" }
     private var random: SplitMix64
     private var held: [(Volunteer, LeaseRecord)] = []
-    /// By user, what was said in each of its checks.
+    /// For each user, the results of each of its checks.
     private var checks: [String: [[Said]]] = [:]
     private var reverts: [(id: RevertID, client: ClientID, window: Range<Timestamp>)] = []
-    /// By user, what was believed at earlier times.
+    /// For each user, its verdicts at earlier times.
     private var past: [String: [(at: Timestamp, verdicts: [Verdict])]] = [:]
 
     init(seed: UInt64, redundancy: Int, trust: ServiceSettings.Trust) throws {
@@ -158,7 +158,7 @@ private final class RevertRun {
         try #require(try shards.usersByVerdict() == byVerdict)
     }
 
-    /// Everybody is reverted. New clients then finish the list, and the past stays as it was.
+    /// Reverts all clients. New clients then finish the list, and the history stays unchanged.
     func finish() throws {
         for (volunteer, lease) in held { try giveBack(volunteer, lease) }
         for volunteer in volunteers { try shards.revert(volunteer) }

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 import Testing
 
-@Suite("A client's work is taken back")
+@Suite("Reverting a client's work")
 struct RevertTests {
     private let liar = Volunteer(1)
     private let ann = Volunteer(2)
@@ -24,7 +24,7 @@ struct RevertTests {
         }
     }
 
-    @Test("the earlier verdict comes back, the user is queued, and the history keeps what was believed")
+    @Test("the earlier verdict comes back, the user is queued, and the history keeps the reverted verdict")
     func F11_revertAndUndo() throws {
         let shards = try shards()
         try shards.checkAll(ann, .nonDM)
@@ -49,7 +49,7 @@ struct RevertTests {
         #expect(activity.suffix(4) == ["revert", "revertDone", "unrevert", "unrevertDone"])
     }
 
-    @Test("from is inclusive, to is exclusive, and of overlapping reverts each holds by itself")
+    @Test("`from` is inclusive, `to` is exclusive, and overlapping reverts are independent")
     func F11_windows() throws {
         let shards = try shards(2, users: [])
         let users = ["a", "b", "c"]
@@ -85,7 +85,7 @@ struct RevertTests {
         #expect(try shards.apply(.undoRevert(RevertID(home: shards.ids[0], random: 1))) == .refused(.unknownRevert))
     }
 
-    @Test("a live lease goes on: a replay restores nothing, and later results count although to is in the future")
+    @Test("a live lease goes on: a replay restores nothing, and later results count although `to` is in the future")
     func F11_liveLease() throws {
         let shards = try shards(users: ["a", "b"])
         let lease = try #require(try shards.lease(liar).first)
@@ -218,7 +218,7 @@ struct RevertTests {
         #expect(try states == [.done, .done, .pending] && shards.believed("a") == [.dm])
     }
 
-    @Test("a verdict leads to its lease, and the client to all that it said", arguments: [7, 180, 1000])
+    @Test("a verdict leads to its lease, and the client to all its results", arguments: [7, 180, 1000])
     func N14_originAndBack(limit: Int) throws {
         let shards = try shards(users: (0..<720).map { "u\($0)" })
         try shards.checkAll(liar, .dm)

@@ -33,7 +33,7 @@ struct KnownAnswerLeaseTests {
     }
 
     @Test(
-        "its task waits until that lease lets go of it, and other buckets do not",
+        "its task waits until that lease releases it, and other buckets do not",
         arguments: Cause.allCases, ServiceSettings.Trust.allCases)
     func I1_taskWaits(cause: Cause, trust: ServiceSettings.Trust) throws {
         let campaign = try Campaign(shards: 1) { $0.trust = trust }
@@ -54,7 +54,8 @@ struct KnownAnswerLeaseTests {
         #expect(try campaign.work(Volunteer(2)) == [user])
     }
 
-    @Test("whatever operators and clients do, and all tasks end", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(
+        "this holds for any calls of operators and clients, and all tasks end", arguments: 1...4 as ClosedRange<UInt64>)
     func I1_anyOrder(seed: UInt64) throws {
         let campaign = try Campaign(shards: 1, seed: seed) {
             ($0.trust, $0.bucketSize, $0.coolDownSeconds) = (seed.isMultiple(of: 2) ? .sampled : .off, 4, 0)
