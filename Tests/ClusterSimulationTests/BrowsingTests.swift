@@ -4,11 +4,11 @@ import Coordinator
 import HashRing
 import Testing
 
-/// Throwaway clients of one network: each registers, takes what it can get at some node, and gives it back or keeps it.
+/// Throwaway clients of one network. Each registers, leases as much as it can, and gives it back or keeps it.
 private struct Browsers {
     let three: ThreeNodes
     let source: Source
-    /// Every user that any of them was shown, as often as it was.
+    /// All users that they were shown, including repeats.
     private(set) var shown: [ScreenName] = []
     private(set) var last = ClientID(rawValue: 100)
     private(set) var leases: [LeaseRecord] = []
@@ -18,7 +18,7 @@ private struct Browsers {
         source = try #require(Source(address))
     }
 
-    /// So many new clients ask at once; returns how many users they were shown.
+    /// Lets new clients ask concurrently. Returns how many users they were shown.
     @discardableResult
     mutating func browse(_ count: Int) throws -> Int {
         let nodes = three.cluster.endpoints.filter(\.isRunning)
@@ -43,7 +43,7 @@ private struct Browsers {
         return shown.count - before
     }
 
-    /// They go on until nothing comes any more.
+    /// Repeats until no more users are granted.
     mutating func browseAll() throws {
         for _ in 0..<20 {
             if try browse(5) == 0 { return }
@@ -80,10 +80,10 @@ extension ThreeNodes {
     }
 }
 
-@Suite("Nobody can look through the list, or use up its users")
+@Suite("No client can browse the whole list or use up its users")
 struct BrowsingTests {
     @Test(
-        "any number of new clients of one network see its budget and no more, at all nodes together",
+        "new clients of one network see no more than its budget, across all nodes",
         arguments: [71, 72] as [UInt64])
     func N12_oneBudgetForEachNetwork(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
@@ -92,7 +92,7 @@ struct BrowsingTests {
         var browsers = try Browsers(three, from: "198.51.100.7")
         try browsers.browseAll()
         #expect((ThreeNodes.budget - 5...ThreeNodes.budget).contains(browsers.shown.count), "seed \(seed)")
-        // Being refused for it is no fault.
+        // This refusal does not count as a client fault.
         guard
             case .success(.client(let record)) = try three.answer(
                 to: .client(ThreeNodes.caller, browsers.last), at: node)
@@ -102,7 +102,7 @@ struct BrowsingTests {
         else { throw ThreeNodes.Unexpected(answer: "no counts") }
         #expect(counts.failed == 0, "seed \(seed)")
 
-        // Another network notices nothing, and a result makes room for three users more.
+        // Another network is not affected, and each result adds three users to the budget.
         let honest = try three.register(ClientID(rawValue: 7), at: node)
         var order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 5, key: nil)
         order.source = try #require(Source("2001:db8::1"))
@@ -118,7 +118,7 @@ struct BrowsingTests {
             try browsers.browseAll()
             return browsers.shown.count - before
         }
-        // What leaves the question open makes no room.
+        // An inconclusive result does not add to the budget.
         let open = [
             ReportedResult(screenName: lease.users[0].screenName, verdict: .unknown),
             ReportedResult(screenName: lease.users[1].screenName, verdict: .dm, followsChecker: true),
@@ -128,7 +128,7 @@ struct BrowsingTests {
         #expect(try (1...3 * rows.count).contains(roomMade(by: rows)), "seed \(seed)")
     }
 
-    @Test("the count survives the node that keeps it", arguments: [73] as [UInt64])
+    @Test("the count survives the loss of the node that keeps it", arguments: [73] as [UInt64])
     func N12_theCountSurvives(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         try three.prepareForBrowsers()

@@ -4,10 +4,12 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("A node whose disk has lost what it confirmed")
+@Suite("A node whose disk has lost acknowledged entries")
 struct ForgottenLogTests {
-    /// As a real node did with noise in its log's write-ahead file: the end of the log was gone, and nothing on the disk said so.
-    @Test("ends when its leader counts on it, and does not start again", arguments: 61...64 as ClosedRange<UInt64>)
+    /// A corrupt write-ahead file can cause this: the end of the log is lost, and the disk shows no sign of it.
+    @Test(
+        "exits when its leader relies on those entries, and does not start again",
+        arguments: 61...64 as ClosedRange<UInt64>)
     func ends(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let one = try three.node("n1")
@@ -28,7 +30,7 @@ struct ForgottenLogTests {
         #expect(one.alarms.contains { if case .forgotten(.shard(shard), _) = $0 { true } else { false } })
         try one.boot()
         #expect(!one.isRunning && one.refusal != nil)
-        // The others go on.
+        // The other nodes keep working.
         let two = try three.node("n2")
         try three.cluster.run(for: .seconds(5))
         let user = try three.user(in: shard, at: two)

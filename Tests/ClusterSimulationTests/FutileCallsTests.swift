@@ -4,8 +4,8 @@ import Coordinator
 import HashRing
 import Testing
 
-/// Invariant I11 for clients that everybody knows: whoever repeats what achieves nothing does not fill the logs with it.
-@Suite("What a client does in vain is not written to the logs for ever")
+/// Invariant I11 for registered clients: repeating a call that has no effect does not fill the logs.
+@Suite("Repeated calls without an effect do not fill the logs")
 struct FutileCallsTests {
     private static let client = ClientID(rawValue: 1)
     private static let caller = Caller.client(client, .simulated(1))
@@ -21,7 +21,7 @@ struct FutileCallsTests {
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: entry) }
         let marking = Marking(service: .dmcheck, lane: .normal)
         _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: marking), at: entry)
-        // By then every node has heard that there is work.
+        // By then every node knows that there is work.
         try three.cluster.run(for: .seconds(3))
         return (three, try #require(try lease(in: three, at: entry).first))
     }
@@ -33,7 +33,7 @@ struct FutileCallsTests {
         return leased.leases
     }
 
-    @Test("a lease request of a client that holds all it may", arguments: [91] as [UInt64])
+    @Test("a lease request of a client that has reached its cap", arguments: [91] as [UInt64])
     func leaseRequests(seed: UInt64) throws {
         let (three, _) = try Self.holder(seed: seed)
         let entries = try ClientEntries(in: three)
@@ -44,7 +44,7 @@ struct FutileCallsTests {
     }
 
     @Test(
-        "reports of users that nobody asked for, and whatever comes after the end of a lease",
+        "reports of users outside the lease, and calls on an ended lease",
         arguments: [92] as [UInt64])
     func callsOnLeases(seed: UInt64) throws {
         let (three, lease) = try Self.holder(seed: seed)

@@ -3,10 +3,10 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("The key that gossip is sealed with changes while the cluster works")
+@Suite("The gossip key is rotated while the cluster works")
 struct GossipKeyTests {
     @Test(
-        "at no moment does a node seal with a key that another one does not have", arguments: [61, 62, 63] as [UInt64])
+        "a node never seals with a key that another node lacks", arguments: [61, 62, 63] as [UInt64])
     func heardByAll(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let leaving = try three.node("n3")

@@ -4,9 +4,9 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("Leadership moves, and nobody who writes meanwhile is refused")
+@Suite("No write is refused during a leadership transfer")
 struct HandoverTests {
-    /// What a writer may wait at most in a hand-over, on machines that are never slow: a vote and three commits.
+    /// The longest wait of a writer during a hand-over on fast machines: one vote and three commits.
     private static let gap = Duration.milliseconds(150)
 
     @Test("a node that stops hands over first", arguments: 1...8 as ClosedRange<UInt64>)
@@ -27,7 +27,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("an operator has every shard led elsewhere, by turns", arguments: 21...24 as ClosedRange<UInt64>)
+    @Test("an operator transfers the leadership of each shard in turn", arguments: 21...24 as ClosedRange<UInt64>)
     func moving(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let writers = three.cluster.endpoints.map { Writer(entry: $0) }
@@ -47,7 +47,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("what the leader had proposed when it had to make way is answered by what becomes of it")
+    @Test("the pending proposals of a leader that steps down are answered with their real outcome")
     func fate() throws {
         for seed in 31...34 as ClosedRange<UInt64> {
             let three = try ThreeNodes(seed: seed)
@@ -55,7 +55,7 @@ struct HandoverTests {
             let writer = Writer(entry: leader)
             three.cluster.add(writer)
             try three.cluster.run(for: .seconds(1))
-            // Its clock cannot be trusted: it makes way for another and goes on serving as a follower.
+            // Its clock is wrong, so it hands over and continues as a follower.
             leader.setWallClock(ahead: 60_000)
             try three.cluster.run(for: .seconds(4))
             #expect(writer.acknowledged.count > 50, "seed \(seed)")

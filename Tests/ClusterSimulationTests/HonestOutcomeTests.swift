@@ -4,13 +4,13 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("What may have happened is never said to be not applied")
+@Suite("A call that may have taken effect is never reported as not applied")
 struct HonestOutcomeTests {
     private static let volunteer = ClientID(rawValue: 1)
     private static let caller = Caller.client(volunteer, .simulated(1))
 
     @Test(
-        "the rest of a lease was released, and then nobody could say who had sent that",
+        "a report releases the rest of a lease, and then the check of its sender fails",
         arguments: 61...66 as ClosedRange<UInt64>)
     func released(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
@@ -19,7 +19,7 @@ struct HonestOutcomeTests {
         let leader = try #require(shards.first { $0.id == lease.shard }?.leader)
         let entry = try #require(three.cluster.node(leader))
         let home = entry.identity.placement(.client(Self.volunteer))
-        // Who sent it is asked of another node than the one that carries it out.
+        // One node checks the sender, and another executes the report.
         let other = try #require(three.cluster.endpoints.first { $0 !== entry }?.identity.name)
         _ = try three.answer(to: .moveShard(ThreeNodes.caller, home, to: other), at: entry)
         try three.cluster.run(for: .seconds(5))
@@ -41,7 +41,7 @@ struct HonestOutcomeTests {
         }
     }
 
-    /// A lease of the volunteer, which has registered, on a user of a shard that is not the volunteer's home.
+    /// A lease of the registered volunteer, on a user outside its home shard.
     private func lease(in three: ThreeNodes) throws -> LeaseID {
         let entry = try three.node("n1")
         let home = entry.identity.placement(.client(Self.volunteer))

@@ -4,10 +4,10 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("A node that hears no majority, and what is seen of one that is not heard")
+@Suite("A node without a majority, and how others see an unreachable node")
 struct MinorityTests {
     @Test(
-        "says within a second of the cut that it can do nothing, whoever led what it is asked",
+        "refuses requests within a second of the cut, whichever node led their shard",
         arguments: 41...44 as ClosedRange<UInt64>)
     func toldWithinASecond(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
@@ -35,7 +35,7 @@ struct MinorityTests {
         #expect(three.cluster.time - cut < .seconds(1), "seed \(seed): \(three.cluster.time - cut)")
     }
 
-    @Test("a node that is gone is not shown as alive, though gossip takes its time")
+    @Test("an unreachable node is not shown as alive, even before gossip detects it")
     func suspected() throws {
         let three = try ThreeNodes(seed: 51)
         let (one, gone) = (try three.node("n1"), try three.node("n3"))
@@ -46,7 +46,7 @@ struct MinorityTests {
         #expect(try three.view(at: one).members.first { $0.name == "n3" }?.health == .dead)
     }
 
-    @Test("a shard that is to be led by a node which is down waits for it")
+    @Test("a shard whose preferred leader is down waits for that node")
     func waits() throws {
         let three = try ThreeNodes(seed: 52)
         let one = try three.node("n1")
@@ -59,7 +59,7 @@ struct MinorityTests {
         #expect(move?.stage == .waiting)
     }
 
-    @Test("of three nodes one is drained, and a second one is not: there is no room for the replicas of both")
+    @Test("only one of three nodes can be drained, because the replicas of two would not fit")
     func drainedByTurns() throws {
         let three = try ThreeNodes(seed: 53)
         let three1 = try three.node("n1")
@@ -76,7 +76,7 @@ struct MinorityTests {
             }
             #expect(why.contains("too few"))
         }
-        // Again, and to the end, it may go.
+        // The same node may be drained again, and removed.
         guard case .success = try three.answer(to: .removeNode(ThreeNodes.caller, name: "n2"), at: three1) else {
             Issue.record("the drained one is not removed")
             return

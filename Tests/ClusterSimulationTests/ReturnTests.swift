@@ -3,9 +3,9 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("Members that come back and find the others")
+@Suite("Returning members find the cluster again")
 struct ReturnTests {
-    /// What keeps a node from serving.
+    /// The reasons why a node is not ready.
     private func obstacles(of node: SimulatedNode, in three: ThreeNodes) throws -> [String] {
         guard case .success(.readiness(let found))? = try three.cluster.answer(to: .readiness, at: node) else {
             return ["it does not answer"]
@@ -13,7 +13,9 @@ struct ReturnTests {
         return found
     }
 
-    @Test("all of them have other addresses: told of these, they serve again", arguments: [71, 72, 73] as [UInt64])
+    @Test(
+        "after all addresses have changed, the nodes serve again once they are given the new ones",
+        arguments: [71, 72, 73] as [UInt64])
     func allMove(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let nodes = three.cluster.nodes
@@ -36,7 +38,7 @@ struct ReturnTests {
     }
 
     @Test(
-        "one that was away while another was removed gets the keys that count now",
+        "a node that was down while another was removed gets the current keys",
         arguments: [74, 75, 76, 77] as [UInt64])
     func removalMeanwhile(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed, spare: 1)
@@ -58,7 +60,7 @@ struct ReturnTests {
             away.registry?.secrets.authorityCertificate == now.authorityCertificate
         }
         #expect(isCurrent, "seed \(seed)")
-        // What the removed node has opens nothing any more.
+        // The removed node's keys are no longer valid.
         let isOver = try three.cluster.run(within: .seconds(180)) {
             [one, away].allSatisfy { $0.registry?.secrets.gossip.allSatisfy { !before.gossip.contains($0) } ?? false }
         }

@@ -1,17 +1,17 @@
 import ClusterSimulation
 import Testing
 
-@Suite("A cluster from a seed, with volunteers, operators and everything that goes wrong")
+@Suite("Seeded simulations of a cluster with volunteers, operators and failures")
 struct ScenarioTests {
-    /// What a run must have come to, so that nothing was violated for a reason.
+    /// The minimum activity of a run. With less, the absence of violations proves nothing.
     private struct Floor {
         var grants: Int
         var reports: Int
     }
 
-    /// Runs one seed. What fails says how to see it again, and has left its trace where `DMCHECK_TRACES` wants it.
+    /// Runs one seed. A failure says how to reproduce it, and writes a trace to the folder `DMCHECK_TRACES`.
     ///
-    /// - Parameter test: whose name the trace has.
+    /// - Parameter test: the name for the trace.
     private func run(
         _ scenario: Scenario, seed: UInt64, atLeast floor: Floor, test: String = #function
     ) throws -> Scenario.Result {
@@ -34,12 +34,12 @@ struct ScenarioTests {
         return result
     }
 
-    @Test("one node: what must always be true is true at every step", arguments: Seeds.some(20, from: 1))
+    @Test("one node: the invariants hold at every step", arguments: Seeds.some(20, from: 1))
     func invariantsHold(seed: UInt64) throws {
         _ = try run(.oneNode, seed: seed, atLeast: Floor(grants: 10, reports: 50))
     }
 
-    @Test("one node: crashes in quick succession change nothing of that", arguments: Seeds.some(12, from: 1001))
+    @Test("one node: crashes in quick succession", arguments: Seeds.some(12, from: 1001))
     func crashesOften(seed: UInt64) throws {
         var scenario = Scenario.oneNode
         scenario.failures.interval = 200...1_500
@@ -50,7 +50,7 @@ struct ScenarioTests {
         #expect(result.counters.crashes > 5, "seed \(seed)")
     }
 
-    @Test("one node: nor does a disk that is slow again and again", arguments: Seeds.some(6, from: 2001))
+    @Test("one node: a disk that is often slow", arguments: Seeds.some(6, from: 2001))
     func slowDisk(seed: UInt64) throws {
         var scenario = Scenario.oneNode
         scenario.latencies.slowWriteOneIn = 8
@@ -64,40 +64,41 @@ struct ScenarioTests {
         _ = try run(scenario, seed: seed, atLeast: Floor(grants: 80, reports: 250))
     }
 
-    /// Leases that were renewed three times, or after their deadline, were never released once (I10): what their leader kept of
-    /// them counted as failed attempts, and it looked for them again with a time from 1970.
-    @Test("one node: whoever renews often and then is silent loses its leases", arguments: Seeds.some(4, from: 1))
+    /// Regression test (I10): leases that were renewed three times, or after their deadline, were never released. The
+    /// leader counted them as failed attempts, and searched for them again with a time from 1970.
+    @Test(
+        "one node: a client that renews often and then goes silent loses its leases", arguments: Seeds.some(4, from: 1))
     func silence(seed: UInt64) throws {
         _ = try run(.silence, seed: seed, atLeast: Floor(grants: 40, reports: 100))
     }
 
-    @Test("three nodes, and nothing bad happens", arguments: Seeds.some(3, from: 4001))
+    @Test("three nodes without failures", arguments: Seeds.some(3, from: 4001))
     func quiet(seed: UInt64) throws {
         _ = try run(.quiet, seed: seed, atLeast: Floor(grants: 50, reports: 200))
     }
 
-    @Test("any, most or all of three nodes crash, again and again", arguments: Seeds.some(8, from: 5001))
+    @Test("one, two or all of three nodes crash repeatedly", arguments: Seeds.some(8, from: 5001))
     func crashes(seed: UInt64) throws {
         let result = try run(.crashes, seed: seed, atLeast: Floor(grants: 30, reports: 150))
         #expect(result.counters.crashes > 5, "seed \(seed)")
     }
 
-    @Test("three nodes do not always hear each other, or stand still", arguments: Seeds.some(8, from: 6001))
+    @Test("three nodes with partitions and pauses", arguments: Seeds.some(8, from: 6001))
     func partitions(seed: UInt64) throws {
         _ = try run(.partitions, seed: seed, atLeast: Floor(grants: 30, reports: 150))
     }
 
     @Test(
-        "the node that leads most ends, stands still or is not heard, again and again",
+        "the node that leads the most groups is repeatedly crashed, paused or isolated",
         arguments: Seeds.some(6, from: 6501))
     func leaders(seed: UInt64) throws {
         let result = try run(.leaders, seed: seed, atLeast: Floor(grants: 25, reports: 120))
         #expect(result.counters.leaderFailures > 5, "seed \(seed)")
     }
 
-    /// With seed 2 a shard's report is applied while its new leader learns what is undelivered; nothing else is ever reported
-    /// there, and so the word of it was not told until the shard was led by another.
-    @Test("volunteers come and go while leaders do", arguments: Seeds.some(6, from: 1))
+    /// Seed 2 is a regression test: a shard's only report is applied while its new leader reads the undelivered events.
+    /// The report's event was then not delivered until the next change of leader.
+    @Test("volunteers unregister and register while leaders change", arguments: Seeds.some(6, from: 1))
     func comingsAndGoings(seed: UInt64) throws {
         _ = try run(.comingsAndGoings, seed: seed, atLeast: Floor(grants: 20, reports: 60))
     }
@@ -107,19 +108,19 @@ struct ScenarioTests {
         _ = try run(.clocks, seed: seed, atLeast: Floor(grants: 40, reports: 150))
     }
 
-    @Test("nodes come, go and are replaced while the work goes on", arguments: Seeds.some(5, from: 8001))
+    @Test("nodes are added, removed and replaced under load", arguments: Seeds.some(5, from: 8001))
     func changes(seed: UInt64) throws {
         let result = try run(.changes, seed: seed, atLeast: Floor(grants: 50, reports: 150))
         #expect(result.counters.joins == 5, "seed \(seed)")
         #expect(result.counters.removals == 2, "seed \(seed)")
     }
 
-    @Test("a node comes back with a token that knows nobody who is there now", arguments: Seeds.some(4, from: 8501))
+    @Test("a node that knows no current member returns with a join token", arguments: Seeds.some(4, from: 8501))
     func absence(seed: UInt64) throws {
         _ = try run(.absence, seed: seed, atLeast: Floor(grants: 30, reports: 150))
     }
 
-    @Test("a node comes back that knows one of those who are there now", arguments: Seeds.some(3, from: 8551))
+    @Test("a node that knows one current member returns", arguments: Seeds.some(3, from: 8551))
     func halfAbsence(seed: UInt64) throws {
         _ = try run(.halfAbsence, seed: seed, atLeast: Floor(grants: 30, reports: 150))
     }
@@ -132,10 +133,12 @@ struct ScenarioTests {
         #expect(result.counters.removals >= result.counters.refusals, "seed \(seed)")
     }
 
-    @Test("what nodes send each other is late, out of order, or refused", arguments: Seeds.some(6, from: 8701))
+    @Test(
+        "messages between nodes are delayed or reordered, and connections are refused",
+        arguments: Seeds.some(6, from: 8701))
     func links(seed: UInt64) throws { _ = try run(.links, seed: seed, atLeast: Floor(grants: 30, reports: 200)) }
 
-    @Test("volunteers mean ill, and one asks too much", arguments: Seeds.some(4, from: 8801))
+    @Test("volunteers misbehave, and one client floods a node", arguments: Seeds.some(4, from: 8801))
     func misconduct(seed: UInt64) throws {
         let result = try run(.misconduct, seed: seed, atLeast: Floor(grants: 30, reports: 100))
         #expect(result.counters.forbiddenCalls > 5, "seed \(seed)")
@@ -160,14 +163,14 @@ struct ScenarioTests {
         if seed == 11_001 { #expect(result.counters.quarantines == 1) }
     }
 
-    /// With seed 9002 a node whose clock runs ahead is contradicted by three, of which two are gone a little later: it believed
-    /// itself again then, led, and stamped what it wrote with a time to come.
-    @Test("all of it at once", arguments: Seeds.some(8, from: 9001))
+    /// Seed 9002 is a regression test: three peers reject a clock that is ahead, and two of them then leave. The node
+    /// trusted its clock again, became leader and stamped entries with a future time.
+    @Test("all failures together", arguments: Seeds.some(8, from: 9001))
     func everything(seed: UInt64) throws {
         _ = try run(.everything, seed: seed, atLeast: Floor(grants: 30, reports: 100))
     }
 
-    @Test("one seed, one run")
+    @Test("equal seeds give equal runs")
     func repeats() throws {
         let floor = Floor(grants: 30, reports: 100)
         let first = try run(.everything, seed: 5, atLeast: floor)

@@ -4,10 +4,10 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("A read whose caller takes what any replica says")
+@Suite("A stale read")
 struct StaleReadTests {
     @Test(
-        "is answered by a node that hears nobody, and says how old that is at most",
+        "is answered by an isolated node, with a bound on its age",
         arguments: 61...62 as ClosedRange<UInt64>)
     func cutOff(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
@@ -44,7 +44,7 @@ struct StaleReadTests {
     }
 
     @Test(
-        "holds whatever was acknowledged before the bound that it says, whatever happens to nodes and links",
+        "includes all writes acknowledged before its bound, under any failure of nodes and links",
         arguments: 71...72 as ClosedRange<UInt64>)
     func bounds(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
@@ -92,7 +92,7 @@ struct StaleReadTests {
     }
 }
 
-/// Counts users at every node in turn, taking what any replica says, and holds the answers against what its writers were told.
+/// Counts users with a stale read at each node in turn, and compares the counts with the acknowledged writes.
 private final class StaleReader: SimulatedActor {
     var writers: [Writer] = []
     private(set) var wrong: [String] = []

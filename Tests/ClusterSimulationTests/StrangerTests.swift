@@ -4,8 +4,8 @@ import Coordinator
 import HashRing
 import Testing
 
-/// Invariant I11, where several nodes have to agree on who somebody is.
-@Suite("What a stranger sends is written to no log")
+/// Invariant I11 when authentication involves several nodes.
+@Suite("Unauthenticated calls are not written to any log")
 struct StrangerTests {
     private static let client = ClientID(rawValue: 1)
     private static let seeds = 81...82 as ClosedRange<UInt64>
@@ -34,11 +34,11 @@ struct StrangerTests {
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: entry) }
         let marking = Marking(service: .dmcheck, lane: .normal)
         _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: marking), at: entry)
-        // By then every node has heard that there is work.
+        // By then every node knows that there is work.
         try three.cluster.run(for: .seconds(3))
     }
 
-    /// Every call that a client can make, on a lease that exists and on one that never was.
+    /// Every call that a client can make, on a lease that exists and on one that does not.
     private func calls(of caller: Caller, on lease: LeaseID) -> [Request] {
         let never = LeaseID(shard: lease.shard, secret: 5)
         let rows = ["somebody", "else"].compactMap { ScreenName($0) }.map {
@@ -57,7 +57,7 @@ struct StrangerTests {
         ]
     }
 
-    @Test("whatever is called, at whichever node, before and after a change of leaders", arguments: seeds)
+    @Test("for every call and every node, before and after a change of leaders", arguments: seeds)
     func everyCall(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         try addUsers(to: three)
@@ -65,7 +65,7 @@ struct StrangerTests {
         let entries = try ClientEntries(in: three)
         let strangers: [Caller] = [.client(Self.client, .simulated(9)), .client(ClientID(rawValue: 77), .simulated(1))]
         for node in [nil] + three.cluster.endpoints.map(Optional.some) {
-            // Whoever led a shard until now knows its callers, and the next leader does not.
+            // The old leader of a shard has cached its callers, but the next leader has not.
             if let node {
                 node.crash()
                 try three.cluster.run(for: .seconds(3))
@@ -96,7 +96,7 @@ struct StrangerTests {
         #expect(entries.count > 0, "what the client itself sends is written")
     }
 
-    @Test("after a reset the old secret is a stranger's, and the old lease is gone for the new one", arguments: seeds)
+    @Test("after a reset the old secret is refused, and the old lease is gone for the new one", arguments: seeds)
     func reset(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         try addUsers(to: three)
@@ -129,7 +129,7 @@ struct StrangerTests {
         #expect(record.statistics.unknownBucket == 0, "a late call on a lease that was its own is no fault")
     }
 
-    @Test("an honest client costs its shards no question, unless their leaders are new", arguments: seeds)
+    @Test("an honest client causes no authentication query, except at new leaders", arguments: seeds)
     func honestCallsAreNotAskedAbout(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         try addUsers(to: three)

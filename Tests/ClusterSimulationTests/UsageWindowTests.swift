@@ -7,7 +7,7 @@ import Testing
 @Suite("A client's usage window")
 struct UsageWindowTests {
     /// The home shard learns the size of a grant a moment after the client. Until then it assumes a full bucket.
-    @Test("a small bucket costs what it holds, also when the next request follows at once", arguments: 1...3)
+    @Test("a small bucket counts with its real size, also when the next request follows at once", arguments: 1...3)
     func smallBuckets(seed: Int) throws {
         let three = try ThreeNodes(seed: UInt64(seed))
         let node = try three.node("n1")

@@ -7,9 +7,9 @@ import Testing
 
 @Suite("A node whose clock runs ahead")
 struct WrongClockTests {
-    /// Two clocks are left then, and nobody could say which is wrong who had not heard the third one.
+    /// Only two clocks are left. Without the third node's earlier readings, either could be the wrong one.
     @Test(
-        "is not believed again when one of those that contradict it is gone", arguments: 61...66 as ClosedRange<UInt64>)
+        "stays rejected after one of the peers that rejected it is gone", arguments: 61...66 as ClosedRange<UInt64>)
     func contradicted(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let (wrong, gone, right) = (try three.node("n1"), try three.node("n2"), try three.node("n3"))
@@ -33,14 +33,14 @@ struct WrongClockTests {
         #expect(furthest < 1000, "seed \(seed): \(furthest) ms")
     }
 
-    /// Whoever finds its own clock wrong hands its leaderships over; whoever is handed one must not give it back because the
-    /// ring would have it there.
+    /// A node with a wrong clock hands its leaderships over. The new leaders must not return them, although the ring
+    /// prefers that node.
     @Test("leads nothing, and is not made to lead again", arguments: 61...66 as ClosedRange<UInt64>)
     func leadsNothing(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let (wrong, gone, right) = (try three.node("n1"), try three.node("n2"), try three.node("n3"))
         wrong.setDrift(millionths: 400_000)
-        // Found wrong after about two seconds, and what it leads is handed over within the next one.
+        // The skew is detected after about two seconds, and the hand-over takes at most one more.
         try three.cluster.run(for: .seconds(5))
         for round in 0..<200 {
             if round == 100 {
@@ -51,16 +51,16 @@ struct WrongClockTests {
             let leads = try three.view(at: right).members.first { $0.name == "n1" }?.leaders
             #expect(leads == 0, "seed \(seed), round \(round)")
         }
-        // Its clock is right again, and so is where the ring wants it.
+        // Once its clock is correct, it leads the shards that the ring assigns to it.
         wrong.correctClock()
         try three.cluster.run(for: .seconds(30))
         let leads = try three.view(at: right).members.first { $0.name == "n1" }?.leaders
         #expect(try #require(leads) > 0, "seed \(seed)")
     }
 
-    /// None of those that are left would ask to lead, with a clock that it knows to be wrong.
+    /// The remaining nodes know that their clocks are wrong, so none would start an election.
     @Test(
-        "is handed what the last node with a right clock led when that one stops",
+        "takes over the leaderships when the last node with a correct clock stops",
         arguments: 71...74 as ClosedRange<UInt64>)
     func handedOver(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)

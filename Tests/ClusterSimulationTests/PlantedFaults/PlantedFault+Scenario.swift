@@ -15,7 +15,7 @@ extension PlantedFault {
         }
     }
 
-    /// Where it does harm, by name: what must happen for it to show.
+    /// The name of the scenario that reveals the fault.
     var scenario: (name: String, scenario: Scenario) {
         switch self {
         case .answerBeforeCommit, .expireEarly, .grantTwice, .acceptEnded, .acceptStrangers, .countReplays, .forgetKeys,
@@ -23,7 +23,7 @@ extension PlantedFault {
             .repeatEvents, .loseEvents, .acknowledgeBeforeDurable:
             ("crashes", .planted(.crashes))
         case .commitAlone: ("partitions", .planted(.partitions))
-        // A leader that stood still, or was not heard, answers before it learns that another one leads.
+        // A paused or isolated leader answers before it learns about the new leader.
         case .readWithoutAsking: ("leaders", .planted(.leaders))
         case .skipFence, .forgetCancel, .answerBeforeCancels, .endLaterRegistrations:
             ("comings and goings", .comingsAndGoings)
@@ -38,7 +38,7 @@ extension PlantedFault {
 }
 
 extension Scenario {
-    /// Shorter than where nothing is expected to be found.
+    /// The run is shorter than one without a planted fault.
     fileprivate static func planted(_ scenario: Scenario) -> Scenario {
         var scenario = scenario
         scenario.length = min(scenario.length, .seconds(30))

@@ -4,7 +4,7 @@ import Coding
 import Coordinator
 import HashRing
 
-/// Counts the entries of all logs from now on that only a client's call brings about.
+/// Counts the new entries of all logs that only a client's call can cause.
 final class ClientEntries {
     private struct Place: Hashable {
         let shard: ShardID

@@ -5,8 +5,7 @@ import HashRing
 import PlantedFaults
 import Testing
 
-/// Three nodes over real state machines, balanced, on machines and a network that are never slow: for what is not left to
-/// chance.
+/// A balanced cluster of three nodes with real state machines and no slow operations, for scripted tests.
 struct ThreeNodes {
     static let caller = Caller.operator(name: "root", .simulated(0))
     let cluster: SimulatedCluster
@@ -30,7 +29,7 @@ struct ThreeNodes {
         cluster.add(growth)
         #expect(try cluster.run(within: .seconds(120)) { growth.isDone || !cluster.findings.isEmpty })
         #expect(cluster.findings.isEmpty)
-        // Whoever took office rests in it for a moment.
+        // A new leader keeps its leadership for a short time.
         try cluster.run(for: .seconds(5))
     }
 
@@ -73,7 +72,7 @@ struct ThreeNodes {
         _ = try answer(to: .addUsers(Self.caller, [user(in: shard, at: node)], mark: marking), at: node).get()
     }
 
-    /// Users of which `shard` holds one at least.
+    /// A user that belongs to `shard`.
     func user(in shard: ShardID, at node: SimulatedNode) throws -> UserReference {
         let names = (0..<1000).lazy.compactMap { ScreenName("s\($0)") }
         let name = try #require(names.first { node.identity.placement(.user($0)) == shard })
@@ -86,7 +85,7 @@ struct ThreeNodes {
 }
 
 extension Result where Success == Response, Failure == Refusal {
-    /// What keeps a node from serving, as it says itself.
+    /// The reasons that a node gives for not being ready.
     fileprivate var obstacles: [String]? {
         if case .success(.readiness(let obstacles)) = self { obstacles } else { nil }
     }

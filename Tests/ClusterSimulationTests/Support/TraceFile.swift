@@ -1,14 +1,15 @@
 import ClusterSimulation
 import Foundation
 
-/// What happened in a run that failed, in a file of the folder that `DMCHECK_TRACES` names.
+/// The trace of a failed run, written to the folder `DMCHECK_TRACES`.
 enum TraceFile {
-    /// So many lines at the least, of about 150 bytes: a run ends with the first finding, and what led to it is at the end.
+    /// The minimum number of lines to keep, of about 150 bytes each. A run stops at its first finding, so the cause is
+    /// near the end.
     private static let lines = 200_000
 
-    /// Runs the seed once more and writes down what happens.
+    /// Runs the seed again and writes its trace.
     ///
-    /// - Parameter name: of the file, before the seed.
+    /// - Parameter name: the part of the file name before the seed.
     /// - Returns: its path; `nil` when no folder is named.
     static func write(_ scenario: Scenario, name: String, seed: UInt64) throws -> String? {
         guard let folder = ProcessInfo.processInfo.environment["DMCHECK_TRACES"], !folder.isEmpty else { return nil }
@@ -26,7 +27,7 @@ enum TraceFile {
         return path
     }
 
-    /// The last lines of what was told.
+    /// The last lines of the trace.
     private final class End {
         private(set) var lines: [String] = []
 

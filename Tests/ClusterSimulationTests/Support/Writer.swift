@@ -3,7 +3,7 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 
-/// Adds users through one node, a call as soon as the one before is answered, and keeps what it was told and when.
+/// Adds users through one node, one call after another, and records the answers with their times.
 final class Writer: SimulatedActor {
     static let usersPerCall = 8
     let entry: SimulatedNode
