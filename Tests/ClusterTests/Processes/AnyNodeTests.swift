@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 extension RealNodes {
-    @Suite("A client whose node owns nothing that it touches is answered the same")
+    @Suite("A client gets the same answers from a node that owns none of its data")
     struct AnyNodeTests {
         @Test("registering: the first time, again, after unregistering, with no detail, with a wrong one (7.1.1-7.1.5)")
         func T_7_1_registering() async throws {
@@ -31,7 +31,7 @@ extension RealNodes {
                 ] {
                     #expect(try await impostor.register().slug == "identity-taken")
                 }
-                // All but the last access, which was meanwhile.
+                // Only the time of the last access has changed.
                 let elsewhere = try await node.other.operate(.GET, "/v1/clients/\(volunteer.id)").json
                 #expect(elsewhere.without("lastAccessAt") == again.json.without("lastAccessAt"))
                 #expect(elsewhere["lastAccessAt"].string != nil)
@@ -91,7 +91,7 @@ extension RealNodes {
                 #expect(rest.json["state"] == "released")
                 #expect(try await node.done("report") == 8)
 
-                // What an unregistered client held went back.
+                // The leases of an unregistered client were released.
                 let held = try await other.take(of: "report")
                 #expect(try await other.unregister().status == 204)
                 #expect(try await other.report(held.id, of: held.names).status == 401)

@@ -23,7 +23,7 @@ extension RealNodes {
                 let history = History()
                 _ = try await volunteers.concurrently { volunteer in
                     try await volunteer.register(["usersPerWindow": 100_000, "windowSeconds": 900])
-                    // Now and then a shard has nothing for a moment, while others still have: until all are done.
+                    // A shard may briefly have no work while others do, so continue until all users are done.
                     while try await volunteer.api.operate(.GET, "/v1/counts").json["done"].int != 6000 {
                         try await history.work(as: volunteer, rounds: 100)
                     }

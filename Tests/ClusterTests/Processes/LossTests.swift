@@ -5,9 +5,9 @@ import TestSupport
 import Testing
 
 extension RealNodes {
-    @Suite("Three real nodes under load, and what is done to them")
+    @Suite("Failures of three real nodes under load")
     struct LossTests {
-        @Test("kill -9 of the leader of most shards: nothing acknowledged is lost, and clients only try again")
+        @Test("kill -9 of the leader of most shards: nothing acknowledged is lost, and clients only retry")
         func leaderKilled() async throws {
             try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
@@ -15,7 +15,7 @@ extension RealNodes {
                     try cluster.process(victim).kill()
                     try await load.goOn(20)
                     print("leader killed: \(load.summary)")
-                    // Scripts/bench --cluster holds the figure against its goal, on a machine that does nothing else.
+                    // `Scripts/bench --cluster` checks this figure against its goal on an idle machine.
                     #expect(load.writer.longestGap < .seconds(5))
                     try await cluster.start(victim)
                 }
@@ -24,7 +24,7 @@ extension RealNodes {
         }
 
         @Test(
-            "a leader that is stopped and goes on later: others answer meanwhile, and it disturbs nobody when it is back"
+            "while a leader is paused other nodes answer, and its return disturbs nothing"
         )
         func leaderPaused() async throws {
             try await TestCluster.run { cluster in
@@ -42,7 +42,7 @@ extension RealNodes {
             }
         }
 
-        @Test("all nodes killed at once and started again: everything acknowledged is there")
+        @Test("all nodes killed at once and restarted: no acknowledged write is lost")
         func allKilled() async throws {
             try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
@@ -58,13 +58,13 @@ extension RealNodes {
             }
         }
 
-        @Test("two of three killed: the one that is left still shows what it holds, and says how old that may be")
+        @Test("two of three killed: the remaining node answers stale reads with a bound on their age")
         func staleReads() async throws {
             try await TestCluster.run { cluster in
                 let api = try cluster.api("n1")
                 let users: [JSON] = (0..<40).map { ["screenName": .string("user\($0)")] }
                 _ = try await api.operate(.POST, "/v1/users", ["users": .array(users)])
-                // Once it is as far everywhere; each read then says no more than it must.
+                // Wait until the node has caught up on all shards.
                 try await eventually("n1 holds what was added") {
                     try await api.operate(.GET, "/v1/counts?consistency=stale").json["unmarked"].int == users.count
                 }
@@ -96,7 +96,7 @@ extension RealNodes {
             try #require(answer.headers.first(name: Self.boundHeader).flatMap { Int($0) })
         }
 
-        @Test("two of three stopped: the one that is left grants nothing and says so within a second")
+        @Test("two of three paused: the remaining node grants nothing and refuses within a second")
         func minority() async throws {
             try await TestCluster.run { cluster in
                 let api = try cluster.api("n1")
@@ -106,7 +106,7 @@ extension RealNodes {
                 try await volunteer.register()
                 for name in ["n2", "n3"] { try cluster.process(name).pause() }
                 let stopped = ContinuousClock.now
-                // Until it knows, it may wait for the others; from then on it says at once that it cannot.
+                // Calls may wait until the node detects the loss. After that it refuses them at once.
                 try await eventually(within: .seconds(10), "n1 knows that it is alone") {
                     try await volunteer.lease().status == 503
                 }
@@ -119,7 +119,7 @@ extension RealNodes {
                     #expect(answer.status == 503, "\(answer.text)")
                     #expect(answer.json["leases"].array.isEmpty)
                 }
-                // The middle one: what else the machine does may hold up one call or another.
+                // Use the median, because other load on the machine may delay single calls.
                 print("alone: refused after \(took.map(\.seconds)) s")
                 #expect(took.sorted()[2] < .seconds(1))
                 for name in ["n2", "n3"] { try cluster.process(name).resume() }

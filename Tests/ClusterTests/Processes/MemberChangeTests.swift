@@ -8,9 +8,9 @@ import TestSupport
 import Testing
 
 extension RealNodes {
-    @Suite("Members that come and go under load")
+    @Suite("Membership changes under load")
     struct MemberChangeTests {
-        @Test("two nodes are added and taken out again: clients do not notice, nothing acknowledged is lost")
+        @Test("two nodes are added and removed: clients do not notice, nothing acknowledged is lost")
         func threeToFiveAndBack() async throws {
             try await TestCluster.run(spare: 2) { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
@@ -31,7 +31,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a node whose disk is lost is replaced: one under a new name joins, the dead one is taken out")
+        @Test("a node with a lost disk is replaced: a node with a new name joins, and the old one is removed")
         func wipedNodeReplaced() async throws {
             try await TestCluster.run(spare: 1) { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
@@ -49,7 +49,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a node that was removed ends when it is started again, and says why")
+        @Test("a removed node that is restarted exits with the reason")
         func removedNodeStarted() async throws {
             try await TestCluster.run(spare: 1) { cluster in
                 let name = try #require(try await cluster.add().first)
@@ -61,7 +61,7 @@ extension RealNodes {
             }
         }
 
-        @Test("with a node goes the authority: clients believe the old one for a day, and the new one")
+        @Test("removing a node rotates the authority; clients trust both the old and the new one for a day")
         func newAuthority() async throws {
             try await TestCluster.run(spare: 1) { cluster in
                 let remaining = try cluster.process("n1")
@@ -87,7 +87,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a rolling restart by SIGTERM: each ends with 0, and clients only try again")
+        @Test("a rolling restart by SIGTERM: each node exits with 0, and clients only retry")
         func rollingRestart() async throws {
             try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in

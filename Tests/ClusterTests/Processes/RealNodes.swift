@@ -1,6 +1,5 @@
 import Testing
 
-/// Everything that is shown on clusters of real processes: one cluster after the other, so that none takes the machine from
-/// the next.
+/// All tests on clusters of real processes. They run one at a time, so that they do not compete for the machine.
 @Suite("Real nodes", .serialized)
 enum RealNodes {}

@@ -3,11 +3,11 @@ import NIOHTTP1
 import TestSupport
 import Testing
 
-/// A member of a cluster of four with a single shard, of which it has no copy: whatever its clients do, others own it.
+/// The member of a four-node cluster that has no replica of the only shard. It must forward every call.
 struct StrangerNode {
     let cluster: TestCluster
     let api: API
-    /// Another one, which leads the shard or has a copy of it.
+    /// Another node, which has a replica of the shard.
     let other: API
 
     static func run(_ body: (StrangerNode) async throws -> Void) async throws {
@@ -22,7 +22,7 @@ struct StrangerNode {
         }
     }
 
-    /// A service of its own for one case, with so many users waiting.
+    /// Creates a separate service for one test case, with waiting users.
     func service(_ name: String, users: Int, bucketSize: Int = 5, settings: [String: JSON] = [:]) async throws {
         let made = try await api.operate(
             .PUT, "/v1/services/\(name)",
@@ -47,7 +47,7 @@ struct StrangerNode {
 }
 
 extension Volunteer {
-    /// One lease of a service, which must be there.
+    /// Takes one lease of the service. Fails if there is none.
     func take(of service: String) async throws -> JSON {
         let answer = try await lease(service: service)
         return try #require(answer.json["leases"].array.first, "\(answer.text)")

@@ -3,7 +3,7 @@ import Node
 import TestSupport
 import Testing
 
-@Suite("7.5 Many at once, against real parallel requests")
+@Suite("7.5 Concurrency, with real parallel requests")
 struct ConcurrencyTests {
     @Test("100 clients and one bucket left: exactly one gets it (T_7_5_1, N10)", arguments: 0..<3)
     func T_7_5_1_oneBucketLeft(round: Int) async throws {

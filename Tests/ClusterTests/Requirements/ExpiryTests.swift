@@ -67,7 +67,7 @@ struct ExpiryTests {
         }
     }
 
-    @Test("a client of which most buckets die is throttled, then quarantined, with the reason, and may be reinstated")
+    @Test("a client whose buckets mostly die is throttled, then quarantined, with the reason, and may be reinstated")
     func malfunction() async throws {
         try await TestNode.run(shards: 1) { node in
             let rule: JSON = ["malfunction": ["minimumBuckets": 3]]

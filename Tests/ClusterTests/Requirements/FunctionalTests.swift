@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Functional requirements")
 struct FunctionalTests {
-    @Test("only the one who got the list may update it, with the secret that it registered")
+    @Test("only the holder of a list may update it, with the secret that it registered")
     func F2_fence() async throws {
         try await TestNode.run { node in
             try await node.add(names(3))
@@ -121,7 +121,7 @@ struct FunctionalTests {
         }
     }
 
-    @Test("a result for a deleted user is accepted and discarded; nothing comes back")
+    @Test("a result for a deleted user is accepted and discarded; the user stays deleted")
     func F8_and_F9_deletedUser() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.add(names(5))
@@ -144,7 +144,7 @@ struct FunctionalTests {
             #expect(counts["byVerdict"]["dm"].int ?? 0 == 0)
             let export = try await node.api.operate(.GET, "/v1/export?format=ndjson").text
             #expect(!export.contains("\"\(gone)\""))
-            // Only an explicit add brings a user back, without a past.
+            // Only an explicit add brings a user back, without its history.
             try await node.add([gone])
             #expect(try await node.user(gone)["verdicts"].array.isEmpty)
         }

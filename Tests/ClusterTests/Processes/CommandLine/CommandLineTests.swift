@@ -5,9 +5,9 @@ import TestSupport
 import Testing
 
 extension RealNodes {
-    @Suite("The command line against a node that runs")
+    @Suite("The command line against a running node")
     struct CommandLineTests {
-        @Test("every command does what it is asked, for people and for machines, or says in one line why not")
+        @Test("every command works with text and JSON output, or gives a one-line error")
         func everyCommand() async throws {
             try await TestCluster.run(nodes: 1, shards: 2) { cluster in
                 let scratch = "\(cluster.folder)/commands"
@@ -31,7 +31,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a list is read from a file or standard input as it is; one that adds nobody ends with 1")
+        @Test("a list is read from a file or standard input; if it adds no user, the exit status is 1")
         func lists() async throws {
             try await TestCluster.run(nodes: 1, shards: 2) { cluster in
                 let node = try cluster.process("n1")
@@ -59,7 +59,7 @@ extension RealNodes {
             }
         }
 
-        @Test("operators are made with a token, on the machine of any member without one, and while it is stopped")
+        @Test("operators are created with a token, or without one on a running or stopped member's machine")
         func operators() async throws {
             try await TestCluster.run(nodes: 2, shards: 2) { cluster in
                 let (first, second) = (try cluster.process("n1"), try cluster.process("n2"))
@@ -89,7 +89,7 @@ extension RealNodes {
             }
         }
 
-        @Test("the founding node's own operator removes that node, and is told that it is done")
+        @Test("the founding node's own operator removes that node, and gets a confirmation")
         func removesItself() async throws {
             try await TestCluster.run(nodes: 2, shards: 2) { cluster in
                 let (first, second) = (try cluster.process("n1"), try cluster.process("n2"))
@@ -124,7 +124,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a volunteer checks until it is told to stop or its terminal is closed, and that is no failure")
+        @Test("a volunteer works until it is stopped or its terminal is closed, and exits successfully")
         func work() async throws {
             try await TestCluster.run(nodes: 1, shards: 2) { cluster in
                 let node = try cluster.process("n1")
@@ -151,7 +151,7 @@ extension RealNodes {
             }
         }
 
-        /// A few at a time: most of a command's time is its start.
+        /// Runs a few commands in parallel, because starting takes most of their time.
         private func forEach(_ lines: [[String]], _ body: @escaping @Sendable ([String]) async throws -> Void)
             async throws
         {
@@ -170,7 +170,7 @@ extension RealNodes {
             #expect(run.complaint.isEmpty, "\(line)")
             #expect(!run.output.isEmpty, "\(line)")
             guard line.contains("--json") else { return }
-            // What is streamed is a line for each; everything else is one value.
+            // Streamed output has one line per item. Other output is one value.
             let documents = line.first == "export" ? run.output.split(separator: "\n") : [Substring(run.output)]
             for document in documents {
                 #expect(throws: Never.self, "\(line): \(document)") {
@@ -187,7 +187,7 @@ extension RealNodes {
             #expect(run.complaint.hasPrefix("dmcheck: "), "\(line): \(run.complaint)")
         }
 
-        /// - Parameter lines: how many it says; `nil`: with the command's usage.
+        /// - Parameter lines: the expected number of lines; `nil` if the usage is printed too.
         private func isWrong(_ line: [String], lines: Int? = nil, in scratch: String) async throws {
             let run = try await CommandRun.of(line, scratch: scratch)
             #expect(run.status == 2, "\(line): \(run.complaint)")

@@ -2,9 +2,9 @@
 ///
 /// Names carry `mark`, so that the same lines can be run once more under other names.
 struct CommandLines {
-    /// The node's data folder: where it is, its authority, and the operator's token.
+    /// The node's data folder, which holds its address, its authority and the operator's token.
     let data: String
-    /// Of the same node, for a volunteer.
+    /// The node's URL, for a volunteer.
     let url: String
     /// A folder for files.
     let scratch: String
@@ -23,7 +23,7 @@ struct CommandLines {
     /// The volunteer's id is in its profile from here on.
     var registering: [[String]] { [["client", "register", "--profile", profile] + volunteer] }
 
-    /// What is done when it is asked for, in this order.
+    /// Commands that succeed, in this order.
     func done(client: String) -> [[String]] {
         operate(
             """
@@ -81,7 +81,7 @@ struct CommandLines {
             ]
     }
 
-    /// What is refused or fails, after `done`, in any order.
+    /// Commands that are refused or fail after `done`, in any order.
     var failing: [[String]] {
         operate(
             """
@@ -124,7 +124,7 @@ struct CommandLines {
             ]
     }
 
-    /// What is no right use.
+    /// Commands with a usage error.
     var wrong: [[String]] {
         operate(
             """
@@ -138,6 +138,6 @@ struct CommandLines {
             """) + [["nothing"], ["work"], ["start", "--shards", "0"]]
     }
 
-    /// What the parser cannot know to be wrong.
+    /// Usage errors that the parser cannot detect.
     var wrongOnlyLater: [[String]] { operate("counts --url foo\nstats --url http://") }
 }

@@ -3,16 +3,15 @@ import LocalCluster
 import TestSupport
 import Testing
 
-/// `dmcheck` run once with these arguments: how it ended, and what it said where.
+/// One run of `dmcheck`: its arguments, exit status and output.
 struct CommandRun: Sendable {
     let status: Int32
     let output: String
     let complaint: String
 
-    /// Runs the program to its end, on a thread of its own, without anything of this process's environment that could name a
-    /// cluster.
+    /// Runs the program to its end on a separate thread. It inherits no environment variable that could name a cluster.
     ///
-    /// - Parameter scratch: a folder for what it says.
+    /// - Parameter scratch: a folder for its output.
     static func of(_ arguments: [String], scratch: String, environment: [String: String] = [:]) async throws
         -> CommandRun
     {
@@ -20,7 +19,7 @@ struct CommandRun: Sendable {
         return await started.ended()
     }
 
-    /// A command that runs.
+    /// A running command.
     struct Started: Sendable {
         private let process: ChildProcess
         private let said: String
