@@ -1,4 +1,4 @@
-# Plays the alerts through: promtool test rules alerts-test.yml
+# Tests the alerts: promtool test rules alerts-test.yml
 rule_files:
   - alerts.yml
 evaluation_interval: 1m
@@ -26,7 +26,7 @@ tests:
           - exp_labels: {severity: ticket, job: dmcheck, instance: c}
             exp_annotations:
               summary: c does not answer
-              description: "With a majority of each shard's replicas elsewhere the cluster goes on, but tolerates no second loss. After replaceAfterSeconds its replicas are made anew on the other nodes."
+              description: "Shards that still have a majority keep serving, but may not survive a second loss. After replaceAfterSeconds the node's replicas are rebuilt on the other nodes."
               runbook: one-node-is-lost
       - eval_time: 10m
         alertname: DmcheckMajorityDown
@@ -83,7 +83,7 @@ tests:
               description: "A firewall, a name that resolves to another address, or an expired certificate between two nodes."
               runbook: a-certificate-has-expired
 
-  - name: a node was not restarted since its certificate was renewed
+  - name: a certificate was not renewed
     interval: 1m
     input_series:
       - series: 'dmcheck_certificate_expiry_timestamp_seconds{job="dmcheck", instance="a", shown_to="clients"}'
@@ -97,7 +97,7 @@ tests:
           - exp_labels: {severity: ticket, job: dmcheck, instance: a, shown_to: clients}
             exp_annotations:
               summary: "the certificate that a shows to clients ends in 20d 0h 0m 0s"
-              description: "A node renews it 30 days before its end. Clients are shown the new one from its next start on: restart the node."
+              description: "A node renews its certificate 30 days before it expires, so renewal has failed. Check the node's log and clock."
               runbook: a-certificate-has-expired
 
   - name: waiting users and nobody at work

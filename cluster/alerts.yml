@@ -1,5 +1,5 @@
-# What somebody should look at. `page`: now; `ticket`: today. Every node reports the cluster as it sees it, so the worst word
-# of any of them counts; `runbook` names the section of the documentation's Runbooks page.
+# Alerts. Severity `page` needs attention now, and `ticket` today. Each node reports its own view of the cluster, and
+# the worst value counts. `runbook` names a section of the Runbooks page.
 groups:
   - name: dmcheck-cluster
     rules:
@@ -10,7 +10,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "With a majority of each shard's replicas elsewhere the cluster goes on, but tolerates no second loss. After replaceAfterSeconds its replicas are made anew on the other nodes."
+          description: "Shards that still have a majority keep serving, but may not survive a second loss. After replaceAfterSeconds the node's replicas are rebuilt on the other nodes."
           runbook: one-node-is-lost
 
       - alert: DmcheckMajorityDown
@@ -38,7 +38,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $value }} shards have a replica that does not answer"
-          description: "Longer than a restart takes, and than the cluster takes to replace a lost node: is there a node that the replicas can go to?"
+          description: "This has lasted longer than a restart or the replacement of a lost node. Check that another node can take the replicas."
           runbook: one-node-is-lost
 
       - alert: DmcheckMoveStuck
@@ -47,7 +47,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $value }} shards cannot go where they should: a node that they need is not alive"
+          summary: "{{ $value }} shards cannot move: a node that they need is not alive"
           runbook: one-node-is-lost
 
       - alert: DmcheckPeerLinksMissing
@@ -79,7 +79,7 @@ groups:
           severity: ticket
         annotations:
           summary: "the certificate that {{ $labels.instance }} shows to {{ $labels.shown_to }} ends in {{ $value | humanizeDuration }}"
-          description: "A node renews it 30 days before its end. Clients are shown the new one from its next start on: restart the node."
+          description: "A node renews its certificate 30 days before it expires, so renewal has failed. Check the node's log and clock."
           runbook: a-certificate-has-expired
 
       - alert: DmcheckDiskAlmostFull
@@ -97,7 +97,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "the disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left: the node ends when a write fails"
+          summary: "the disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left: the node exits when a write fails"
           runbook: a-disk-is-full
 
       - alert: DmcheckServerErrors
