@@ -27,7 +27,7 @@ let package = Package(
     traits: [
         .trait(
             name: "PlantedFaults",
-            description: "A node does wrong what DMCHECK_PLANTED_FAULT names, for tests of what must find that.")
+            description: "Adds the deliberate bugs that DMCHECK_PLANTED_FAULT selects. For tests only.")
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
@@ -44,7 +44,7 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
     ],
     targets: [
-        // The system's libraries: nothing of them is compiled here.
+        // System libraries, which are only linked.
         .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .target(name: "API", swiftSettings: strict),

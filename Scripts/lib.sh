@@ -82,7 +82,7 @@ build() {
 
 # Builds only if a source has changed, because even an empty build reads all packages first.
 build_product() {
-    # Package.resolved is no source: the first build writes it.
+    # Package.resolved is not a source: the first build writes it.
     local stamp=$root/.build/built-$1 sources=("$root/Package.swift" "$root/Sources")
     [[ $1 == dmcheck ]] || sources+=("$root/Tests")
     if [[ -x $root/.build/release/$1 && -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]; then return; fi
@@ -91,7 +91,7 @@ build_product() {
     mkdir -p "$root/.build"
     touch "$stamp.new"
     swift build --package-path "$root" -c release --product "$1" 2>&1 | show_build "$1" "$root/.build/$1.log" \
-        || fail "the build failed; all it said is in $root/.build/$1.log"
+        || fail "the build failed; its output is in $root/.build/$1.log"
     mv "$stamp.new" "$stamp"
 }
 

@@ -18,11 +18,11 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      # Ends before the job does, so that there is time to keep what it left.
+      # Ends before the job does, so that its files can still be uploaded.
       - name: test
         timeout-minutes: 70
         run: Scripts/test
-      - name: what a chaos run that failed leaves
+      - name: files of a failed chaos run
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:

@@ -29,7 +29,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: apt-get update -q && apt-get install -y -q iproute2 libfaketime
-      # What the machine does not permit is left out, which the run says at its beginning.
+      # The run skips the faults that the machine does not permit, and lists them.
       - name: five nodes and every fault that this machine permits
         run: Scripts/chaos --nodes 5 --minutes "${MINUTES:-30}" ${SEED:+--seed "$SEED"} --dir .cluster-chaos-long
         env:
@@ -56,7 +56,7 @@ jobs:
           # Other seeds every time.
           RUN: ${{ github.run_number }}
         run: DMCHECK_FIRST_SEED=$((RUN * 10000)) Scripts/test --filter ClusterSimulationTests
-      - name: traces of the seeds that found something
+      - name: traces of failing seeds
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
@@ -107,7 +107,7 @@ jobs:
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
-      # Fuzzing goes on from what it found interesting before.
+      # Fuzzing continues from the corpus of earlier runs.
       - uses: actions/cache@v4
         if: contains(matrix.command, 'fuzz')
         with:

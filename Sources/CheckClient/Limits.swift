@@ -2,11 +2,11 @@
 package enum Limits {
     /// The longest answer that is read whole. A page of 1000 records with history stays below a tenth of it.
     package static let answerBytes = 16 << 20
-    /// How long one attempt at a call may take: the node's own 10 s, plus the way there and back.
+    /// How long one attempt at a call may take: the node's own 10 s, plus the round trip.
     package static let attemptSeconds = 15.0
     /// How long one streamed call may take: ten million rows at a tenth of the import's goal are 17 minutes.
     package static let streamSeconds = 3600.0
-    /// How long a connection may take to be made; a node on the same continent needs less than one.
+    /// The connect timeout. A node on the same continent needs less than a second.
     package static let connectSeconds = 5.0
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     package static let authorityCheckSeconds = 3600.0

@@ -11,7 +11,8 @@ package enum Limits {
     /// takes 600 bytes, and the report of a whole bucket must fit an entry's 256 KiB.
     static let handlesPerBucket = 400
 
-    /// Buckets that are formed after one entry, beyond those it filled itself: a row each, so that a pause's end stays within some milliseconds.
+    /// Buckets that are formed after one entry, beyond those it filled itself: a row each, so resuming a paused service
+    /// takes only milliseconds.
     static let bucketsPerEntry = 128
 
     /// Buckets that one grant may form to find one that its client is not excluded from. The others stay ready.

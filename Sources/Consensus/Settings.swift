@@ -52,8 +52,7 @@ public struct Settings: Hashable, Sendable {
 package enum Limits {
     /// Bytes counted per entry besides its payload: index, term and framing, rounded up.
     static let entryOverhead = 32
-    /// Maximum command size: a quarter of a peer frame, so that one entry delays heartbeats only briefly (256 KiB take
-    /// 2 ms on a 1 Gbit/s link).
+    /// Maximum command size. One entry should delay heartbeats only briefly (256 KiB take 2 ms on a 1 Gbit/s link).
     package static let commandBytes = 256 * 1024
     /// Maximum number of voters. More would add latency for little gain.
     package static let voters = 7

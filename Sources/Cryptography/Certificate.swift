@@ -1,7 +1,7 @@
 import COpenSSL
 import FoundationEssentials
 
-/// An X.509 certificate (RFC 5280), as its bytes with the parts that this program asks for.
+/// An X.509 certificate (RFC 5280), as its bytes and the parsed fields that this program uses.
 package struct Certificate: Hashable, Sendable {
     /// One of the subject's alternative names (RFC 5280, section 4.2.1.6).
     package enum Name: Hashable, Sendable {
@@ -41,7 +41,7 @@ package struct Certificate: Hashable, Sendable {
                 defer { X509_free(certificate) }
                 do throws(CryptographyError) { found.append(try Certificate(certificate)) } catch { return error }
             }
-            // At the end of the text there is no further line that begins one.
+            // OpenSSL reports the end of the text as a missing start line.
             let isEnd = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE
             defer { ERR_clear_error() }
             return isEnd && !found.isEmpty ? nil : CryptographyError("the text holds no whole certificate")
@@ -76,7 +76,7 @@ package struct Certificate: Hashable, Sendable {
     /// SHA-256 of ``der``, 32 bytes.
     package var fingerprint: [UInt8] { SHA256.hash(der) }
 
-    /// Whether this key made its signature. Says nothing of its time.
+    /// Whether this key signed the certificate. Does not check the validity period.
     package func isSigned(by key: PublicKey) -> Bool {
         guard let certificate = try? Self.parse(der), let key = try? PublicKey.parse(key.der) else { return false }
         defer {
@@ -145,18 +145,18 @@ package struct Certificate: Hashable, Sendable {
     }
 }
 
-/// What a certificate is to say.
+/// The fields of a new certificate.
 package struct CertificateContent: Sendable {
     /// What its key may be used for.
     package enum Role: Sendable {
         /// Signs certificates of others.
         case authority
-        /// Serves and calls over TLS.
+        /// Authenticates a TLS server or client.
         case endpoint
     }
 
     package var commonName: String
-    /// Tells subjects of one common name apart.
+    /// Distinguishes subjects with the same common name.
     package var unit: String?
     package var publicKey: PublicKey
     package var notValidBefore: Date

@@ -1,10 +1,10 @@
 import COpenSSL
 
-/// SHA-256 (FIPS 180-4) of bytes that come in parts.
+/// Incremental SHA-256 (FIPS 180-4).
 package struct SHA256: Sendable {
     /// Length of a hash in bytes.
     package static let byteCount = 32
-    /// Bytes that the function takes at a time; HMAC pads its key to them.
+    /// The block size. HMAC pads its key to this length.
     static let blockByteCount = 64
 
     private var state = SHA256_CTX()

@@ -1,6 +1,6 @@
 import COpenSSL
 
-/// What OpenSSL says of a step that failed.
+/// An error reported by OpenSSL.
 package struct CryptographyError: Error, CustomStringConvertible {
     package let description: String
 
@@ -66,9 +66,9 @@ package struct PrivateKey: Sendable {
         try self.init(key)
     }
 
-    /// - Throws: ``CryptographyError`` when the text holds no private key, or one behind a password.
+    /// - Throws: ``CryptographyError`` when the text holds no private key, or an encrypted one.
     package init(pem: String) throws(CryptographyError) {
-        // An empty password instead of a question on the terminal.
+        // Pass an empty password, so that OpenSSL does not prompt for one.
         let key = PEM.read(pem) { PEM_read_bio_PrivateKey($0, nil, { _, _, _, _ in 0 }, nil) }
         guard let key else { throw CryptographyError("the text holds no private key") }
         defer { EVP_PKEY_free(key) }

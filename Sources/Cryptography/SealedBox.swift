@@ -1,6 +1,6 @@
 import COpenSSL
 
-/// ChaCha20-Poly1305 (RFC 8439): encrypts bytes and shows whether they were changed.
+/// ChaCha20-Poly1305 (RFC 8439): authenticated encryption.
 package enum SealedBox {
     /// Lengths in bytes.
     package static let keyByteCount = 32
@@ -19,7 +19,7 @@ package enum SealedBox {
         return sealed
     }
 
-    /// The plain bytes; `nil` when the key, the nonce or the context is another one, or a byte was changed.
+    /// The plaintext; `nil` if the key, the nonce or the context differs, or a byte was changed.
     package static func open(_ sealed: [UInt8], key: [UInt8], nonce: [UInt8], context: [UInt8]) -> [UInt8]? {
         guard sealed.count >= tagByteCount else { return nil }
         return run(

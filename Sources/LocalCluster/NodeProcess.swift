@@ -95,7 +95,7 @@ package final class NodeProcess: Sendable {
     /// Returns whether the signal was delivered.
     @discardableResult
     package func signal(_ number: Int32) -> Bool { pid.map { Foundation.kill($0, number) == 0 } ?? false }
-    /// Its connections stay open, and nobody answers.
+    /// Suspends the process. Its connections stay open.
     package func pause() { signal(SIGSTOP) }
     package func resume() { signal(SIGCONT) }
     /// Deletes everything that it has stored, like a lost disk.

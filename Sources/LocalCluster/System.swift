@@ -23,7 +23,7 @@ package func poll(
 
 /// The TCP and UDP ports of this machine. Node I of a cluster uses base + 10 I and the next one.
 package enum Ports {
-    /// Connections that have just ended do not count: they keep nobody from listening.
+    /// Connections that have just ended do not count: they do not block a listener.
     package static var inUse: Set<Int> {
         var ports: Set<Int> = []
         let listening = "0A"

@@ -4,8 +4,7 @@ package protocol Checker: Sendable {
     ///
     /// Returns after the last result. It must return soon after cancellation; later output is dropped.
     ///
-    /// - Throws: ``CheckerFailure`` or ``PlatformFailure`` when it cannot go on;
-    ///   the users it said nothing about are handed to it again.
+    /// - Throws: ``CheckerFailure`` or ``PlatformFailure`` if it fails. Users without a result are retried.
     func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws
 
     /// The same for the schema `users`. `say` suspends while too many results wait for the cluster.

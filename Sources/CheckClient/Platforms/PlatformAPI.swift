@@ -104,7 +104,7 @@ package struct PlatformResponse: Sendable {
     }
 }
 
-/// The way to a platform. Tests put a stand-in here.
+/// Sends requests to a platform. Tests replace it.
 package protocol PlatformAPI: Sendable {
     func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse
     func close() async

@@ -30,7 +30,7 @@ package struct XToken: Codable, Hashable, Sendable {
         do {
             response = try await api.send(PlatformRequest(target: "/2/oauth2/token", form: form))
         } catch {
-            // Whatever became of this request, it was free.
+            // Token requests are never charged.
             throw .temporary(error.description)
         }
         if response.status == 429, let pause = response.rateLimitPause(prefix: "x-rate-limit") {

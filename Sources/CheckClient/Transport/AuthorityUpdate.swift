@@ -38,10 +38,10 @@ package struct AuthorityUpdate: Sendable {
         } catch .untrusted(let reason) {
             distrust = reason
         } catch {
-            // Nothing usable was answered there. The next call to the cluster reports the reason.
+            // That node gave no usable answer. The next call to the cluster reports the reason.
         }
         let isPresent = believed.map { Self.certificate($0.certificate) == present } ?? false
-        // One node's word counts only at first contact: a removed node would go on naming the old authority.
+        // A single node is trusted only at first contact, because a removed node would keep naming the old authority.
         if let believed, isPresent, known.isEmpty {
             remember(believed.members)
             return false

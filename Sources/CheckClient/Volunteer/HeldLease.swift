@@ -45,7 +45,7 @@ struct HeldLease: Sendable {
     var unanswered = 0
     /// How often a platform's answer has left each user out.
     var omissions: [UserReference: Int] = [:]
-    /// What the checker said beside its results.
+    /// The number of output lines that were not results.
     var remarks = 0
     /// Whether the next report gives back the remaining users.
     var releasing = false

@@ -343,8 +343,7 @@ extension Volunteer {
         }
     }
 
-    /// Stops: what the checker has now is dropped unless it is paid for, what it found is reported, the rest is
-    /// given back.
+    /// Stops the volunteer. Cancels unpaid checks, reports the results and gives back the remaining users.
     mutating func stop(_ outcome: VolunteerOutcome, now: Double) {
         switch phase {
         case .stopping(let until, let first):

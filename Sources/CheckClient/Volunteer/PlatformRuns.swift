@@ -58,7 +58,7 @@ extension Volunteer {
             change(lease) { lease, _ in lease.waiting = (left + Array(lease.waiting))[...] }
             pauseForRateLimit(seconds: seconds, now: now)
         case .temporary(let reason, let mayBeCharged):
-            // Behind the lease's other users: one of these may be the cause.
+            // Retry these users last, because one of them may have caused the failure.
             change(lease) { lease, _ in lease.waiting += left }
             if mayBeCharged, isPaying { checker.chargedFailures += 1 }
             handleOutage(reason, now: now)

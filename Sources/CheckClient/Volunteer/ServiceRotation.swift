@@ -15,7 +15,7 @@ struct ServiceRotation: Sendable {
         names = names.filter(new.contains) + current.filter { !old.contains($0) }
     }
 
-    /// Turns to the next service. If all have now been asked in vain, returns the longest pause that one asked for.
+    /// Turns to the next service. If no service had work, returns the longest retry delay.
     mutating func advance(wasGranted: Bool, pause: Double) -> Double? {
         if !names.isEmpty { names.append(names.removeFirst()) }
         pauses = wasGranted ? [] : pauses + [pause]
@@ -33,8 +33,8 @@ struct ServiceRotation: Sendable {
 }
 
 extension Volunteer {
-    /// Asks which services there are, at the start and then now and again. Only a platform's checker knows which of
-    /// them it can serve.
+    /// Asks which services there are, at the start and then periodically. Only a platform's checker knows which of them
+    /// it can serve.
     mutating func listServices(now: Double) {
         guard configuration.platform != nil, serviceListing.isReady(now) else { return }
         serviceListing.begin()

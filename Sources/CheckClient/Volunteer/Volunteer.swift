@@ -69,7 +69,7 @@ package struct Volunteer: Sendable {
     var pageCharge: Int?
     var paid = PaidResults()
     var services: ServiceRotation
-    /// Leases on which the checker has not ended its run, those of ended leases included, and when it is ended by force.
+    /// The unfinished checker runs by lease, including ended leases, with the time at which each is cancelled.
     var runs: [String: Double] = [:]
     /// Ids of this process's leases. Other processes with the same profile keep theirs while they renew them.
     var ownLeases: Set<String>
@@ -124,7 +124,7 @@ package struct Volunteer: Sendable {
         if case .finished = phase { return [] }
         switch input {
         case .start: restore(configuration.saved, now: now)
-        // It may come a moment early; then it is planned again.
+        // An early wake-up is scheduled again.
         case .wake: wakeAt = nil
         case .answer(let id, let answer, let nodeTime):
             if let nodeTime { clockOffset = nodeTime.timeIntervalSince1970 - now }
@@ -143,7 +143,7 @@ package struct Volunteer: Sendable {
         defer { effects = [] }
         guard !isWorkSaved else { return effects }
         isWorkSaved = true
-        // Before anything is looked up.
+        // Save the state before any look-up starts.
         return [.save(savedWork(now: now))] + effects
     }
 

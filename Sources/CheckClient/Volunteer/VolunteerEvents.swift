@@ -24,7 +24,7 @@ package enum VolunteerInput: Sendable {
     case rateLimited(seconds: Double)
     /// The run of a platform's checker ended early.
     case platformFailed(lease: String, PlatformFailure)
-    /// The time asked for has come.
+    /// The wake-up time was reached.
     case wake
     /// Stop cleanly: report existing results and give back the rest. A second stop ends the volunteer at once.
     case stop
@@ -75,7 +75,7 @@ package enum VolunteerEffect: Hashable, Sendable {
 
 /// How a volunteer ended.
 package enum VolunteerOutcome: Hashable, Sendable {
-    /// It was asked to, or it reached the limit of its run.
+    /// It was stopped, or it reached the limit of its run.
     case stopped
     /// It failed. The message gives the cause and a remedy.
     case failed(String)

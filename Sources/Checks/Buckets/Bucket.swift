@@ -46,7 +46,7 @@ struct Bucket {
     /// The number of waiting positions that the live lease has not reported yet.
     var open: Int { outcomes.reduce(0) { $0 + (PositionOutcome(byte: $1).isOpen ? 1 : 0) } }
 
-    /// Whether no lease has left a trace on its waiting users.
+    /// Whether its waiting users have no attempts or observations from earlier leases.
     var isFresh: Bool { attempts + unproven + returned == 0 && !observed }
 
     /// Takes over the age and the attempts of the bucket that its users come from.

@@ -1,15 +1,16 @@
-/// Versions of what logs and states hold: of every command, of every state that commands make.
+/// The versions of the commands and of the replicated state.
 ///
 /// The registry stores the version in force. A program applies all versions up to its newest, but proposes nothing
 /// above the one in force. That version rises once all members support the next. So nodes can be upgraded one at a
 /// time, and no replica receives a command that it cannot apply.
 package enum StateVersion {
-    /// The newest that this program applies. A new or changed command or query adds one, and names it in its ``Needs``.
+    /// The newest version that this program applies. A new or changed command or query names its version in its
+    /// ``Needs``. It must be a version that no release has used.
     package static let newest: UInt32 = 4
 
-    /// Brought handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
+    /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
-    /// Brought the schema `users`, relations, discovery, sampled trust, known answers and reverts.
+    /// Added the schema `users`, relations, discovery, sampled trust, known answers and reverts.
     package static let relationsAndTrust: UInt32 = 3
     /// From this version on, a task waits while its user is leased as a known answer.
     package static let exclusiveKnownAnswers: UInt32 = 4

@@ -69,7 +69,7 @@ final class ActivityTable {
 
     /// The average number of a client's entries between two trims. A trim reads all entries of the client.
     private static let entriesBetweenCuts: UInt64 = 64
-    /// How far back it is looked for an entry that a repetition is counted in.
+    /// The number of recent entries searched for an earlier occurrence of an action.
     private static let entriesLookedAt = 32
 
     /// Records a repeatable action. Within an hour of the first occurrence, only that entry's count is increased.

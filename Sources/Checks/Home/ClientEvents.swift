@@ -24,7 +24,7 @@ extension ClientStore {
         }
     }
 
-    /// Counts the evidence, and acts on what follows from it.
+    /// Records the evidence, and updates the client's trust or quarantines it.
     private func weigh(_ evidence: Evidence, about id: ClientID) throws {
         try update(id) { client in
             client.counters.agreeing += evidence.total.agreed

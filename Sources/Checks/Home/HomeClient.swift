@@ -117,7 +117,7 @@ struct HomeClient: Hashable {
         statistics.usersInWindow = window.users(within: capability.windowSeconds, at: now)
         statistics.agreeing = counters.agreeing
         statistics.judged = counters.judged
-        // An unregistered client shows the reason of a quarantine that waits for its return.
+        // An unregistered client shows the reason of a quarantine that applies when it registers again.
         let isSanctioned = state == .unregistered ? throttledUntil == nil : state != .active
         return ClientRecord(
             id: id, screenName: screenName, state: state, reason: isSanctioned ? reason : nil,

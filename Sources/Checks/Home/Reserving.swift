@@ -145,7 +145,7 @@ extension ClientStore {
                 body: key.body, at: earlier?.at ?? context.now, slots: (earlier?.slots ?? []) + answer.slots.map(\.slot)
             )
             try keys.save(row, key.key, of: client.id)
-            // Looking reads all keys of the client, so it is not done each time.
+            // Trimming reads all keys of the client, so it is not done each time.
             if context.happens(oneIn: 16) {
                 for id in try keys.shorten(client.id) { try slots.forgetClosed(id) }
             }

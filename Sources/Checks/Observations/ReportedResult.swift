@@ -1,11 +1,11 @@
 import Coding
 
-// The rows of leases and reports. They come by the hundred, so their packed forms are written by hand.
+// The rows of leases and reports. A message has hundreds of them, so their packed forms are written by hand.
 
 /// A user's name and optional account id.
 package struct UserReference: Hashable, Sendable {
     package var screenName: ScreenName
-    /// The account's number, if it is known.
+    /// The account id, if it is known.
     package var accountID: AccountID?
 
     package init(screenName: ScreenName, accountID: AccountID? = nil) {

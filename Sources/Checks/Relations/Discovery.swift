@@ -5,7 +5,7 @@ import HashRing
 /// 1. The list's shard sends the names to their shards: ``collect(_:into:_:)``.
 /// 2. Those keep the new ones as candidates and ask for budget: ``receive(_:from:)``.
 /// 3. They add as many as the budget allows: ``admit(_:allowed:)``.
-/// 4. The list's shard hears what became of each name: ``record(_:)``.
+/// 4. The list's shard records the outcome of each name: ``record(_:)``.
 struct Discovery {
     private let store: TaskStore
     private let graph: Graph
@@ -19,8 +19,8 @@ struct Discovery {
 
     // MARK: In the list's shard
 
-    /// Queues the owner's current list, or records that it lies too deep. With `again`, also a list that was followed
-    /// before.
+    /// Queues the owner's current list, or records that it is beyond `maxDepth`. With `again`, also a list that was
+    /// followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
         guard let history = try ListHistory(owner, in: store), let number = history.currentList,
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
@@ -36,7 +36,7 @@ struct Discovery {
         }
         if isRepeated {
             try liftStop(.dailyBudget, of: list.id, service.name)
-            // No name of a list that lay too deep has been counted.
+            // No name of a list beyond `maxDepth` has been counted.
             isRepeated = try !liftStop(.maxDepth, of: list.id, service.name)
         }
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)

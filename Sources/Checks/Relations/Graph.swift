@@ -178,8 +178,8 @@ final class Graph {
 
     // MARK: Restoring
 
-    /// Repairs what events that a backup lost would have done. Every shard learns of every deletion, and discovery goes
-    /// over the current lists again. O(deleted names × shards + owners).
+    /// Repeats the effects of events that a backup lost. Every shard learns of every deletion, and discovery goes over
+    /// the current lists again. O(deleted names × shards + owners).
     static func reconcile(_ stores: [TaskStore]) throws {
         guard stores.contains(where: \.graph.isInUse) else { return }
         let states = try stores.reduce(into: Set<NameState>()) { $0.formUnion(try $1.graph.deleted.all()) }

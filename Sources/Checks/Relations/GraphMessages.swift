@@ -50,14 +50,14 @@ package struct NameState: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// What shards tell each other about lists.
+/// Events between shards about lists.
 package enum GraphEvent: Hashable, Sendable, Coded {
     /// A service of schema `users` has tasks, so any shard may have lists from now on.
     case listsInUse
     case names([NameState])
     /// Entries of lists, for the shard of these users.
     case found([Finding])
-    /// What became of entries, for the shard of their lists.
+    /// The outcomes of entries, for the shard of their lists.
     case settled([Settlement])
     /// Asks the shard that keeps the service's budget.
     case budgetAsked(BudgetClaim)

@@ -3,7 +3,7 @@ import ShardStore
 
 /// A user together with one service: the *owner* of that service's lists of the user.
 ///
-/// A shard numbers its services in the order of their first tasks. There are at most 100, so 7 bits do.
+/// A shard numbers its services in the order of their first tasks. There are at most 100, so 7 bits are enough.
 struct OwnerID: Hashable, Comparable, Sendable, StatementParameter, CodedByProxy {
     let rawValue: Int64
 

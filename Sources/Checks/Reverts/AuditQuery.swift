@@ -1,6 +1,6 @@
 import Coding
 
-/// An operator's question about who said what, and about what was taken back.
+/// An operator's query about observations or reverts.
 package enum AuditQuery: Hashable, Sendable, Coded {
     // To the client's home shard
     case revert(RevertID)
@@ -115,7 +115,7 @@ package struct ObservationItem: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// A user's verdict for one service, with everything that was said about the user, oldest first.
+/// A user's verdict for one service, with all observations of the user, oldest first.
 package struct VerdictOrigin: Hashable, Sendable, PackedRecord {
     package var verdict: VerdictRecord?
     package var observations: [ObservationItem]

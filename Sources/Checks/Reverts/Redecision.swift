@@ -76,7 +76,7 @@ struct Redecision {
     }
 
     private func outcome(after before: PositionOutcome, _ current: CurrentVerdict, isLeased: Bool) -> PositionOutcome {
-        // A volunteer is working on the user. Its result is welcome in any case.
+        // A volunteer is working on the user. Its result is still accepted.
         if isLeased, before.isOpen { return before }
         if current.isOfLatestTask, let verdict = current.verdict { return .verdict(verdict) }
         if isUndo, before.verdict == nil { return before }
@@ -102,7 +102,7 @@ struct Redecision {
         _ = try builder.finish()
     }
 
-    /// Gives a bucket the chances of a new one.
+    /// Reopens a bucket and resets the counters that would make it fail.
     private func restart(_ bucket: inout Bucket) {
         if bucket.state == .closed {
             bucket.state = .ready
@@ -114,7 +114,7 @@ struct Redecision {
         bucket.observed = true
     }
 
-    /// Keeps the bucket from those who have voted, and for the cool-down from the reverted client.
+    /// Excludes the bucket's voters from it, and the reverted client during the cool-down.
     private func exclude(_ voters: Set<ClientID>, from bucket: Bucket) throws {
         let exclusions = store.exclusions
         try exclusions.lift(lease.client, from: bucket.first)

@@ -18,8 +18,8 @@ struct RevertMark: PackedRecord {
     var period: RevertPeriod
     /// Selects the lease's account mismatches.
     var work: ClientWork
-    /// A bit for each position of the lease whose observation is reverted. A time would not do: a live lease can report
-    /// again within the millisecond of the revert.
+    /// A bit for each position of the lease whose observation is reverted. A timestamp is not enough: a live lease can
+    /// report again within the millisecond of the revert.
     private var positions: [UInt8]
 
     init(period: RevertPeriod, work: ClientWork, positions: [Int]) {

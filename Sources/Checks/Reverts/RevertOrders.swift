@@ -147,8 +147,8 @@ final class RevertOrders {
 }
 
 extension ClientStore {
-    /// Has every shard queue the users again whose verdict rests only on what this client has said since `since`, or
-    /// also on the work of other clients that was distrusted in this way. The verdicts stay until new ones are made.
+    /// Distrusts the client's work since `since`. Every shard requeues the users whose verdict rests only on distrusted
+    /// work. The verdicts stay until new ones are made.
     func requeueUnconfirmed(of client: ClientID, since: Timestamp) throws {
         let work = ClientWork(client: client, from: since)
         for shard in context.shards { try channels.emit(.revert(.distrust(work)), to: shard) }

@@ -144,11 +144,11 @@ package struct RevertRecord: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// What a client's home shard and the users' shards tell each other about its work.
+/// Events about a client's work, between its home shard and the users' shards.
 package enum RevertEvent: Hashable, Sendable, Coded {
     /// To every shard: carry out the revert or its undo.
     case order(RevertOrder)
-    /// To the home shard: how far the sender has come.
+    /// To the home shard: the sender's progress.
     case progress(RevertOrder, WorkCounts, isDone: Bool)
     /// To every shard: check the users again whose verdict rests only on distrusted work, such as this.
     case distrust(ClientWork)

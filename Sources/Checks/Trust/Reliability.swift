@@ -1,6 +1,6 @@
 import Coding
 
-/// How far a client can be believed, with the evidence. Only operators see it.
+/// A client's reliability, with the evidence. Only operators see it.
 package struct Reliability: Hashable, Sendable, PackedRecord {
     /// Results that were compared with a verdict of several clients or with a known answer.
     package var agreement = Agreement()

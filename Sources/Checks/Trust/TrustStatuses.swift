@@ -1,7 +1,7 @@
 import Coding
 import ShardStore
 
-/// What a client's results count for. Its home shard decides this.
+/// Whether a client is trusted or quarantined. Its home shard decides this.
 package struct TrustStatus: Hashable, Sendable, PackedRecord {
     let isQuarantined: Bool
     let trustedFor: [ServiceName]

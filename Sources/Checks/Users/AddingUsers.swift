@@ -91,7 +91,7 @@ package struct RecheckTally: Hashable, Sendable, PackedRecord {
 }
 
 extension TaskStore {
-    /// Adds users, and marks them if asked; existing users are joined, not doubled. Users of another platform than the
+    /// Adds users, and marks them if asked; existing users are not duplicated. Users of another platform than the
     /// service's are added but not marked.
     func add(_ references: [UserReference], mark marking: Marking?, replacingAccounts: Bool) throws -> Outcome {
         if let marking, let refusal = refusal(for: marking) { return .refused(refusal) }

@@ -41,7 +41,7 @@ package enum ClientFault: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy 
     case notOwnBucket = 2
     /// A lease id that was never this client's.
     case unknownBucket = 3
-    /// A `/results` body refused whole.
+    /// A report whose whole body was refused.
     case malformed = 4
 }
 

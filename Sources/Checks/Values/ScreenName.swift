@@ -34,7 +34,8 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
     package init?(_ text: Substring) { self.init(folding: text.utf8) }
 
-    // Generic in here only: across modules it would be called unspecialised, for every row of every report.
+    // Keep this generic code inside the module. Across modules it would be called unspecialised, for every row of every
+    // report.
     private init?(folding text: some Collection<UInt8>) {
         guard let name = Self.foldedScreenName(text) ?? Self.foldedHandle(text) else { return nil }
         folded = name

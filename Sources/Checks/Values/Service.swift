@@ -71,7 +71,7 @@ package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConverti
 
     package init(stored: String) { text = stored }
 
-    /// The service where none is named: whether a user can be messaged.
+    /// The default service: whether a user can be messaged.
     package static let dmcheck = ServiceName(stored: "dmcheck")
     /// The same check for users of Bluesky.
     package static let dmcheckBluesky = ServiceName(stored: "dmcheck-bluesky")

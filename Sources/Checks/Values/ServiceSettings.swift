@@ -91,7 +91,7 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
     }
 
     package var form: Form { definition.form }
-    /// The state version that brought the setting.
+    /// The state version that added the setting.
     package var stateVersion: UInt32 { definition.since }
 
     /// The valid stored numbers.

@@ -90,7 +90,7 @@ package struct CertificateFolder: Sendable {
     /// Removes `ca.key`: to be called once the registry holds the authority and its key, durably.
     package func removeAuthorityKey() throws(StartError) { try remove(authorityKeyFile) }
 
-    /// Finishes what ``store(_:)`` began.
+    /// Completes an unfinished ``store(_:)``.
     private func settle() throws(StartError) {
         guard let next = try PrivateFile.read(nextFile) else { return }
         let text = String(decoding: next, as: UTF8.self)

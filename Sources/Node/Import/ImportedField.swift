@@ -72,7 +72,7 @@ enum ImportedField {
         text.hasPrefix("@") ? withoutBlanks(text.dropFirst()) : text
     }
 
-    /// Whose page an address is: `alice` for `https://mobile.twitter.com/alice/status/1?s=20`; `nil` when it is nobody's.
+    /// The user of a profile URL: `alice` for `https://mobile.twitter.com/alice/status/1?s=20`; `nil` for other URLs.
     private static func pageOwner(_ text: Substring) -> ScreenName? {
         var parts = text.split(separator: "/")[...]
         if let scheme = parts.first?.lowercased(), scheme == "https:" || scheme == "http:" { parts = parts.dropFirst() }

@@ -30,7 +30,7 @@ package struct NodeConfiguration: Sendable {
     package var joinToken: String?
     /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
     package var publicCertificate: PublicCertificate.Files?
-    /// Whose word counts when they say for whom they ask (`--trusted-proxy`).
+    /// The proxies that are trusted to report a client's address (`--trusted-proxy`).
     package var trustedProxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.
     package var protectPages = false

@@ -141,7 +141,7 @@ struct WorkCommand: AsyncParsableCommand {
         if case .failed(let reason) = outcome { throw CommandFailure(reason) }
     }
 
-    /// Where the profile's folder cannot be written, a volunteer works without, unless it has a limit per day to keep.
+    /// If the profile's folder is not writable, the volunteer runs without saved state, unless it has a daily limit.
     private func savedWork(beside path: String) throws -> SavedWorkFile? {
         do {
             return try SavedWorkFile(beside: path)

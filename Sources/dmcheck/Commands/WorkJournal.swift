@@ -12,7 +12,7 @@ final class WorkJournal: Sendable {
     /// The `errno` of a failed write to standard output.
     private let fault = Mutex<Int32?>(nil)
 
-    /// - Parameter stop: called when nobody can read what it writes: the volunteer is to stop cleanly then.
+    /// - Parameter stop: stops the volunteer. Called when standard output cannot be written.
     init(json: Bool, centsPerUser: Int, stop: @escaping @Sendable () -> Void) {
         self.json = json
         self.centsPerUser = centsPerUser
@@ -58,7 +58,7 @@ final class WorkJournal: Sendable {
         if failed { stop() }
     }
 
-    /// Shows what a paid run has cost. Ends the program as the fault of its output demands, if there was one.
+    /// Shows what a paid run has cost. Exits if a write to standard output has failed.
     func end() {
         Terminal.endProgress()
         if !json, centsPerUser > 0, let totals = latest.withLock({ $0 }), totals.accepted + totals.relations > 0 {

@@ -59,7 +59,7 @@ struct ClusterOptions: ParsableArguments {
         }
     }
 
-    /// Makes a call and shows its answer: the whole JSON, or what `render` makes of it for people.
+    /// Makes a call and shows its answer: the whole JSON, or the text from `render`.
     func show<Answer>(
         _ call: Call<Answer>, at socket: String? = nil, _ render: (Answer) -> String
     ) async throws {

@@ -2,7 +2,7 @@ import ArgumentParser
 import CheckClient
 import Foundation
 
-/// Who a volunteer is, and how it gets into the cluster.
+/// The options for a volunteer's identity and its access to the cluster.
 struct VolunteerOptions: ParsableArguments {
     @Argument(help: "An invite link (dmcheck invite create), instead of --url, --ca and --invite.")
     var link: String?
@@ -35,7 +35,7 @@ struct VolunteerOptions: ParsableArguments {
             }
         }
 
-        /// A client without patience: the volunteer decides when to repeat a call.
+        /// A client without retries: the volunteer decides when to repeat a call.
         func client(connections: Int) throws -> ClusterClient {
             try ClusterClient(
                 nodes: nodes, credential: profile.credential, trust: trust, patienceSeconds: 0,
