@@ -59,7 +59,7 @@ struct ReportPreviewTests {
         #expect(try preview.answer(with: report(shards, lease, preview.written(of: rows), release: release)) == whole)
     }
 
-    @Test("replayed rows and users outside the lease need no write, but ending the last open user does")
+    @Test("replayed rows and users outside the lease need no write, but ending the lease does")
     func nothingToWrite() throws {
         let (shards, lease) = try holder()
         #expect(try !preview(shards, lease, [row("u0"), row("stranger")]).changesAnything)

@@ -13,7 +13,7 @@ final class Shards {
     var summaries: [ShardID: ShardSummary] = [:]
     var now = Timestamp(milliseconds: 1_700_000_000_000)
     var random: SplitMix64
-    /// Called after every apply, with what was emitted left in the outbox.
+    /// The settings of the service under test.
     var service = ServiceSettings()
     private let folder: String?
     private let stateVersion: UInt32
