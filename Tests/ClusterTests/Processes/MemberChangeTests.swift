@@ -61,7 +61,7 @@ extension RealNodes {
             }
         }
 
-        @Test("removing a node rotates the authority; clients trust both the old and the new one for a day")
+        @Test("removing a node rotates the authority; clients can use the new one, and the old one for a day")
         func newAuthority() async throws {
             try await TestCluster.run(spare: 1) { cluster in
                 let remaining = try cluster.process("n1")

@@ -86,7 +86,7 @@ struct ImportTests {
         }
     }
 
-    @Test("an account id that differs is an invalid row, or replaces the stored one when the call says so")
+    @Test("an account id that differs is an invalid row, or replaces the stored one on request")
     func replacedAccounts() async throws {
         try await TestNode.run { node in
             func add(_ id: String, _ query: String = "") async throws -> JSON {

@@ -65,7 +65,7 @@ struct LeasingTests {
         }
     }
 
-    @Test("an unregistered caller is refused, whatever it says")
+    @Test("an unregistered caller is refused for any request")
     func T_7_2_4_unregistered() async throws {
         try await TestNode.run { node in
             try await node.add(names(5))
@@ -82,7 +82,7 @@ struct LeasingTests {
         }
     }
 
-    @Test("none available is an empty list and when to come back")
+    @Test("without work the answer is an empty list with a time to retry")
     func T_7_2_5_noneAvailable() async throws {
         try await TestNode.run { node in
             let volunteer = try await node.registered(1)
@@ -106,7 +106,7 @@ struct LeasingTests {
         }
     }
 
-    @Test("a long poll with nothing to do ends after its time")
+    @Test("a long poll without work ends at its timeout")
     func N4_longPollEnds() async throws {
         try await TestNode.run { node in
             let volunteer = try await node.registered(1)
@@ -135,7 +135,7 @@ struct LeasingTests {
             let other = try await volunteer.lease(count: 3, key: "k1")
             #expect(other.status == 422)
             #expect(other.slug == "idempotency-mismatch")
-            // The replay shows each lease as granted, whatever became of it.
+            // The replay shows each lease as granted, regardless of its current state.
             let lease = first.json["leases"][0]
             _ = try await volunteer.report(lease.id, of: lease.names)
             let later = try await volunteer.lease(count: 2, key: "k1")

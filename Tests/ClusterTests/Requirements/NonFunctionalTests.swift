@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Non-functional requirements")
 struct NonFunctionalTests {
-    @Test("a service is a value: made, changed, paused, resumed and revoked at run time (N1)")
+    @Test("a service is created, changed, paused, resumed and revoked at run time (N1)")
     func N1_services() async throws {
         try await TestNode.run(shards: 1) { node in
             let created = try await node.api.operate(
@@ -41,7 +41,7 @@ struct NonFunctionalTests {
             #expect(try await node.api.operate(.POST, "/v1/services/languages/revoke").status / 100 == 2)
             let revoked = try await volunteer.lease(service: "languages")
             #expect(revoked.status == 409)
-            // What was leased may finish, and the past stays.
+            // Live leases may finish, and the history is kept.
             #expect(try await volunteer.report(lease.id, of: lease.names).json["state"].string == "done")
             #expect(try await node.user(lease.names[0])["verdicts"][0]["service"].string == "languages")
             #expect(try await node.api.operate(.GET, "/v1/services/languages").json["state"].string == "revoked")
@@ -96,7 +96,7 @@ struct NonFunctionalTests {
         }
     }
 
-    @Test("giving a list back buys no new draw of its users (N12)")
+    @Test("a client does not get the users of a list that it gave back (N12)")
     func N12_coolDown() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.set(["bucketSize": 4])
@@ -116,7 +116,7 @@ struct NonFunctionalTests {
         }
     }
 
-    @Test("the trace of a user tells every event, in order (N13)")
+    @Test("the trace of a user lists every event, in order (N13)")
     func N13_trace() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.add(["traced"])
@@ -189,7 +189,7 @@ struct NonFunctionalTests {
         }
     }
 
-    @Test("another account id than the known one is refused by row (N14)")
+    @Test("a row whose account id differs from the known one is rejected (N14)")
     func N14_accountMismatch() async throws {
         try await TestNode.run(shards: 1) { node in
             let added = try await node.api.operate(
@@ -218,7 +218,7 @@ struct NonFunctionalTests {
         }
     }
 
-    @Test("an invite is needed when the cluster says so, and is used up (F3)")
+    @Test("an invite can be required by a setting, and is used up (F3)")
     func F3_invites() async throws {
         try await TestNode.run { node in
             _ = try await node.api.operate(.PATCH, "/v1/settings", ["enrollment": "invite"])
@@ -239,7 +239,7 @@ struct NonFunctionalTests {
                 ).status
             }
             #expect(try await register(1) == 201)
-            // A lost answer may be repeated; another client may not use it again.
+            // The client may retry after a lost answer, but another client cannot use the invite.
             #expect(try await register(1) == 200)
             #expect(try await register(2) == 403)
         }
@@ -269,7 +269,7 @@ struct NonFunctionalTests {
             _ = try await volunteer.report(lease.id, of: lease.names)
             let stats = try await node.api.operate(.GET, "/v1/stats").json
             #expect(stats["users"].int == 50)
-            // Asked for the first time after the work: what it took is known all the same.
+            // The cost is known although this is the first request after the work.
             for figure in ["databaseStatementsPerUser", "databaseBytesPerUser", "fsyncsPerUser"] {
                 let value = try #require(stats[figure].number, "\(figure)")
                 #expect(value > 0, "\(figure)")
@@ -284,7 +284,7 @@ struct NonFunctionalTests {
                 #expect(page.contains("<span>\(tile)</span>"), "\(tile)")
                 #expect(!page.contains("<b>0</b><span>\(tile)</span>"), "\(tile)")
             }
-            // There is no rate before a second question.
+            // A rate needs a second request.
             for figure in ["grantsPerSecond", "resultsPerSecond"] { #expect(stats[figure].number == 0, "\(figure)") }
             let cluster = try await node.api.operate(.GET, "/v1/cluster").json
             #expect(cluster["members"].array.count == 1)

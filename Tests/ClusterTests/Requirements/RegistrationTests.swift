@@ -38,7 +38,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("registering again after unregistering keeps the first moment")
+    @Test("registering again after unregistering keeps the time of the first registration")
     func T_7_1_2_againAfterUnregistering() async throws {
         try await TestNode.run { node in
             let volunteer = node.volunteer(1)
@@ -67,7 +67,7 @@ struct RegistrationTests {
             #expect(again.json["capability"]["usersPerWindow"].int == 90)
             let leases = try await volunteer.call(.GET, "/v1/leases").json["items"].array
             #expect(leases.map(\.id) == [lease.id])
-            // Another case of the same name is the same name.
+            // Names are compared without case.
             var other = Volunteer(node.api, 1, screenName: volunteer.screenName.uppercased())
             #expect(try await other.register().status == 200)
             other = Volunteer(node.api, 1)
@@ -76,7 +76,7 @@ struct RegistrationTests {
     }
 
     @Test(
-        "no detail or a wrong one is refused by name, and nothing is stored",
+        "a missing or wrong field is refused by name, and nothing is stored",
         arguments: [
             (["secret": .string(String(repeating: "x", count: 43))], 422, "screenName"),
             (["screenName": "v"], 422, "secret"),
@@ -104,7 +104,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("an id that is known under another screen name or secret is taken")
+    @Test("an id that is known under another screen name or secret is refused as taken")
     func T_7_1_5_wrongDetail() async throws {
         try await TestNode.run { node in
             let volunteer = try await node.registered(1)
@@ -162,7 +162,7 @@ struct RegistrationTests {
     func T_7_1_8_retryAfterLostAnswer() async throws {
         try await TestNode.run { node in
             let volunteer = node.volunteer(1)
-            // The caller goes away before the answer: several times, at different moments.
+            // The caller hangs up before the answer, several times and at different moments.
             for delay in [0, 1, 2, 4, 8] {
                 let attempt = Task { try await volunteer.register() }
                 for _ in 0..<delay { await Task.yield() }

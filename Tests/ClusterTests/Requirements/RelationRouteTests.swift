@@ -41,7 +41,7 @@ struct RelationRouteTests {
         return items.map { "\($0["direction"].string ?? "") \($0["screenName"].string ?? "")" }
     }
 
-    @Test("parts of any size and number are taken once, and the lease says where to go on")
+    @Test("parts of any size and number are stored once, and the lease says which part is next")
     func parts() async throws {
         try await leased(["maxDepth": 0, "maxConnections": 30_000]) { node, volunteer, lease in
             #expect([lease["schema"], lease["maxConnections"]] == ["users", 30_000])

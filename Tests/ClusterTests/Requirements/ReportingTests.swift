@@ -87,7 +87,7 @@ struct ReportingTests {
         }
     }
 
-    @Test("a partial report is durable; the rest stays leased, or goes back")
+    @Test("a partial report is durable; the rest stays leased, or is released")
     func T_7_3_5_partial() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.add(names(10))
@@ -106,7 +106,7 @@ struct ReportingTests {
             #expect(rest.json["accepted"].int == 1)
             #expect(try await node.counts()["bucketed"].int == 5)
             #expect(try await volunteer.record()["statistics"]["bucketsReleased"].int == 1)
-            // What went back is given to others, as the same attempt, but not to this client for now.
+            // The released users go to other clients as the same attempt. This client does not get them for now.
             #expect(try await volunteer.lease().json["granted"].int == 0)
             let other = try await node.registered(2)
             let next = try await other.take()
@@ -132,7 +132,7 @@ struct ReportingTests {
         }
     }
 
-    @Test("rows are judged one by one; a body with no well-formed row is refused whole")
+    @Test("rows are validated one by one; a body with no well-formed row is refused entirely")
     func rowsAreJudgedOneByOne() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.add(names(6))
@@ -178,7 +178,7 @@ struct ReportingTests {
             let again = try await volunteer.report(lease.id, of: lease.names)
             #expect(again.json["replayed"].int == 10)
             #expect(again.json["state"].string == "done")
-            // One row that it did not take as it stands makes the whole answer 410.
+            // If one row differs from the stored one, the answer is 410.
             let different = try await volunteer.report(lease.id, of: [lease.names[0]], verdict: "dm")
             #expect(different.status == 410)
             let statistics = try await volunteer.record()["statistics"]

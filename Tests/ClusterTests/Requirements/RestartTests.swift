@@ -38,7 +38,7 @@ struct RestartTests {
         }
     }
 
-    @Test("starts are counted on when node.json is lost or of yesterday: no start seals under the number of one before")
+    @Test("the start number increases even if node.json is lost or outdated, so it is never reused for sealing")
     func startsAreCountedOn() async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }

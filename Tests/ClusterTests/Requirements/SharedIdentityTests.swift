@@ -5,7 +5,7 @@ import Testing
 
 @Suite("7.4 Several processes under one identity")
 struct SharedIdentityTests {
-    @Test("two that register with the same detail at once are one identity")
+    @Test("two that register concurrently with the same details are one identity")
     func T_7_4_1_bothRegister() async throws {
         try await TestNode.run { node in
             let one = node.volunteer(1)

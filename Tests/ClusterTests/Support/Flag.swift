@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Says across tasks that something has happened.
+/// A flag that several tasks share.
 final class Flag: Sendable {
     private let state = Atomic<Bool>(false)
 

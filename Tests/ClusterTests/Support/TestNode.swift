@@ -15,7 +15,7 @@ struct TestNode: Sendable {
     let api: API
     let folder: String
 
-    /// Runs `body` against a fresh node and takes everything down again.
+    /// Runs `body` against a fresh node and then cleans up.
     static func run(shards: Int = 4, _ body: (TestNode) async throws -> Void) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -58,7 +58,7 @@ struct TestNode: Sendable {
 
     func volunteer(_ number: Int) -> Volunteer { Volunteer(api, number) }
 
-    /// A registered volunteer with room for much.
+    /// A registered volunteer with high limits.
     func registered(_ number: Int, usersPerWindow: Int = 100_000) async throws -> Volunteer {
         let volunteer = volunteer(number)
         let answer = try await volunteer.register([
@@ -95,12 +95,12 @@ struct TestNode: Sendable {
     func user(_ name: String) async throws -> JSON { try await api.operate(.GET, "/v1/users/\(name)").json }
 }
 
-/// `count` names that no other call of the same prefix gives twice.
+/// `count` distinct names with this prefix.
 func names(_ count: Int, prefix: String = "user") -> [String] { (0..<count).map { "\(prefix)\($0)" } }
 
 extension TestNode {
-    /// Waits for what the node does by itself once its time has come: asks again until it has, a few virtual
-    /// milliseconds apart, and fails after `tries`.
+    /// Waits for something that a timer of the node triggers. Polls every few virtual milliseconds, and fails after
+    /// `tries`.
     func settled(
         tries: Int = 500, sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool
     ) async throws {
@@ -113,7 +113,7 @@ extension TestNode {
 }
 
 extension TestNode {
-    /// Several registered volunteers with room for much.
+    /// Several registered volunteers with high limits.
     func registered(many count: Int) async throws -> [Volunteer] {
         // They all call from one address.
         _ = try await api.operate(
