@@ -1,4 +1,4 @@
-/// Whether the tests were built with optimisation, and so have time for all they can do.
+/// Whether the tests were built with optimisation, and so can run at full size.
 var isOptimised: Bool {
     #if DEBUG
         false

@@ -1,7 +1,7 @@
 import Consensus
 import Testing
 
-@Suite("Patience")
+@Suite("The randomised election timeout")
 struct PatienceTests {
     private static func wait(seed: UInt64) -> Duration? {
         let configuration = Configuration(voters: (1...3).map { ReplicaID($0) })
@@ -10,7 +10,7 @@ struct PatienceTests {
         return group.nextDeadline
     }
 
-    @Test("is drawn from one to two election timeouts, and all of that range is used")
+    @Test("is drawn from one to two base timeouts, and all of that range is used")
     func range() throws {
         let waits = try (0..<2000 as Range<UInt64>).map { try #require(Self.wait(seed: $0)) }
         let timeout = Settings().electionTimeout

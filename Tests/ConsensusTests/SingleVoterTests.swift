@@ -43,7 +43,7 @@ struct SingleVoterTests {
         #expect(group.status.isEstablished)
     }
 
-    @Test("commits what it proposes once that is on disk, and reads without asking anyone")
+    @Test("commits a proposal once it is on disk, and reads without a quorum round")
     func commitsWhenDurable() throws {
         var group = makeGroup()
         group.campaign(now: .zero)
@@ -61,7 +61,7 @@ struct SingleVoterTests {
         #expect(committed.map(\.payload) == [.command([1, 2, 3])])
     }
 
-    @Test("restarts where its disk says, and applies again what the state machine lost")
+    @Test("restarts from its disk, and reapplies the entries that the state machine lost")
     func restarts() throws {
         let entries = (2...4).map { Entry(index: LogIndex($0), term: Term(2), payload: .command([UInt8($0)])) }
         let restored = Restored(

@@ -1,7 +1,7 @@
 import Consensus
 import Testing
 
-/// Three voters whose disks and links work at once.
+/// Three voters whose disks and links have no delay.
 private struct Trio {
     var groups: [RaftGroup]
     var committed: [[Entry]] = [[], [], []]
@@ -38,7 +38,7 @@ private struct Trio {
 
 @Suite("A group of three voters")
 struct ThreeVoterTests {
-    @Test("one that has lost what it acknowledged says so, and takes no part any more")
+    @Test("a voter that has lost acknowledged entries reports it and stops taking part")
     func forgets() throws {
         var trio = Trio()
         trio.groups[0].campaign(now: .zero)

@@ -4,14 +4,14 @@ import Testing
 
 @Suite("Deliberate faults")
 struct MutationTests {
-    /// What finds a fault.
+    /// The scenarios and the simulation run that detect a fault.
     struct Finding {
         let name: String
         let scenarios: [String]
         let simulation: String?
     }
 
-    /// How far the simulation looks for each fault. Those that it finds at all, it finds within this.
+    /// The number of seeds to try for each fault. It is enough for all faults that the simulation can find.
     private static let seeds: UInt64 = 2500
 
     @Test("are each found, by a scenario or by the simulation")
@@ -23,7 +23,7 @@ struct MutationTests {
                     Mutation.all.indices.filter { $0 % 2 == half }.map { position in
                         let (name, fault) = Mutation.all[position]
                         let differing = scenarios.filter { $0.run(rules: fault) != $0.text }.map(\.name)
-                        // Without optimisation there is time for what no scenario notices.
+                        // An unoptimised build simulates only the faults that no scenario detects.
                         let simulation = isOptimised || differing.isEmpty ? Self.simulate(fault) : nil
                         return (position, Finding(name: name, scenarios: differing, simulation: simulation))
                     }

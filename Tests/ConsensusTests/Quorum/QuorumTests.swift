@@ -3,7 +3,7 @@ import Testing
 
 @Suite("Quorums")
 struct QuorumTests {
-    /// The definition, slowly: the greatest value that more than half of each half have reached.
+    /// A slow reference implementation: the greatest value that a majority of each half has reached.
     private static func agreed(_ values: [ReplicaID: Int], _ configuration: Configuration) -> Int? {
         func half(_ ids: [ReplicaID]) -> Int? {
             let sorted = ids.compactMap { values[$0] }.sorted(by: >)
@@ -14,7 +14,7 @@ struct QuorumTests {
         return min(incoming, outgoing)
     }
 
-    @Test("what a leader calls agreed is what the definition says", arguments: 0..<50 as Range<UInt64>)
+    @Test("the leader's quorum value matches the definition", arguments: 0..<50 as Range<UInt64>)
     func commit(seed: UInt64) {
         var random = SplitMix64(seed: seed)
         for _ in 0..<200 {
@@ -62,7 +62,7 @@ struct QuorumTests {
         #expect(!isEnough([]))
     }
 
-    @Test("nobody is a quorum of nobody")
+    @Test("an empty configuration has no quorum")
     func empty() {
         #expect(!Configuration(voters: []).hasQuorum { _ in true })
     }

@@ -2,12 +2,12 @@ import Consensus
 import Foundation
 
 /// A scenario: a text of comments (`#`), commands (`> `, or `~ ` for one whose trace is not of interest) and, after
-/// each command, the trace it must leave.
+/// each command, the trace that it must produce.
 struct Scenario {
     let name: String
     let text: String
 
-    /// Runs the commands and returns the text with the traces that they leave.
+    /// Runs the commands and returns the text with the traces that they produce.
     func run(rules: any RaftRules = StandardRaftRules()) -> String {
         var group = ScenarioGroup()
         group.rules = rules
@@ -38,7 +38,7 @@ struct Scenario {
         return expected.count > found.count ? "line \(found.count + 1): \"\(expected[found.count])\" is missing" : nil
     }
 
-    /// All of them, in order of their names.
+    /// All scenarios, sorted by name.
     static func all() throws -> [Scenario] {
         guard let folder = Bundle.module.resourceURL?.appending(path: "Scenarios") else { return [] }
         let files = try FileManager.default.contentsOfDirectory(at: folder, includingPropertiesForKeys: nil)

@@ -1,7 +1,7 @@
 import Consensus
 
 extension ScenarioGroup {
-    /// Does what one line of a scenario says.
+    /// Executes one line of a scenario.
     mutating func perform(_ line: String) {
         var words = line.split(separator: " ").map(String.init)
         guard !words.isEmpty else { return }

@@ -1,7 +1,7 @@
 import Consensus
 
 extension ScenarioGroup {
-    /// `send 2-1 term=3 vote yes`: a message that no replica of the scenario made; with `reaching=3` it goes astray.
+    /// `send 2-1 term=3 vote yes`: injects a message. With `reaching=3` it is delivered to the wrong replica.
     mutating func craft(_ words: [String]) {
         let ends = words[0].split(separator: "-").map { Self.id(String($0)) }
         let options = Self.options(words)

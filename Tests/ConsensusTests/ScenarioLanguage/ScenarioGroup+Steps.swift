@@ -91,7 +91,7 @@ extension ScenarioGroup {
         }
     }
 
-    /// `live 1500 1 2`: these replicas do what they do for so many milliseconds.
+    /// `live 1500 1 2`: runs these replicas for that many milliseconds.
     private mutating func liveStep(_ some: [ReplicaID]) {
         now += .milliseconds(50)
         for id in some where replicas[id]?.isUp == true {

@@ -40,7 +40,7 @@ struct ScenarioGroup {
         replicas[id] = replica
     }
 
-    /// Says what changed about who leads and who takes part.
+    /// Traces changes of the leader and of the configuration.
     mutating func observe(_ id: ReplicaID) {
         guard let replica = replicas[id] else { return }
         let seen = Wording.describe(replica.group)
@@ -115,7 +115,7 @@ struct ScenarioGroup {
 
     mutating func deliver(_ message: Message) { deliver(message, reaching: message.to) }
 
-    /// Delivers a message to `receiver`, which is rarely anyone but its addressee.
+    /// Delivers a message to `receiver`, which is usually its addressee.
     mutating func deliver(_ message: Message, reaching receiver: ReplicaID) {
         guard replicas[receiver]?.isUp == true, !cuts.contains([message.from, message.to]) else {
             say("lost \(Wording.describe(message))")

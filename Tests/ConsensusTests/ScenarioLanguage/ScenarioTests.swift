@@ -3,10 +3,10 @@ import Testing
 
 @Suite("Scenarios")
 struct ScenarioTests {
-    /// Where to write the scenarios with the traces that they leave now, to be read and judged before they are kept.
+    /// The folder for the scenarios with their current traces. Review them before you keep them.
     private static let target = ProcessInfo.processInfo.environment["CONSENSUS_WRITE_SCENARIOS"]
 
-    @Test("leave the trace that is written down")
+    @Test("produce the recorded trace")
     func traces() throws {
         let scenarios = try Scenario.all()
         #expect(scenarios.count > 50)

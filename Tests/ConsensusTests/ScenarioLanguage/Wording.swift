@@ -56,7 +56,7 @@ enum Wording {
         }
     }
 
-    /// What a replica is, in a few words.
+    /// A short description of a replica's state.
     static func describe(_ group: RaftGroup) -> String {
         switch group.status.role {
         case .leader: "leads term \(group.term)"

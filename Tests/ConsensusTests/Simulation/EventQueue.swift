@@ -1,6 +1,6 @@
 import Consensus
 
-/// What happens next in a simulated cluster.
+/// An event in a simulated cluster.
 enum Event {
     case deliver(Message)
     case tick(replica: Int)
@@ -12,7 +12,7 @@ enum Event {
     case operation
 }
 
-/// Events in order of time; at the same time in order of their making. Times are in microseconds.
+/// Events ordered by time, then by insertion. Times are in microseconds.
 struct EventQueue {
     private struct Place {
         var time: Int64

@@ -21,13 +21,13 @@ enum Minimiser {
         }
     }
 
-    /// Whether the run breaks the same promise.
+    /// Whether the run violates the same property.
     private static func fails(_ plan: Plan, _ violation: String) -> Bool {
         var simulation = Simulation(plan)
         return simulation.run()?.prefix { $0 != ":" } == violation.prefix { $0 != ":" }
     }
 
-    /// What to print about a failing run: how to repeat it, and its trace, as short as it gets.
+    /// The report of a failing run: how to reproduce it, and its minimised trace.
     static func report(_ plan: Plan, _ violation: String) -> String {
         let kept = minimise(plan, violation)
         var simulation = Simulation(plan.keeping(kept), traces: true)

@@ -1,11 +1,11 @@
 import Consensus
 
-/// Knows everything that happened in a run and says when something happened that must not (Raft, figure 3, and what
-/// clients may expect).
+/// Observes a whole run and checks the safety properties: those of figure 3 of the Raft paper, and the guarantees to
+/// clients.
 struct Oracle {
-    /// The first thing that went wrong.
+    /// The first violation.
     private(set) var violation: String?
-    /// Who led each term.
+    /// The leader of each term.
     private var leaders: [ReplicaID?] = []
     /// The committed entries in order, and the term in which each was committed.
     private(set) var committed: [(entry: Entry, in: Term)] = []
@@ -38,7 +38,7 @@ struct Oracle {
         }
     }
 
-    /// State Machine Safety: `entry` is believed to be committed by a replica in `term`.
+    /// State Machine Safety: a replica in `term` regards `entry` as committed.
     mutating func sees(committed entry: Entry, in term: Term, by id: ReplicaID) {
         let position = Int(entry.index.rawValue) - 1
         if position < committed.count {

@@ -1,7 +1,7 @@
 import Consensus
 
-/// Everything about one simulated run that its seed decides before it starts: the cluster, its links and disks, and
-/// what is done to it. A plan can be cut down without changing the rest of it, which is how a failure is minimised.
+/// Everything about one simulated run that its seed decides before it starts: the cluster, its links and disks, and the
+/// operations. Operations can be removed without changing the others, which is how a failure is minimised.
 struct Plan: Sendable {
     let seed: UInt64
     var voters: Int
@@ -10,7 +10,7 @@ struct Plan: Sendable {
     var network: Network
     var disk: ClosedRange<Int64>
     var apply: ClosedRange<Int64>
-    /// How often, per thousand, a replica crashes right after it has told its vote.
+    /// How often, per thousand, a replica crashes right after it has sent its vote.
     var voterCrashes: UInt64
     var operations: [Operation]
     var steps = 1000
@@ -24,18 +24,18 @@ struct Plan: Sendable {
         var repeats: UInt64
     }
 
-    /// Something that clients, operators or misfortune do, `gap` microseconds after the one before.
+    /// A client request, an operator's action or a failure, `gap` microseconds after the previous one.
     struct Operation: Sendable {
         var gap: Int64
         var kind: Kind
-        /// Decides the details.
+        /// The random value that decides the details.
         var draw: UInt64
     }
 
     enum Kind: CaseIterable, Sendable {
         case propose, read, change, transfer, compact, campaign
         case crash, powerLoss, partition, cutLink, heal, misdirect
-        /// Several campaign at once, and one forgets what it had not written.
+        /// Several replicas campaign at once, and one loses its unwritten state.
         case rivals
         /// A leader is cut off, and another campaigns.
         case isolateLeader
@@ -71,7 +71,7 @@ struct Plan: Sendable {
         }
     }
 
-    /// Leaves out all operations but these; what remains happens when it would have happened.
+    /// Keeps only these operations, at their original times.
     func keeping(_ kept: [Int]) -> Plan {
         var plan = self
         plan.operations = []
@@ -85,7 +85,7 @@ struct Plan: Sendable {
         return plan
     }
 
-    /// What a run likes to do: every kind, but some runs more of this and some more of that.
+    /// The mix of operations. Every run has all kinds, but with different weights.
     private static func taste(_ random: inout SplitMix64) -> [Kind] {
         var taste: [Kind] = [
             .propose, .propose, .propose, .propose, .propose, .propose, .propose, .read, .read, .read, .crash, .compact,

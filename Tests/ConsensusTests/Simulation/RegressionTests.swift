@@ -39,7 +39,7 @@ struct RegressionTests {
         }
     }
 
-    @Test("pass now, and fail again with the fault that they were found by")
+    @Test("pass now, and fail again with their fault")
     func regressions() throws {
         let regressions = try Self.all()
         #expect(regressions.count > 10)
@@ -55,7 +55,7 @@ struct RegressionTests {
 
     /// Finds, minimises and writes one file for each fault that the simulation notices.
     @Test(
-        "can be written anew",
+        "can be regenerated",
         .enabled(if: ProcessInfo.processInfo.environment["CONSENSUS_WRITE_REGRESSIONS"] != nil))
     func write() throws {
         let folder = try #require(ProcessInfo.processInfo.environment["CONSENSUS_WRITE_REGRESSIONS"])

@@ -11,7 +11,7 @@ struct SimulatedDisk {
 
     var last: LogIndex { entries.last?.index ?? base.index }
 
-    /// Writes one persist effect. False if what it leaves has a gap.
+    /// Writes one persist effect. Returns `false` if the log then has a gap.
     mutating func write(_ persist: Persist) -> Bool {
         if let snapshot = persist.snapshot {
             base = snapshot.mark

@@ -1,7 +1,7 @@
 import Consensus
 
 extension Simulation {
-    /// An operator changes who takes part: sometimes sensibly, sometimes not.
+    /// An operator requests a configuration change, which may be invalid.
     mutating func change(_ choice: inout SplitMix64) {
         let leaders = replicas.indices.filter { replicas[$0].isUp && replicas[$0].group.isLeader }
         guard !leaders.isEmpty else { return }
@@ -9,7 +9,7 @@ extension Simulation {
         let configuration = replicas[leader].group.configuration
         let change = someChange(configuration, &choice)
         guard (try? replicas[leader].group.changeConfiguration(change, now: moment)) != nil else { return }
-        // Impatient operators ask again at once, which is refused.
+        // Sometimes a second request follows at once, and is refused.
         let again = someChange(replicas[leader].group.configuration, &choice)
         try? replicas[leader].group.changeConfiguration(again, now: moment)
         if isTraced { record("\(replicas[leader].id) changes \(configuration) by \(change.steps)") }

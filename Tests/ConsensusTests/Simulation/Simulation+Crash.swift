@@ -1,14 +1,14 @@
 import Consensus
 
 extension Simulation {
-    /// One process ends; less often where it would only keep a group from ever doing anything.
+    /// Crashes one replica. This is less likely if the group would lose its majority.
     mutating func crashOne(_ choice: inout SplitMix64) {
         let down = replicas.count { !$0.isUp }
         if 2 * (down + 1) > replicas.count, choice.below(4) > 0 { return }
         crash(choice.below(replicas.count), losesPower: choice.below(3) == 0, &choice)
     }
 
-    /// A replica that has just voted ends and starts again at once: has it written its vote?
+    /// Crashes and restarts a replica that has just voted, to check that its vote is durable.
     mutating func crashVoter(_ replica: Int) {
         guard replicas[replica].isUp else { return }
         var choice = SplitMix64(seed: random.next())
@@ -20,8 +20,8 @@ extension Simulation {
         for replica in replicas.indices { crash(replica, losesPower: true, &choice) }
     }
 
-    /// The process ends. What was being written may have reached the disk or not, in order; a loss of power also takes
-    /// what the state machine had not synced.
+    /// Crashes the process. A prefix of the pending writes reaches the disk. A power loss also drops the state
+    /// machine's unsynced state.
     mutating func crash(_ replica: Int, losesPower: Bool, _ choice: inout SplitMix64) {
         guard replicas[replica].isUp else { return }
         if isTraced { record("\(replicas[replica].id) crashes\(losesPower ? " without power" : "")") }
@@ -39,7 +39,7 @@ extension Simulation {
         queue.add(.restart(replica: replica), at: now + 100 + Int64(choice.below(pause)))
     }
 
-    /// The process starts again, from what its disk says.
+    /// Restarts the process from its disk.
     mutating func restart(_ replica: Int) {
         guard !replicas[replica].isUp else { return }
         let disk = replicas[replica].disk
@@ -49,7 +49,7 @@ extension Simulation {
             oracle.fail("\(id) has applied \(applied), which its log (\(disk.base) to \(disk.last)) does not explain")
             return
         }
-        // Either the configuration at the base or the last one that was applied may be given back.
+        // Either the configuration at the base or the last one that was applied may be restored.
         var configuration = disk.configuration
         if replicas[replica].group.applied >= disk.base.index, random.below(2) == 0 {
             configuration = replicas[replica].group.configuration

@@ -1,7 +1,7 @@
 import Consensus
 
 extension Simulation {
-    /// Does what a replica's group wants done, and shows the oracle what it did.
+    /// Carries out the effects of a replica's group, and reports them to the oracle.
     mutating func settle(_ replica: Int) {
         while let ready = replicas[replica].group.takeReady() {
             if let persist = ready.persist { start(persist, replica) }
@@ -103,7 +103,7 @@ extension Simulation {
         queue.add(.apply(replica: replica, incarnation: replicas[replica].incarnation), at: done)
     }
 
-    /// The state machine applies some of what it was given.
+    /// The state machine applies some of its queued entries.
     mutating func applyNext(_ replica: Int, _ incarnation: Int) {
         guard replicas[replica].isUp, replicas[replica].incarnation == incarnation else { return }
         replicas[replica].isApplying = false
@@ -123,7 +123,7 @@ extension Simulation {
         settle(replica)
     }
 
-    /// The clients whose commands a leader has applied are told so.
+    /// Acknowledges the commands that a leader has applied.
     private mutating func acknowledge(through index: LogIndex) {
         guard proposals.contains(where: { $0.index <= index }) else { return }
         for proposal in proposals where proposal.index <= index {

@@ -11,7 +11,7 @@ extension Simulation {
         cut[from] |= 1 << UInt32(choice.below(replicas.count))
     }
 
-    /// A message for another replica, or from nobody, reaches a replica.
+    /// A message for another replica, or from an unknown sender, reaches a replica.
     mutating func misdirect(_ choice: inout SplitMix64) {
         let victim = choice.below(replicas.count)
         guard replicas[victim].isUp else { return }
@@ -35,7 +35,7 @@ extension Simulation {
     }
 
     mutating func rivals(_ choice: inout SplitMix64) {
-        // Whoever has just voted, and may have nothing else to remember it by, goes first.
+        // First crash some replicas that have just voted and know no leader yet.
         for replica in replicas.indices where replicas[replica].isUp {
             let group = replicas[replica].group
             guard let vote = group.vote, vote != group.id, group.leaderID == nil, choice.below(2) == 0 else { continue }
@@ -53,7 +53,7 @@ extension Simulation {
         for replica in replicas.indices where replica != leader { campaign(replica) }
     }
 
-    /// Those who leave by the latest configuration that anyone knows, on one side; those who stay or join, on the other.
+    /// Separates the voters that leave in the latest known configuration from those that stay or join.
     mutating func splitHalves() {
         for replica in replicas where replica.isUp {
             guard let configuration = latestConfiguration(of: replica), configuration.isJoint else { continue }
@@ -61,7 +61,7 @@ extension Simulation {
             for id in configuration.outgoing where !configuration.voters.contains(id) {
                 side |= 1 << UInt32(id.rawValue - 1)
             }
-            // Someone who is in both halves makes it two ways to be right.
+            // A voter of both halves joins the leaving side, so that each side may hold the majority of one half.
             if let shared = configuration.voters.first(where: { configuration.outgoing.contains($0) }) {
                 side |= 1 << UInt32(shared.rawValue - 1)
             }

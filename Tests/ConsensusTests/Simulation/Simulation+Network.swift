@@ -1,7 +1,7 @@
 import Consensus
 
 extension Simulation {
-    /// Sends a message on its way: it may be lost, late, repeated.
+    /// Sends a message, which may be lost, delayed or duplicated.
     mutating func transmit(_ message: Message) {
         if !isHealed, plan.voterCrashes > 0, case .vote(granted: true, commit: _) = message.body,
             random.below(1000) < plan.voterCrashes
@@ -30,7 +30,7 @@ extension Simulation {
         settle(to)
     }
 
-    /// Streams a state machine to a follower that lacks what was compacted.
+    /// Sends a snapshot to a follower that needs compacted entries.
     mutating func startSnapshot(from: Int, _ request: SnapshotRequest) {
         let to = Int(request.to.rawValue) - 1
         guard let snapshot = replicas[from].group.snapshot(at: replicas[from].applied),

@@ -32,7 +32,7 @@ extension Simulation {
         }
     }
 
-    /// One of those who believe that they lead.
+    /// One of the replicas that regard themselves as leader.
     func someLeader(_ choice: inout SplitMix64) -> Int? {
         let leaders = replicas.indices.filter { replicas[$0].isUp && replicas[$0].group.isLeader }
         return leaders.isEmpty ? nil : choice.pick(leaders)
@@ -94,7 +94,7 @@ extension Simulation {
 
     // MARK: Healing
 
-    /// Ends all misfortune.
+    /// Ends all failures.
     mutating func heal() {
         isHealed = true
         for replica in cut.indices { cut[replica] = 0 }
@@ -104,7 +104,7 @@ extension Simulation {
         for replica in replicas.indices where !replicas[replica].isUp { restart(replica) }
     }
 
-    /// Whether one replica leads, everyone in its configuration has applied the same, and new commands get through.
+    /// Whether there is one leader, all its replicas have applied the same entries, and new commands commit.
     mutating func isWhole() -> Bool {
         var found: Int?
         for replica in replicas.indices where replicas[replica].group.isLeader {

@@ -1,7 +1,7 @@
 import Consensus
 
-/// A whole group in one value: replicas, links, disks, clients and misfortune, from a plan. The same plan gives the
-/// same run, event for event.
+/// A whole group in one value: replicas, links, disks, clients and failures, from a plan. The same plan gives the same
+/// run, event for event.
 struct Simulation {
     let plan: Plan
     var random: SplitMix64
@@ -18,9 +18,9 @@ struct Simulation {
     var nextOperation = 0
     var nextCommand: UInt64 = 1
     var nextRead: UInt64 = 1
-    /// The floor of each read that was asked: what a client had seen by then. By read id.
+    /// For each read id, the highest index that a client had seen when the read began.
     var readFloors: [LogIndex] = [.zero]
-    /// Proposals that a client waits for, in the order of their making.
+    /// Proposals that a client waits for, oldest first.
     var proposals: [(index: LogIndex, term: Term)] = []
     var finalProposal: (index: LogIndex, term: Term)?
     var steps = 0
@@ -44,7 +44,8 @@ struct Simulation {
 
     var moment: Duration { .microseconds(now) }
 
-    /// Runs the plan's steps, then heals everything and waits until the group is whole again. Returns what went wrong.
+    /// Runs the plan's steps, then heals everything and waits until the group has recovered. Returns the violation, if
+    /// any.
     mutating func run() -> String? {
         while steps < plan.steps, oracle.violation == nil, step() {}
         tally.committedBeforeHealing = oracle.committed.count
@@ -63,7 +64,7 @@ struct Simulation {
         return oracle.violation
     }
 
-    /// Lets the next event happen.
+    /// Runs the next event.
     mutating func step() -> Bool {
         guard let (time, event) = queue.next() else { return false }
         now = max(now, time)

@@ -1,4 +1,4 @@
-/// How much happened in simulated runs: a simulation in which nothing happens finds nothing.
+/// Counts of events in simulated runs. They show that the runs exercise the protocol.
 struct SimulationTally: Sendable {
     var runs = 0
     var steps = 0

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Simulated groups")
 struct SimulationTests {
-    /// How many seeds, of 1,000 steps each: `CONSENSUS_SEEDS` says otherwise, from `CONSENSUS_FIRST_SEED` on.
+    /// The seeds, with 1,000 steps each. `CONSENSUS_SEEDS` sets their number and `CONSENSUS_FIRST_SEED` the first one.
     static let seeds = number("CONSENSUS_SEEDS") ?? (isOptimised ? 20_000 : 500)
     static let first = number("CONSENSUS_FIRST_SEED") ?? 1
 
@@ -12,7 +12,7 @@ struct SimulationTests {
         ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }
     }
 
-    @Test("keep every promise, whatever happens to them")
+    @Test("keep all safety properties under any failure")
     func promises() async {
         let workers: UInt64 = 2
         let (tally, failures) = await withTaskGroup(of: (SimulationTally, [String]).self) { group in

@@ -12,7 +12,7 @@ struct TraceTests {
         #expect(first.trace == second.trace)
     }
 
-    @Test("can be looked at", .enabled(if: ProcessInfo.processInfo.environment["CONSENSUS_TRACE"] != nil))
+    @Test("can be traced", .enabled(if: ProcessInfo.processInfo.environment["CONSENSUS_TRACE"] != nil))
     func trace() throws {
         let seed = try #require(ProcessInfo.processInfo.environment["CONSENSUS_TRACE"].flatMap { UInt64($0) })
         var simulation = Simulation(Plan(seed: seed), traces: true)

@@ -1,6 +1,6 @@
 import Consensus
 
-/// Voters whose disks and links cost nothing, so that what is measured is the group itself.
+/// Voters whose disks and links cost nothing, so that only the protocol is measured.
 struct InMemoryGroup {
     var groups: [RaftGroup]
     private(set) var applied: [Int]
@@ -37,7 +37,7 @@ struct InMemoryGroup {
         }
     }
 
-    /// Proposes `count` commands in batches and lets each batch through; compacts as a program would.
+    /// Proposes and commits `count` commands in batches. Compacts the log as a real node would.
     mutating func run(count: Int, batch: Int, command: [UInt8]) throws {
         var left = count
         while left > 0 {

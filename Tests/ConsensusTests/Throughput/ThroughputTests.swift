@@ -12,17 +12,17 @@ struct ThroughputTests {
         ProcessInfo.processInfo.environment[name].flatMap { Int($0) }
     }
 
-    /// What an entry costs may not grow with the number of entries: if it did, ten times as many would cost ten times as much
-    /// each. A busy machine makes up to 2.5 times of the same.
+    /// The allowed growth of the cost per entry. With quadratic cost, ten times as many entries would each cost ten
+    /// times as much. A busy machine alone causes a factor of up to 2.5.
     private static let growth = 4.0
 
-    @Test("three voters pass on entries, and the hundred-thousandth costs what the first did", arguments: batches)
+    @Test("with three voters the cost per entry is constant over 100,000 entries", arguments: batches)
     func threeVoters(batch: Int) throws {
         let rate = try steadyRate(voters: 3, batch: batch)
         print("3 voters, batches of \(batch): \(Int(rate)) entries/s, \(1_000_000_000 / Int(rate)) ns an entry")
     }
 
-    @Test("a single voter likewise", arguments: batches)
+    @Test("with a single voter the cost per entry is constant", arguments: batches)
     func singleVoter(batch: Int) throws {
         let rate = try steadyRate(voters: 1, batch: batch)
         print(
@@ -30,7 +30,7 @@ struct ThroughputTests {
         )
     }
 
-    /// Entries a second, and a look whether a tenth of them are passed on at the same rate.
+    /// Entries per second. Also checks that a tenth as many entries give the same rate.
     private func steadyRate(voters: Int, batch: Int) throws -> Double {
         let few = try entriesPerSecond(voters: voters, batch: batch, count: Self.scale / 10)
         let many = try entriesPerSecond(voters: voters, batch: batch, count: Self.scale)
