@@ -4,14 +4,14 @@ import Coordinator
 import HashRing
 import Testing
 
-/// Whoever gives up on a call may ask another node next, and then for the opposite.
-@Suite("Calls that nobody waits for any more")
+/// A client that abandons a call may then send the opposite request to another node.
+@Suite("Abandoned calls")
 struct AbandonedCallsTests {
     private func commands(_ test: TestNode, _ kind: String) -> Int {
         test.script.commands.count { name(of: $0.command) == kind }
     }
 
-    @Test("a registration that waits for the client's last one to end does not come after its caller has gone")
+    @Test("a registration that waits for an unregistration is dropped when its caller hangs up")
     func registration() throws {
         let test = try TestNode()
         test.script.onCommand = { command, _ in
@@ -28,7 +28,7 @@ struct AbandonedCallsTests {
         #expect(commands(test, "register") <= tried + 1)
     }
 
-    @Test("a client that hangs up before it was looked at is not unregistered later")
+    @Test("a client that hangs up before its registration was read is not unregistered later")
     func unregistration() throws {
         let test = try TestNode()
         let request = try #require(test.node.submit(.unregister(test.caller, test.client)))
@@ -37,7 +37,7 @@ struct AbandonedCallsTests {
         #expect(test.script.exchange.isEmpty)
     }
 
-    @Test("what is left of a long list is not sent")
+    @Test("the rest of a long list is not sent")
     func longList() throws {
         let test = try TestNode()
         test.script.onCommand = { command, _ in

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Same inputs, same outputs")
 struct DeterminismTests {
-    /// Everything a node wanted done in a run of mixed requests.
+    /// All effects of a node in a run of mixed requests.
     private func trace(seed: UInt64) throws -> [String] {
         let test = try TestNode(seed: seed)
         var trace: [String] = []

@@ -18,7 +18,7 @@ struct DigestTests {
             })
     }
 
-    @Test("one that was not taken for this call is not shown; a stale read shows the last one")
+    @Test("only a digest taken for this call is shown; a stale read shows the last one")
     func thisCallOnly() throws {
         let test = try TestNode()
         var round: UInt8 = 1

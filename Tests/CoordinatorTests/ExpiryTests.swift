@@ -15,7 +15,7 @@ private final class SilentClient {
     private let boss = Caller.operator(name: "root", .simulated(1))
     private let client = Caller.client(ClientID(rawValue: 7), .simulated(2))
     private(set) var lease: LeaseID
-    /// What was done to leases because of their time, by index: a node that starts again applies its last entries again.
+    /// The expiry commands by log index, because a restarted node applies its last entries again.
     private var expiries: [LogIndex: String] = [:]
     var steps: [String] { expiries.sorted { $0.key < $1.key }.map(\.value) }
 
@@ -53,7 +53,7 @@ private final class SilentClient {
         }
     }
 
-    /// Users that nobody else can have.
+    /// The users that are leased.
     func leased() throws -> Int {
         guard case .success(.counts(let counts)) = try node.answer(to: .counts(boss, .dmcheck)) else { return -1 }
         return counts.leased
@@ -94,7 +94,7 @@ struct ExpiryTests {
         #expect(try silent.leased() == 0)
     }
 
-    @Test("so does one that was dead and renewed, again and again")
+    @Test("a lease that was repeatedly dead and renewed also expires")
     func I10_renewedAfterDeath() throws {
         let silent = try SilentClient()
         for _ in 0..<4 {
@@ -108,7 +108,7 @@ struct ExpiryTests {
         #expect(try silent.leased() == 0)
     }
 
-    @Test("so does one whose leader changed, and one whose time passed while nobody led")
+    @Test("a lease expires after a change of leader, also if its deadline passed without a leader")
     func I10_restarts() throws {
         let silent = try SilentClient()
         try silent.run(30)
@@ -121,7 +121,7 @@ struct ExpiryTests {
         #expect(try silent.leased() == 0)
     }
 
-    @Test("a wall clock that is set forward takes nothing from anybody, nor do settings that change then")
+    @Test("a wall clock that is set forward ends no lease early, even if settings change then")
     func setForward() throws {
         let silent = try SilentClient()
         silent.node.setWallClock(ahead: 3_600_000)
@@ -133,7 +133,7 @@ struct ExpiryTests {
         #expect(silent.steps == ["lapse"])
     }
 
-    @Test("a wall clock that is set back keeps nothing locked")
+    @Test("a wall clock that is set back does not keep a lease alive")
     func I10_setBack() throws {
         let silent = try SilentClient()
         silent.node.setWallClock(ahead: -3_600_000)
@@ -144,7 +144,7 @@ struct ExpiryTests {
         #expect(try silent.leased() == 0)
     }
 
-    @Test("a grace period that is made shorter is shorter for leases that are live")
+    @Test("a shorter grace period also applies to live leases")
     func I10_shorterGrace() throws {
         let silent = try SilentClient()
         try silent.run(62)

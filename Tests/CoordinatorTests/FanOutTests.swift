@@ -10,7 +10,7 @@ struct FanOutTests {
         (0..<count).compactMap { ScreenName("user\($0)").map { UserReference(screenName: $0) } }
     }
 
-    @Test("users are split by shard into bounded commands, summed up, and rows named as the request numbered them")
+    @Test("users are split by shard into bounded commands; results are summed and keep the request's row numbers")
     func adding() throws {
         let test = try TestNode()
         let odd = try #require(ScreenName("user777"))
@@ -98,7 +98,7 @@ struct FanOutTests {
     }
 
     @Test(
-        "what is no cursor of this listing is refused",
+        "a cursor that does not belong to this listing is refused",
         arguments: [[1], [1, 1, 0, 1, 0], [9, 2, 0, 1, 0], [1, 2, 0, 200, 0]] as [[UInt8]])
     func badCursor(cursor: [UInt8]) throws {
         let test = try TestNode()

@@ -20,7 +20,7 @@ struct LeaseCallTests {
         #expect(test.script.exchange.last?.shard == test.home)
     }
 
-    @Test("an unregistered caller is told nothing of another's lease, and nothing is counted")
+    @Test("an unregistered caller learns nothing about another client's lease, and nothing is counted")
     func T_7_3_4_unregisteredNotOwned() throws {
         let test = try TestNode()
         test.script.onCommand = { command, _ in
@@ -34,7 +34,7 @@ struct LeaseCallTests {
         #expect(!test.script.exchange.contains { name(of: $0.command) == "fault" })
     }
 
-    @Test("whoever is not known at home is refused before anything is proposed")
+    @Test("a caller that its home does not know is refused before anything is proposed")
     func strangersAreNotWritten() throws {
         let test = try TestNode()
         let id = LeaseID(shard: test.shards[1], secret: 3)
@@ -56,7 +56,7 @@ struct LeaseCallTests {
     }
 
     @Test(
-        "a call on an ended lease of the caller's own is answered as before and not written, if the caller is still known",
+        "a known caller's call on its ended lease gets the same answer and is not written",
         arguments: [true, false])
     func repeatedCalls(isKnown: Bool) throws {
         let test = try TestNode()
@@ -90,7 +90,7 @@ struct LeaseCallTests {
         #expect(test.script.exchange.isEmpty)
     }
 
-    @Test("of a report that had to be looked at only what changes anything is written, and the answer speaks of all")
+    @Test("a previewed report writes only the rows with an effect, but its answer covers all rows")
     func partOfReport() throws {
         let test = try TestNode()
         let id = LeaseID(shard: test.shards[1], secret: 3)
@@ -118,14 +118,14 @@ struct LeaseCallTests {
                 .fault(test.client, .unassignedUser, count: 1, lease: id),
             ])
 
-        // Nothing is left that would change anything.
+        // No remaining row has an effect.
         foretold.rows = []
         test.script.forget()
         #expect(try test.answer(to: .report(test.caller, id, rows: rows, release: false)).receipt == foretold.receipt)
         #expect(test.script.exchange.map { name(of: $0.command) } == ["fault"])
     }
 
-    @Test("however often the shard would take the same rows, they are written so many times only")
+    @Test("the same rows are written only a limited number of times, even if the shard accepts them")
     func copiesOfReport() throws {
         let test = try TestNode()
         let id = LeaseID(shard: test.shards[1], secret: 3)
@@ -165,7 +165,7 @@ struct LeaseCallTests {
         #expect(test.script.exchange.map { name(of: $0.command) } == ["fault"])
     }
 
-    @Test("own leases are what lives at their shards, whatever the home has settled so far")
+    @Test("a client's list shows the leases that are live at their shards, even if the home lags")
     func ownLeases() throws {
         let test = try TestNode()
         let slots = [ask(1, at: test.shards[0], secret: 4), ask(2, at: test.shards[3], secret: 5)]
@@ -184,7 +184,7 @@ struct LeaseCallTests {
         #expect(leases.map(\.id) == [slots[0].lease])
     }
 
-    @Test("an operator's token is no client's, and a client's no operator's")
+    @Test("an operator's token is refused for a client's calls, and the reverse")
     func kindsOfCallers() throws {
         let test = try TestNode()
         let id = LeaseID(shard: test.shards[1], secret: 3)

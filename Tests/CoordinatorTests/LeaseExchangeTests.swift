@@ -30,7 +30,7 @@ struct LeaseExchangeTests {
     }
 
     @Test(
-        "the next shard is asked only after a committed answer that the one before has nothing, and then the slot ends")
+        "the next shard is asked only after the previous one has committed that it has no work; then the slot ends")
     func oneShardAfterTheOther() throws {
         let test = try TestNode()
         test.script.onCommand = { command, _ in
@@ -54,7 +54,7 @@ struct LeaseExchangeTests {
         #expect(test.script.exchange.contains { name(of: $0.command) == "exhausted" })
     }
 
-    @Test("the slots of one request are granted side by side, under one lease id each")
+    @Test("the slots of one request are granted in parallel, under one lease id each")
     func slotsInParallel() throws {
         let test = try TestNode()
         let shards = test.shards
@@ -75,7 +75,7 @@ struct LeaseExchangeTests {
         #expect(Set(answer.leases?.map(\.id) ?? []).count == 2)
     }
 
-    @Test("whoever asks for many leases holds no more of the network's budget meanwhile than its home would give it")
+    @Test("a request for many leases reserves no more of the network's budget than its home would allow")
     func budgetForOthers() throws {
         let test = try TestNode()
         let deadline = test.node.now.wall.adding(seconds: 1200)
@@ -102,7 +102,7 @@ struct LeaseExchangeTests {
         for request in requests { #expect(test.node.takeAnswer(to: request)?.leases?.count == 1) }
     }
 
-    @Test("a grant that came to neither is fenced, and what the fence finds is the outcome")
+    @Test("a grant with an unexpected outcome is fenced, and the fence decides the outcome")
     func strangeGrantIsFenced() throws {
         let test = try TestNode()
         let shard = test.shards[1]
@@ -121,7 +121,7 @@ struct LeaseExchangeTests {
         #expect(test.script.exchange.map { name(of: $0.command) }.prefix(3) == ["reserve", "grant", "fence"])
     }
 
-    @Test("with nothing in the hints nothing is committed, and the answer is empty at once")
+    @Test("if the hints show no work, nothing is committed, and the answer is empty at once")
     func nothingCommitted() throws {
         let test = try TestNode()
         let answer = try test.answer(to: test.order())
@@ -150,7 +150,7 @@ struct LeaseExchangeTests {
         #expect(test.script.exchange.map { name(of: $0.command) } == ["reserve"])
     }
 
-    @Test("before it refuses for the cap, the home hears of every lease that ended")
+    @Test("before it refuses for the cap, the home learns of every lease that ended")
     func capIsConfirmed() throws {
         let test = try TestNode()
         let shard = try #require(test.shards.first { $0 != test.home })
@@ -202,5 +202,5 @@ struct LeaseExchangeTests {
     }
 }
 
-/// The command's name without what it carries.
+/// The command's name without its payload.
 func name(of command: Command) -> String { String("\(command)".prefix { $0 != "(" }) }

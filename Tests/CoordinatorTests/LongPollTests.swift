@@ -33,7 +33,7 @@ struct LongPollTests {
         #expect(test.node.takeAnswer(to: request)?.leases?.count == 1)
     }
 
-    @Test("a request that waited in vain is answered empty at its time")
+    @Test("a request that finds no work gets an empty answer at its timeout")
     func expires() throws {
         let test = try TestNode()
         let began = test.node.now.monotonic
@@ -42,7 +42,7 @@ struct LongPollTests {
         #expect((.seconds(5)...Duration.seconds(6)).contains(test.node.now.monotonic - began))
     }
 
-    @Test("a request that nobody waits for any more is dropped, and takes nothing")
+    @Test("an abandoned request is dropped and gets no lease")
     func abandoned() throws {
         let test = try TestNode()
         grantEverything(test)
@@ -55,7 +55,7 @@ struct LongPollTests {
         #expect(test.node.takeAnswer(to: request)?.refusal == .timeout(.notApplied))
     }
 
-    @Test("one bucket wakes one of those who wait; the one that cannot use it passes it on")
+    @Test("one bucket wakes one waiting request, and the next one if the first cannot use it")
     func passesOn() throws {
         let test = try TestNode()
         let deadline = test.node.now.wall.adding(seconds: 1200)
@@ -87,7 +87,7 @@ struct LongPollTests {
         #expect(test.node.takeAnswer(to: second)?.leases?.count == 1)
     }
 
-    @Test("shutting down answers those who wait at once, and then nothing is under way")
+    @Test("shutting down answers all waiting requests at once and leaves no operation open")
     func drains() throws {
         let test = try TestNode()
         let request = try #require(test.node.submit(test.order(waitSeconds: 20)))

@@ -2,7 +2,7 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("A member is its key")
+@Suite("A member is identified by its key")
 struct MemberKeyTests {
     private func join(
         _ member: Registry.Member, _ registry: inout Registry, token: [UInt8] = Registry.smallToken
@@ -41,7 +41,7 @@ struct MemberKeyTests {
         #expect(registry.members.count == 3)
     }
 
-    @Test("a member that comes back with a token and its key gets its new addresses, and keeps its standing")
+    @Test("a member that comes back with a token and its key gets its new addresses, and keeps its state")
     func comesBack() throws {
         var registry = try Registry.small(programs: [1, 1])
         let known = try #require(registry.member(NodeID(rawValue: 1)))
@@ -56,7 +56,7 @@ struct MemberKeyTests {
         #expect(registry.members.count == 2)
     }
 
-    @Test("a node that asks twice with one token uses it once, and a token that is used up lets nobody else in")
+    @Test("a repeated join uses its token once, and a used-up token admits no other node")
     func repeated() throws {
         var registry = try Registry.small(programs: [1])
         for number in 2...11 {
@@ -69,7 +69,7 @@ struct MemberKeyTests {
     }
 
     @Test(
-        "a name that would not be shown as it is lets nobody in",
+        "a name that cannot be displayed unchanged is refused",
         arguments: ["", "a b", "n\u{1B}[2J", "n\n", "ü", "-n"])
     func names(name: String) throws {
         var registry = try Registry.small(programs: [1])
@@ -83,7 +83,7 @@ struct MemberKeyTests {
         #expect(registry.members.map(\.name) == ["n1"])
     }
 
-    @Test("what a member says of itself changes neither its key nor its standing")
+    @Test("a member's own update changes neither its key nor its state")
     func ownWord() throws {
         var registry = try Registry.small(programs: [1, 1])
         let node = NodeID(rawValue: 1)
@@ -98,7 +98,9 @@ struct MemberKeyTests {
         #expect((known.key, known.peer) == ([UInt8](repeating: 1, count: 32), "192.0.2.9:2"))
     }
 
-    @Test("with a node go the authority, the gossip key and the join tokens", arguments: [false, true])
+    @Test(
+        "removing a node replaces the authority and the gossip key, and revokes the join tokens",
+        arguments: [false, true])
     func removal(isCompromised: Bool) throws {
         var registry = try Registry.small(programs: [1, 1, 1])
         for (number, next) in [(1, UInt8(2)), (2, 3)] {
@@ -113,7 +115,7 @@ struct MemberKeyTests {
         #expect(registry.joinTokens.isEmpty)
         #expect((registry.secrets.authorityCertificate, registry.secrets.authorityKey) == ([3], [3, 3]))
         #expect(registry.secrets.gossip.last?.bytes == [3])
-        // The way back to every earlier authority, or to none.
+        // Cross-certificates lead to every earlier authority, or to none after a compromise.
         #expect(registry.secrets.crossCertificates == (isCompromised ? [] : [[3, 2], [2, 1]]))
     }
 }

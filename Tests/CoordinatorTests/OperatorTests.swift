@@ -16,7 +16,7 @@ struct OperatorTests {
 
     private struct Unexpected: Error { let answer: String }
 
-    @Test("one is let in from the moment it is made until it is revoked, at once and for good")
+    @Test("an operator has access from its creation; revocation is immediate and permanent")
     func lifeOfAnOperator() throws {
         let test = try TestNode()
         #expect(try test.answer(to: .readRegistry(ann)).refusal == .unauthenticated)
@@ -36,7 +36,7 @@ struct OperatorTests {
         #expect(try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(3))))).isDone)
     }
 
-    @Test("the last one stays; nobody else's business is an operator's")
+    @Test("the last operator cannot be revoked, and only operators can manage operators")
     func lastOperator() throws {
         let test = try TestNode()
         #expect(
@@ -55,7 +55,7 @@ struct OperatorTests {
         }
     }
 
-    @Test("whoever lost the answer makes it again, as long as nobody has used the first token or could have kept it")
+    @Test("creation can be repeated after a lost answer, while the first token is new and unused")
     func madeAgain() throws {
         let test = try TestNode()
         func make(_ name: String, _ secret: UInt8) throws -> Result<Response, Refusal> {
@@ -84,7 +84,7 @@ struct OperatorTests {
         #expect(try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", .simulated(2))))).isDone)
     }
 
-    @Test("there is a limit to their number")
+    @Test("the number of operators is limited")
     func manyOperators() throws {
         let test = try TestNode()
         let refusals = try (UInt8(2)...102).compactMap { number in
@@ -94,7 +94,7 @@ struct OperatorTests {
         #expect(refusals.count == 2 && refusals.allSatisfy(\.isConflict))
     }
 
-    @Test("when one called last is known, and costs the registry one change an hour")
+    @Test("an operator's last call is recorded, with one registry change per hour")
     func lastUse() throws {
         let test = try TestNode()
         func version() throws -> UInt64 {

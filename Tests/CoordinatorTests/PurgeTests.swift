@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Purging")
 struct PurgeTests {
-    @Test("a shard is purged once when it is time, however often something else was due before")
+    @Test("a shard is purged once when due, however many other timers fired before")
     func once() throws {
         let test = try TestNode(shards: 1)
         let script = test.script
@@ -19,7 +19,7 @@ struct PurgeTests {
         }
         for _ in 0..<5 {
             script.nextPurge = Timestamp(milliseconds: test.node.now.wall.milliseconds + 2000)
-            // The shard says it with the next thing that it applies.
+            // The shard reports the time with the next entry that it applies.
             _ = try test.node.answer(to: .deleteUser(test.operatorCaller, name))
             try test.node.run(for: .seconds(5))
         }

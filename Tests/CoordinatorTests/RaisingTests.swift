@@ -4,7 +4,7 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("What holds for all members once all of them are ready: new gossip keys, new versions of commands")
+@Suite("New gossip keys and command versions take effect once all members are ready")
 struct RaisingTests {
     private func registry(programs: [UInt32], inForce: UInt32 = 0) throws -> Registry {
         try .small(programs: programs, inForce: inForce)
@@ -73,7 +73,7 @@ struct RaisingTests {
         #expect(before.stateVersion == 0 && after.stateVersion == StateVersion.newest && after.version > before.version)
     }
 
-    @Test("a node whose program is too old is not taken in")
+    @Test("a node whose program is too old is not admitted")
     func tooOld() throws {
         var registry = try registry(programs: [2, 2], inForce: 2)
         try apply(.join(member(7, program: 1), digest: Registry.smallToken), to: &registry)
@@ -90,7 +90,7 @@ struct RaisingTests {
         #expect(numbers == [1, 2])
         #expect(registry.secrets.sealingKey?.number == 1)
         #expect(registry.secrets.gossip.last?.since == registry.version)
-        // Another one before the first is everywhere: that one never seals.
+        // A second key arrives before all nodes have the first, so the first is never used for sealing.
         try apply(.rotateGossipKey([3]), to: &registry)
         #expect(numbers == [1, 3])
         try apply(.promoteGossipKey(2), to: &registry)
@@ -98,7 +98,7 @@ struct RaisingTests {
         try apply(.promoteGossipKey(3), to: &registry)
         #expect(registry.secrets.sealingKey?.bytes == [3])
         #expect(numbers == [1, 3])
-        // Everybody seals with it by now.
+        // All nodes seal with it by now.
         try apply(.promoteGossipKey(3), to: &registry)
         #expect(numbers == [3])
         try apply(.rotateGossipKey([4]), to: &registry)

@@ -4,7 +4,7 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("Taking up what was open")
+@Suite("Recovery of unfinished operations")
 struct RecoveryTests {
     @Test("a slot whose ask has no known outcome is fenced at its shard, then settled at its home")
     func undecidedSlots() throws {
@@ -40,7 +40,7 @@ struct RecoveryTests {
         #expect(settled.contains { name(of: $0.command) == "granted" })
     }
 
-    @Test("a client that was being unregistered is driven on to its end")
+    @Test("an interrupted unregistration is completed")
     func endingClients() throws {
         let test = try TestNode()
         let open = ask(3, at: test.shards[2], secret: 9)

@@ -49,7 +49,7 @@ struct RegistryTests {
     }
 
     @Test(
-        "a lease that would be longer than it may ever become is refused, by the setting that was changed",
+        "a lease length above the maximum is refused, and the error names the changed setting",
         arguments: [
             ([ServiceChange.Setting(name: .leaseSeconds, value: 7201)], "leaseSeconds"),
             ([ServiceChange.Setting(name: .maxLeaseSeconds, value: 1199)], "maxLeaseSeconds"),
@@ -86,7 +86,7 @@ struct RegistryTests {
         }
     }
 
-    @Test("an invite is used only by clients that need one, once each, and not more often than it says")
+    @Test("an invite is used only by clients that need one, once each, and within its limit")
     func invites() throws {
         let test = try TestNode()
         var settings = ClusterSettings()
@@ -116,7 +116,7 @@ struct RegistryTests {
         #expect(try register(2, text).refusal == .inviteRequired)
     }
 
-    @Test("an invite that nobody made is not written to the registry's log")
+    @Test("an unknown invite is not written to the registry's log")
     func guessedInvite() throws {
         let test = try TestNode()
         var settings = ClusterSettings()
@@ -141,7 +141,7 @@ struct RegistryTests {
         #expect(entries == 1)
     }
 
-    @Test("an invite ends at its time")
+    @Test("an invite expires on time")
     func invitesExpire() throws {
         let test = try TestNode()
         var settings = ClusterSettings()

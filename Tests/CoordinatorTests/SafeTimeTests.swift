@@ -2,18 +2,18 @@ import Consensus
 import Coordinator
 import Testing
 
-@Suite("Up to when a replica is known to be complete")
+@Suite("The time up to which a replica is known to be complete")
 struct SafeTimeTests {
     private func word(_ index: UInt64, at seconds: Int) -> SafeTime.Confirmation {
         SafeTime.Confirmation(index: LogIndex(index), moment: .seconds(seconds))
     }
 
-    @Test("nothing is known before anything was heard")
+    @Test("there is no safe time before the first announcement")
     func silent() {
         #expect(SafeTime().moment(handedOut: LogIndex(9)) == nil)
     }
 
-    @Test("a word counts once its entry is there, with the moment that it speaks of")
+    @Test("an announced time counts once the replica has reached its index")
     func reached() {
         var time = SafeTime()
         time.learn(word(5, at: 10), handedOut: LogIndex(4))
@@ -21,7 +21,7 @@ struct SafeTimeTests {
         #expect(time.moment(handedOut: LogIndex(5)) == .seconds(10))
     }
 
-    @Test("an earlier moment that is heard late takes nothing away")
+    @Test("an earlier time that arrives late does not lower the safe time")
     func late() {
         var time = SafeTime()
         time.learn(word(5, at: 10), handedOut: LogIndex(5))
@@ -29,7 +29,7 @@ struct SafeTimeTests {
         #expect(time.moment(handedOut: LogIndex(5)) == .seconds(10))
     }
 
-    @Test("a replica that is always a little behind still moves on")
+    @Test("the safe time advances on a replica that is always slightly behind")
     func underLoad() {
         var time = SafeTime()
         for step in 1...100 {
@@ -38,7 +38,7 @@ struct SafeTimeTests {
         #expect(time.moment(handedOut: LogIndex(995)) == .seconds(99))
     }
 
-    @Test("one that stands still gets no younger, whatever it hears")
+    @Test("the safe time does not advance on a stalled replica")
     func standsStill() {
         var time = SafeTime()
         time.learn(word(5, at: 10), handedOut: LogIndex(5))

@@ -4,9 +4,9 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("A read that may be stale, on a node by itself")
+@Suite("A stale read on a single node")
 struct StaleReadTests {
-    @Test("is a linearizable one: nobody else could know more")
+    @Test("is linearizable, because no other replica exists")
     func exact() throws {
         let test = try TestNode()
         let reads: [Request] = [
@@ -38,7 +38,7 @@ struct StaleReadTests {
         #expect(test.script.commands.contains { if case .touch = $0.command { true } else { false } })
     }
 
-    @Test("another client's lease is refused, and the fault is counted all the same")
+    @Test("another client's lease is refused, and the fault is still counted")
     func fault() throws {
         let test = try TestNode()
         let id = LeaseID(shard: test.shards[1], secret: 3)
@@ -50,7 +50,7 @@ struct StaleReadTests {
         #expect(test.script.exchange.map(\.command) == [.fault(test.client, .notOwnBucket, count: 1, lease: id)])
     }
 
-    @Test("who may not read is told so")
+    @Test("an unauthorised caller is refused")
     func refused() throws {
         let test = try TestNode()
         let stranger = Caller.operator(name: "root", .simulated(9))

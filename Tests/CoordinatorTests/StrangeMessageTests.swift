@@ -4,14 +4,14 @@ import Coordinator
 import HashRing
 import Testing
 
-@Suite("No message of another node ends this one")
+@Suite("Unexpected messages from a peer do not crash the node")
 struct StrangeMessageTests {
     /// Whether the node still answers.
     private func serves(_ test: TestNode) throws -> Bool {
         if case .success = try test.answer(to: .readRegistry(test.operatorCaller)) { true } else { false }
     }
 
-    @Test("a snapshot that comes without what is in it is dropped")
+    @Test("a snapshot without contents is dropped")
     func emptySnapshot() throws {
         let test = try TestNode()
         let replica = Layout.firstReplica
@@ -27,7 +27,7 @@ struct StrangeMessageTests {
         #expect(try serves(test))
     }
 
-    @Test("a count for a shard that there is not is kept nowhere")
+    @Test("a count for an unknown shard is not stored")
     func unknownShard() throws {
         let test = try TestNode(shards: 4)
         let shard = try #require(ShardID(rawValue: 1000))

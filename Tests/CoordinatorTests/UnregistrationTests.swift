@@ -32,7 +32,7 @@ struct UnregistrationTests {
         }
     }
 
-    @Test("it ends the registration that was there when it was looked at, and no other")
+    @Test("it ends only the registration that it read at its start")
     func endsOneRegistration() throws {
         let test = try TestNode()
         test.script.onQuery = { query, _ in
@@ -49,7 +49,7 @@ struct UnregistrationTests {
             ])
     }
 
-    @Test("a slot that turns out to be open still is cancelled as well, and not before is it answered")
+    @Test("a slot that is still open is cancelled before the answer")
     func cancelsWhatIsLeft() throws {
         let test = try TestNode()
         let late = ask(8, at: test.shards[2], secret: 6)
@@ -67,7 +67,7 @@ struct UnregistrationTests {
         #expect(test.script.exchange.contains { $0.command == .cancel(late.lease, client: test.client) })
     }
 
-    @Test("a lease request under way is not handed what it was granted")
+    @Test("a concurrent lease request does not receive its grant")
     func endsLeaseRequests() throws {
         let test = try TestNode()
         begin(test, open: [])
@@ -78,7 +78,7 @@ struct UnregistrationTests {
         #expect(test.node.takeAnswer(to: request)?.refusal == .unauthenticated)
     }
 
-    @Test("another's id is forbidden, and only to whom the node knows")
+    @Test("another client's id is forbidden, and an unknown caller is unauthenticated")
     func T_7_1_7_anothersId() throws {
         let test = try TestNode()
         let other = ClientID(rawValue: 99)

@@ -32,7 +32,7 @@ struct WaitWatchTests {
         }
     }
 
-    @Test("one that has not, raises none")
+    @Test("a task within that time raises no alarm")
     func N8_withinTheWait() throws {
         #expect(try alarms(waitingSeconds: 80_000) == [])
     }

@@ -38,7 +38,7 @@ final class LoneNode {
     func run(for span: Duration) throws { try cluster.run(for: span) }
     func drain() { node.drain() }
 
-    /// A member has sent this.
+    /// Delivers a message from a member.
     func receive(_ message: PeerMessage) { node.feed([.peer(identity.node, message)]) }
     func setWallClock(ahead milliseconds: Int64) { node.setWallClock(ahead: milliseconds) }
 
@@ -54,7 +54,7 @@ final class LoneNode {
         node.identity.stateVersion = StateVersion.newest
     }
 
-    /// Lets everything happen until the node serves.
+    /// Runs the simulation until the node serves.
     func runUntilReady() throws {
         let end = cluster.time + .seconds(30)
         while cluster.time < end {

@@ -3,7 +3,7 @@ import ClusterSimulation
 import Coding
 import HashRing
 
-/// A shard that does what its test says: commands and queries are recorded and answered by closures.
+/// A scripted shard: commands and queries are recorded and answered by closures.
 final class ScriptedShard: SimulatedShard {
     let shard: ShardID
     unowned let script: Script
@@ -45,15 +45,15 @@ final class ScriptedShard: SimulatedShard {
     func contents() throws -> [UInt8] { [] }
 }
 
-/// What the shards of a test do, and what was asked of them, in the order in which it was applied.
+/// The behaviour of a test's shards, and the ordered record of their commands and queries.
 final class Script: SimulatedShardStore {
     typealias Events = [(ShardID, OutboxEvent)]
 
     var time = Timestamp(milliseconds: 0)
     var ready: [ShardID: [ShardSummary.Readiness]] = [:]
-    /// When every shard says that it has something to forget.
+    /// The time of the next purge that every shard reports.
     var nextPurge: Timestamp?
-    /// Consulted first; `nil` falls back to what any shard would say.
+    /// Consulted first; `nil` falls back to the default outcome.
     var onCommand: (Command, ShardID) -> Outcome? = { _, _ in nil }
     var onEmit: (Command, ShardID) -> Events = { _, _ in [] }
     var onQuery: (Query, ShardID) -> QueryResult? = { _, _ in nil }
@@ -107,7 +107,7 @@ final class Script: SimulatedShardStore {
         }
     }
 
-    /// The commands applied so far, without those that every node gives its shards by itself.
+    /// The commands applied so far, without those that every node proposes automatically.
     var exchange: [(shard: ShardID, command: Command)] {
         commands.filter { entry in
             switch entry.command {
@@ -123,7 +123,7 @@ final class Script: SimulatedShardStore {
     }
 }
 
-/// What a shard says that would take these rows of a report, and has users left.
+/// The preview of a report whose given rows would be accepted, with users left in the lease.
 func preview(_ rows: some Sequence<Int>, release: Bool = false) -> ReportPreview {
     var receipt = ReportReceipt()
     receipt.remaining = 5
@@ -131,7 +131,7 @@ func preview(_ rows: some Sequence<Int>, release: Bool = false) -> ReportPreview
     return ReportPreview(receipt: receipt, rows: Array(rows), isOver: false)
 }
 
-/// What a home says that would open slots for so many users.
+/// The answer of a home that would open slots for the given number of users.
 func mayLease(users: Int) -> ReserveAnswer {
     var answer = ReserveAnswer(cap: 10, outstanding: 0, slots: [])
     answer.users = users

@@ -7,7 +7,7 @@ extension Registry {
     /// The digest of a join token for ten nodes.
     static let smallToken = [UInt8](repeating: 9, count: 32)
 
-    /// One of the members 1, 2, ..., whose programs apply commands up to these versions.
+    /// A registry with the members 1, 2, ..., whose programs apply commands up to these versions.
     static func small(programs: [UInt32], inForce: UInt32 = 0) throws -> Registry {
         var secrets = ClusterSecrets()
         secrets.gossip = [.init(number: 1, bytes: [1])]

@@ -11,7 +11,7 @@ struct TestNode {
     let client = ClientID(rawValue: 7)
     let operatorCaller = Caller.operator(name: "root", .simulated(1))
 
-    /// Ready to serve; what it took to get there is not in the script's record.
+    /// Starts a node and waits until it serves. The script does not record the start-up.
     init(seed: UInt64 = 1, shards: Int = 4) throws {
         node = try LoneNode(seed: seed, shards: shards, store: script)
         try node.runUntilReady()
@@ -30,7 +30,7 @@ struct TestNode {
                 key: key.map { Reservation.Key(key: $0, body: [1]) }))
     }
 
-    /// Makes these shards say that they have work; they say it with the next thing they apply.
+    /// Makes these shards announce work with the next entry that they apply.
     func announce(_ shards: [ShardID], lane: Lane = .normal, buckets: Int = 1) throws {
         for shard in shards {
             script.ready[shard] = [ShardSummary.Readiness(service: .dmcheck, lane: lane, buckets: buckets)]
