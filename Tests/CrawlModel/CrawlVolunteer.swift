@@ -147,7 +147,7 @@ struct Liar {
     private var isUndone = false
     /// The reports about the user that is being read, as they were when the read began.
     private var known: [Ledger.Report] = []
-    /// What the reads have shown to be wrong.
+    /// The violations that the reads have found.
     private var found: [CrawlViolation] = []
 
     init(client: Int, willBeUndone: Bool, seed: UInt64) {
