@@ -76,7 +76,7 @@ struct CertificateFormTests {
             names: [.host("check.example"), .address([127, 0, 0, 1]), .uri("dmcheck://c/1")])
     }
 
-    @Test("say what they were made of, also after they were written as text")
+    @Test("keep their fields, also after a round trip through text")
     func contents() throws {
         let authorityKey = try PrivateKey.make()
         let key = try PrivateKey.make()
@@ -94,7 +94,7 @@ struct CertificateFormTests {
         #expect(try PrivateKey(der: key.der).publicKey == key.publicKey)
     }
 
-    @Test("are believed by their issuer's key, while both are valid")
+    @Test("are verified with their issuer's key while both are valid")
     func issuer() throws {
         let (one, other) = (try PrivateKey.make(), try PrivateKey.make())
         let root = try Self.content("root", one.publicKey, .authority).signed(by: one, of: nil)
@@ -108,7 +108,7 @@ struct CertificateFormTests {
         #expect(!below.isIssued(by: leaf, at: Self.now), "a node's certificate issues nothing")
     }
 
-    @Test("what is none is refused")
+    @Test("an invalid certificate is refused")
     func malformed() throws {
         let key = try PrivateKey.make()
         let certificate = try Self.content("root", key.publicKey, .authority).signed(by: key, of: nil)
