@@ -2,13 +2,13 @@ import Foundation
 import FuzzedDecoders
 import Testing
 
-@Suite("What the fuzzers keep does nothing to its decoder that it should not", .timeLimit(.minutes(2)))
+@Suite("The decoders handle the fuzzers' corpora", .timeLimit(.minutes(2)))
 struct CorporaTests {
     private static let corpora = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().appendingPathComponent("Fuzzers").appendingPathComponent("Corpora")
 
     @Test(
-        "every input of its corpus gives a value that is as promised, or an error",
+        "every input gives a valid value or an error",
         arguments: FuzzedDecoder.all.map(\.name))
     func replay(name: String) async throws {
         let decoder = try #require(FuzzedDecoder.all.first { $0.name == name })

@@ -31,7 +31,7 @@ struct HostileBody {
         Text("nines") { repeated("9", $0) + ".9" },
         Text("a long exponent") { "1e" + repeated("9", $0) },
     ]
-    /// What goes between quotes. Combining marks are sorted before strings are compared; flags are counted backwards.
+    /// Contents of JSON strings. Combining marks are sorted before strings are compared; flags are counted backwards.
     private static let strings = [
         Text("letters") { repeated("a", $0) },
         Text("combining marks") { repeated("\u{300}\u{316}", $0) },
@@ -47,7 +47,7 @@ struct HostileBody {
         Text("an escaped key") { "{\"" + repeated("\\u0300\\u0316", $0) + "\":1}" },
         Text("white space") { repeated(" \n", $0) },
     ]
-    /// Texts for readers of anything.
+    /// Texts for any decoder.
     static let texts =
         wholes + strings.map { string in Text("\(string.name) in quotes") { "\"" + string.of($0) + "\"" } } + strings
         + numbers + [
@@ -59,7 +59,7 @@ struct HostileBody {
             Text("rows with commas") { "screenName\n" + repeated(",", $0) },
         ]
 
-    /// The bytes that the body of a call may have; `nil` for a call without one.
+    /// The maximum size of a call's body in bytes; `nil` for a call without one.
     static func limit(of position: Int) -> Int? {
         switch FuzzedDecoder.routes.routes[position].body {
         case .none: nil
@@ -67,7 +67,7 @@ struct HostileBody {
         }
     }
 
-    /// The path of a call, with parameters that name something.
+    /// The path of a call, with valid parameters.
     static func path(of route: Route) -> String {
         var path = route.path.text
         let lease = ShardID(rawValue: 1).map { LeaseID(shard: $0, secret: 1).description } ?? ""
@@ -103,7 +103,7 @@ struct HostileBody {
                 ]
         case .object(let properties):
             properties.flatMap { property in
-                // The value comes first, so that it is judged before a field that is missing or wrong.
+                // The value comes first, so that it is validated before a field that is missing or wrong.
                 let others = properties.filter { $0.isRequired && $0.name != property.name }
                     .map { ",\"\($0.name)\":\(sample(of: $0.schema))" }.joined()
                 return values(of: property.schema, bytes: bytes).map {
@@ -114,7 +114,7 @@ struct HostileBody {
         }
     }
 
-    /// A value that the schema takes.
+    /// A value that the schema accepts.
     private static func sample(of schema: JSONSchema) -> String {
         switch schema {
         case .boolean: "true"

@@ -5,22 +5,22 @@ import Testing
 
 @Suite("No input costs more than linear time", .serialized, .timeLimit(.minutes(10)))
 struct LinearCostTests {
-    /// How much larger the large one of two inputs is. What is linear costs so many times as much, what is quadratic the
-    /// square of it; the limit lies between them.
+    /// The size ratio of the two inputs. Linear cost grows by this factor, and quadratic cost by its square. The limit
+    /// lies between them.
     private static let growth = 8
     private static let limit = 24.0
-    /// Below this many nanoseconds a ratio says nothing.
+    /// Below this many nanoseconds a ratio is only noise.
     private static let noise = 3_000_000.0
     private static let runs = 5
 
     @Test(
-        "the largest body of a call, filled with what is slow to read",
+        "the largest body of a call, filled with values that are slow to parse",
         arguments: FuzzedDecoder.routes.routes.indices.filter { HostileBody.limit(of: $0) != nil })
     func bodies(position: Int) async throws {
         let route = FuzzedDecoder.routes.routes[position]
         var size = try #require(HostileBody.limit(of: position))
         #if DEBUG
-            // 4 MiB take a minute for each call without the optimizer, and what is quadratic shows long before.
+            // 4 MiB take a minute for each call without the optimizer, and quadratic cost shows at much smaller sizes.
             size = min(size, 256 * 1024)
         #endif
         let line = Array("\(route.method) \(HostileBody.path(of: route))\n".utf8)
@@ -53,7 +53,7 @@ struct LinearCostTests {
         await Self.expectLinear(csv, list(100), list(900), "rows with quotation marks")
     }
 
-    @Test("whatever else is read from outside", arguments: FuzzedDecoder.all.map(\.name))
+    @Test("all other external input", arguments: FuzzedDecoder.all.map(\.name))
     func decoders(name: String) async throws {
         let decoder = try #require(FuzzedDecoder.all.first { $0.name == name })
         let size = 32_768
@@ -71,7 +71,7 @@ struct LinearCostTests {
     private static func expectLinear(
         _ decoder: FuzzedDecoder, _ small: [UInt8], _ large: [UInt8], _ what: String
     ) async {
-        // Whatever else the machine does only adds: the least of some runs counts, and one that is good is enough.
+        // Other load on the machine only adds time, so the fastest run counts. One good run is enough.
         var least = (small: Double.infinity, large: Double.infinity)
         for _ in 0..<runs {
             least.large = min(least.large, await ProcessorTime.spent(by: decoder, on: large))
@@ -86,10 +86,10 @@ struct LinearCostTests {
 /// The processor time of a task, on whatever threads it runs, and of nothing else in the process.
 private final class ProcessorTime: TaskExecutor {
     private let queue = DispatchQueue(label: "measured")
-    /// Touched by the queue alone.
+    /// Accessed only on the queue.
     private nonisolated(unsafe) var nanoseconds = 0.0
 
-    /// Has a decoder read the input; what it makes of it does not matter here.
+    /// Measures the decoder on the input, and ignores its result.
     static func spent(by decoder: FuzzedDecoder, on input: [UInt8]) async -> Double {
         let measured = ProcessorTime()
         let task = Task(executorPreference: measured) {
@@ -115,7 +115,7 @@ private final class ProcessorTime: TaskExecutor {
         }
     }
 
-    /// What this thread has used.
+    /// The processor time that this thread has used.
     private static var now: Double {
         var time = timespec()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
