@@ -1,7 +1,7 @@
 import Checks
 import Coding
 
-/// What nodes ask of each other's shards, and what their logs hold.
+/// Decoders of shard commands, queries and log entries.
 extension FuzzedDecoder {
     static let command = rewritten("command") {
         try CommandEnvelope(encoded: $0)

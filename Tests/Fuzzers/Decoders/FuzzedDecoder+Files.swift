@@ -3,7 +3,7 @@ import Coordinator
 import Foundation
 import Node
 
-/// What is read from files that an operator brings.
+/// Decoders of files that an operator supplies.
 extension FuzzedDecoder {
     /// A backup, as a file.
     static let backup = FuzzedDecoder("backup") { bytes throws(BrokenPromise) in
@@ -23,7 +23,7 @@ extension FuzzedDecoder {
         try expect((0...1024).contains(registry.shardCount), "a registry is of as many shards as a cluster can have")
     }
 
-    /// In memory where there is such a folder.
+    /// An in-memory folder, if the machine has one.
     private static let folder: String = {
         FileManager.default.isWritableFile(atPath: "/dev/shm") ? "/dev/shm" : NSTemporaryDirectory()
     }()

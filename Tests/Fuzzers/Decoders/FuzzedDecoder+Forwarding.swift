@@ -2,9 +2,9 @@ import Coding
 import HTTPTypes
 import Node
 
-/// What one node passes on to another on behalf of a client.
+/// Decoders of forwarded calls and their answers.
 extension FuzzedDecoder {
-    /// A call with its number. What becomes of it is a request that a client might have sent.
+    /// A call with its number. It must decode to a request that a client might have sent.
     static let forwardedCall = FuzzedDecoder("forwarded-call") { bytes throws(BrokenPromise) in
         guard let (number, rest) = CallNumber.take(from: bytes), let call = try? ForwardedCall(encoded: rest) else {
             return

@@ -2,9 +2,9 @@ import Coding
 import Membership
 import Wire
 
-/// What comes by UDP, and what members compare over their links.
+/// Decoders of gossip datagrams and of view comparisons.
 extension FuzzedDecoder {
-    /// What is inside a sealed datagram.
+    /// The contents of a sealed datagram.
     static let datagram = binary("datagram", Datagram.self)
 
     static let pushPull = binary("push-pull", PushPull.self)
@@ -20,7 +20,7 @@ extension FuzzedDecoder {
         try expect((try? receiver.open(bytes)) == nil, "what was opened is not opened again")
     }
 
-    /// A value whose form in bytes is the only one.
+    /// A decoder of values that have exactly one encoding.
     static func binary<Value: FixedLayout & SendableMetatype>(_ name: String, _ type: Value.Type) -> FuzzedDecoder {
         FuzzedDecoder(name) { bytes throws(BrokenPromise) in
             guard let value = try? Value(encoded: bytes) else { return }

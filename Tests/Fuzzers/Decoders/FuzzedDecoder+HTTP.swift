@@ -4,9 +4,9 @@ import HTTPTypes
 import Logging
 import Node
 
-/// What clients and operators send.
+/// Decoders of requests from clients and operators.
 extension FuzzedDecoder {
-    /// Any JSON text, and everything that can be asked of it.
+    /// Any JSON text, and all accessors of the parsed document.
     static let json = FuzzedDecoder("json") { bytes throws(BrokenPromise) in
         guard let document = try? JSONDocument(parsing: bytes) else { return }
         try walk(document.root)
@@ -26,7 +26,7 @@ extension FuzzedDecoder {
             }
             try expect(count == value.count, "an array has as many elements as it says")
         case .object:
-            // As bytes: texts that differ may count as equal strings.
+            // Compare bytes, because different texts may be equal as strings.
             var keys: Set<[UInt8]> = []
             for (key, member) in value.members {
                 try expect(keys.insert(Array(key.text.utf8)).inserted, "no key appears twice")
@@ -36,7 +36,7 @@ extension FuzzedDecoder {
         }
     }
 
-    /// A call: `METHOD target`, a line's end, and the body. It is answered with what a client may be answered.
+    /// A call: `METHOD target`, a line break and the body. Its answer must be one that the API allows.
     package static let calls = FuzzedDecoder(
         "calls",
         asynchronously: { bytes throws(BrokenPromise) in
@@ -72,7 +72,7 @@ extension FuzzedDecoder {
             }
         })
 
-    /// What newcomers and callers show, the field that continues a trace.
+    /// Join tokens, bearer tokens and the `traceparent` header.
     static let tokens = FuzzedDecoder("tokens") { bytes throws(BrokenPromise) in
         let text = String(decoding: bytes, as: UTF8.self)
         if let token = JoinToken(text) {
@@ -107,7 +107,7 @@ extension FuzzedDecoder {
     ).table()
 }
 
-/// Whoever stands behind the calls: what reaches it was well-formed.
+/// A stand-in for the coordinator. Only well-formed requests reach it.
 private struct Unavailable: RequestPerforming {
     func perform(_ request: Request) async -> Result<Response, Refusal> { .failure(.timeout(.notApplied)) }
 }

@@ -5,7 +5,7 @@ extension FuzzedDecoder {
     static let csv = stream("csv", ImportDecoder(.csv))
     static let ndjson = stream("ndjson", ImportDecoder(.ndjson))
 
-    /// A stream in chunks, of as many bytes as the first one says: the rows are those that it has in one piece.
+    /// A stream in chunks whose size is given by the first byte. It must give the same rows as in one piece.
     private static func stream(_ name: String, _ decoder: ImportDecoder) -> FuzzedDecoder {
         FuzzedDecoder(name) { bytes throws(BrokenPromise) in
             guard let size = bytes.first else { return }

@@ -2,9 +2,10 @@ import Coordinator
 import Foundation
 import Node
 
-/// What a newcomer asks, and what it is answered.
+/// Decoders of join requests and their answers.
 extension FuzzedDecoder {
-    /// From anyone. Whoever may become a member can be given a certificate that says who it is.
+    /// A join request, which anyone can send. For every valid one it must be possible to issue a certificate that names
+    /// the node.
     static let joinRequest = FuzzedDecoder("join-request") { bytes throws(BrokenPromise) in
         guard let request = try? JoinRequest(encoded: bytes) else { return }
         let written = try? request.encoded()

@@ -4,7 +4,7 @@ import NIOCore
 import NIOEmbedded
 import Node
 
-/// What comes over the links between nodes.
+/// Decoders of the messages on links between nodes.
 extension FuzzedDecoder {
     /// The messages of consensus in one frame.
     static let raft = FuzzedDecoder("raft") { bytes throws(BrokenPromise) in
@@ -34,7 +34,7 @@ extension FuzzedDecoder {
             "a message is framed as it was read")
     }
 
-    /// A stream of frames in pieces, of as many bytes as the first one says: it is cut where it would be in one piece.
+    /// A stream in chunks whose size is given by the first byte. It must give the same frames as in one piece.
     static let frames = FuzzedDecoder("frames") { bytes throws(BrokenPromise) in
         guard let piece = bytes.first else { return }
         let stream = bytes.dropFirst()
@@ -49,7 +49,7 @@ extension FuzzedDecoder {
         var frames: [ByteBuffer] = []
         var rest = stream
         while !rest.isEmpty {
-            // After an error the channel closes, as a link does; what was cut before it counts.
+            // After an error the channel closes, as a link does; the frames before the error count.
             let failed = (try? channel.writeInbound(ByteBuffer(bytes: rest.prefix(size)))) == nil
             rest = rest.dropFirst(size)
             while let frame = (try? channel.readInbound(as: ByteBuffer.self)) ?? nil { frames.append(frame) }
@@ -59,7 +59,7 @@ extension FuzzedDecoder {
         return frames
     }
 
-    /// A value that may be read from more than one form: what it is written as is read back, and written the same.
+    /// A decoder of values with several encodings. The written encoding must survive a round trip unchanged.
     static func rewritten<Value>(
         _ name: String, reading read: @escaping @Sendable ([UInt8]) throws -> Value,
         writing write: @escaping @Sendable (Value) -> [UInt8]

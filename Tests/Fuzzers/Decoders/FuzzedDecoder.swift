@@ -1,7 +1,7 @@
 /// A decoder of bytes that come from outside, as the fuzzer and the corpora drive it.
 ///
-/// Whatever the bytes are, the decoder gives a value or one of its errors, within bounds of time and memory. What is checked
-/// besides is what it promises of the values that it gives: as a rule, that what was read is written as it was read.
+/// For any bytes, the decoder must give a value or one of its errors, in bounded time and memory. Its guarantees about
+/// the value are checked too: usually, that it encodes to the same bytes.
 package struct FuzzedDecoder: Sendable {
     /// How a decoder is driven.
     package enum Run: Sendable {
@@ -23,7 +23,7 @@ package struct FuzzedDecoder: Sendable {
         self.run = .asynchronously(run)
     }
 
-    /// All of them.
+    /// All decoders.
     package static let all: [FuzzedDecoder] =
         [.sealedDatagram, .datagram, .pushPull, .raft, .frames, .fileMessage, .peerMessage, .snapshotHeader]
         + [.command, .query, .outcome, .queryResult]
@@ -32,12 +32,12 @@ package struct FuzzedDecoder: Sendable {
         + [.backup, .registry]
 }
 
-/// A decoder gave a value that is not what it promises.
+/// A decoded value violates a guarantee of its decoder.
 package struct BrokenPromise: Error, CustomStringConvertible {
     package let description: String
 }
 
-/// Checks what a decoder promises.
+/// Checks a guarantee of a decoder.
 func expect(_ holds: Bool, _ promise: @autoclosure () -> String) throws(BrokenPromise) {
     guard holds else { throw BrokenPromise(description: promise()) }
 }

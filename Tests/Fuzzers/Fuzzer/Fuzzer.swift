@@ -9,7 +9,7 @@ import FuzzedDecoders
     import Darwin
 #endif
 
-/// libFuzzer's driver (compiler-rt, `FuzzerInterface.h`). It takes over the arguments, and calls back with input after input.
+/// libFuzzer's driver (compiler-rt, `FuzzerInterface.h`). It takes over the arguments, and calls back with each input.
 @_silgen_name("LLVMFuzzerRunDriver")
 private func runLibFuzzer(
     _ count: UnsafeMutablePointer<CInt>,
@@ -17,7 +17,8 @@ private func runLibFuzzer(
     _ test: @convention(c) (UnsafePointer<UInt8>?, Int) -> CInt
 ) -> CInt
 
-/// What libFuzzer calls, under the name by which its own `main` would; that one is linked, but is not where this program starts.
+/// The callback, under the name that libFuzzer's own `main` expects. That `main` is linked, but is not this program's
+/// entry point.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func testOneInput(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     Fuzzer.run(Array(UnsafeBufferPointer(start: start, count: count)))
@@ -42,7 +43,7 @@ struct Fuzzer {
         exit(runLibFuzzer(&count, &arguments, testOneInput))
     }
 
-    /// Ends the process when a promise is broken, which libFuzzer takes for a crash.
+    /// Aborts if a guarantee is violated, so that libFuzzer records a crash.
     fileprivate static func run(_ input: [UInt8]) {
         switch decoder.run {
         case .atOnce(let run):
