@@ -3,7 +3,7 @@ import Testing
 
 @Suite("Cost", .serialized)
 struct CostTests {
-    /// Plain rendezvous hashing as a yardstick: for each shard, the three members with the highest scores.
+    /// Plain rendezvous hashing as a baseline: for each shard, the three members with the highest scores.
     private func rendezvous(members: Int, shards: Int) -> UInt64 {
         var source = Mixer(seed: 1)
         var sum: UInt64 = 0
@@ -24,7 +24,7 @@ struct CostTests {
         return sum
     }
 
-    /// Bounds checks and calls weigh more in a ring than in a yardstick, so unoptimized builds have another bound.
+    /// Bounds checks and calls cost more in the ring than in the baseline, so unoptimized builds have another bound.
     private var isOptimized: Bool {
         var optimized = true
         assert(
@@ -42,8 +42,8 @@ struct CostTests {
         return best
     }
 
-    /// Measured on an idle machine, optimized: 0.9 without zones and 1.4 with three. At the limit of 2.5, and with 0.35 ms for
-    /// the yardstick, the ring would take 0.9 ms; the goal is 1 ms.
+    /// Measured on an idle machine, optimized: 0.9 without zones and 1.4 with three. At the limit of 2.5, and with 0.35
+    /// ms for the baseline, the ring would take 0.9 ms; the goal is 1 ms.
     @Test("100 nodes and 1024 shards cost no more than a few scores for each node and shard", arguments: [1, 3])
     func ratioToRendezvous(zones: Int) throws {
         var source = Mixer(seed: 100)

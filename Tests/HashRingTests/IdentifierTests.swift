@@ -12,7 +12,7 @@ struct IdentifierTests {
     }
 
     @Test(
-        "what is not 32 lower-case hexadecimal digits is no node's id",
+        "a text that is not 32 lower-case hexadecimal digits is refused",
         arguments: ["", "ab", String(repeating: "0", count: 31) + "A", String(repeating: "0", count: 33)])
     func nodeTextRefused(text: String) {
         #expect(NodeID(text) == nil)

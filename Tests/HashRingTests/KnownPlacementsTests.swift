@@ -3,7 +3,7 @@ import Testing
 
 @Suite("Known placements")
 struct KnownPlacementsTests {
-    /// Members of a ring drawn from a source: up to 150 of them in up to as many zones, of equal or of different weights.
+    /// Up to 150 random members in up to as many zones, with equal or different weights.
     private func members(_ source: inout Mixer) -> [HashRing.Member] {
         let count = Int.random(in: 1...[4, 12, 60, 150][Int.random(in: 0..<4, using: &source)], using: &source)
         let zones = Int.random(in: 1...[3, 7, 150][Int.random(in: 0..<3, using: &source)], using: &source)
@@ -16,9 +16,9 @@ struct KnownPlacementsTests {
         }
     }
 
-    /// Nodes of two releases compute the same ring, or they would move each other's shards to and fro for ever. So what
-    /// makes rings faster must not make them different.
-    @Test("two hundred drawn rings have the placements that they have always had")
+    /// Nodes of two releases must compute the same ring, or they would move shards back and forth for ever. An
+    /// optimisation must therefore not change any placement.
+    @Test("200 random rings keep their recorded placements")
     func digest() throws {
         var source = Mixer(seed: 1998)
         var digest: UInt64 = 0

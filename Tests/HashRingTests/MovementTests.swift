@@ -13,7 +13,7 @@ struct MovementTests {
         }
     }
 
-    @Test("within the limits everywhere; moved replicas near the fewest possible, in the table's margins")
+    @Test("all limits hold, and movement is near the minimum, within the table's margins")
     func table() throws {
         print(RingTable.header)
         for scenario in Self.grid {
@@ -55,7 +55,7 @@ struct MovementTests {
         }
     }
 
-    @Test("where no limit is met, a join takes nothing but the newcomer's replicas", arguments: [5, 10])
+    @Test("if no limit is reached, a join moves only the new node's replicas", arguments: [5, 10])
     func nothingElseMoves(nodes: Int) throws {
         let outcome = try RingScenario(shardCount: 1024, nodes: nodes, seed: 5).run(steps: 40)
         #expect(outcome.joins.steps.count >= 15)

@@ -29,7 +29,7 @@ struct PlacementTests {
         }
     }
 
-    @Test("a shard that the ring does not have is nowhere")
+    @Test("a shard that the ring does not have has no placement")
     func foreignShard() throws {
         let ring = try HashRing(members: [member(1)], shardCount: 16)
         let foreign = try #require(ShardID(rawValue: 17))
@@ -80,7 +80,7 @@ struct PlacementTests {
     }
 
     @Test(
-        "no node leads less than four fifths of its share, or the whole part of it",
+        "no node leads less than four fifths of its share, or its share rounded down",
         arguments: [2, 3, 5, 9, 20, 50, 100, 200])
     func leastLed(nodes: Int) throws {
         for shards in [16, 64, 256, 1024] {
@@ -90,7 +90,7 @@ struct PlacementTests {
         }
     }
 
-    @Test("a limit is the smallest whole number not below 1.1 times the share, also where a floating point is above")
+    @Test("a limit is 1.1 times the share rounded up, without floating-point error")
     func exactLimits() {
         #expect(FairShare(numerator: 10, denominator: 1).limit == 11)
         #expect(FairShare(numerator: 30, denominator: 3).limit == 11)

@@ -8,7 +8,7 @@ struct PlanTests {
             members: numbers.map { HashRing.Member(id: NodeID(rawValue: UInt128($0))) }, shardCount: shards)
     }
 
-    /// What `placement` becomes when a shard's moves are made.
+    /// Applies a shard's moves to `placement`.
     private func apply(_ moves: [HashRing.Move], to placement: [NodeID]) -> [NodeID] {
         var nodes = placement
         for move in moves {
@@ -27,13 +27,13 @@ struct PlanTests {
         return nodes
     }
 
-    @Test("from a ring to itself there is nothing to do")
+    @Test("the plan from a ring to itself is empty")
     func nothing() throws {
         #expect(HashRing.plan(from: try ring(1...5), to: try ring(1...5)).isEmpty)
     }
 
     @Test(
-        "whoever makes the moves of a plan has the new placement",
+        "applying the moves of a plan gives the new placement",
         arguments: [(1...1, 1...2), (1...2, 1...3), (1...3, 1...9), (1...9, 2...9), (3...5, 4...4), (1...3, 7...9)])
     func complete(before: ClosedRange<Int>, after: ClosedRange<Int>) throws {
         let (old, new) = (try ring(before), try ring(after))

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("Random sequences of joins, leaves and weight changes")
 struct RandomWalkTests {
-    @Test("every ring on the way keeps all promises", arguments: 1...40 as ClosedRange<UInt64>)
+    @Test("every intermediate ring keeps all guarantees", arguments: 1...40 as ClosedRange<UInt64>)
     func promises(seed: UInt64) throws {
         var source = Mixer(seed: seed)
         let shards = [1, 16, 17, 64, 256].randomElement(using: &source) ?? 16
@@ -27,7 +27,7 @@ struct RandomWalkTests {
     }
 
     @Test(
-        "rings drawn at random, with crowded zones and far-apart weights, keep all promises",
+        "random rings with crowded zones and very different weights keep all guarantees",
         arguments: 1...20 as ClosedRange<UInt64>)
     func drawnRings(seed: UInt64) throws {
         var source = Mixer(seed: seed &* 7919)

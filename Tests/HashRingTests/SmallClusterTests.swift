@@ -17,7 +17,7 @@ struct SmallClusterTests {
         HashRing.plan(from: old, to: new).count(where: \.copiesReplica)
     }
 
-    @Test("three to six nodes lead 16 shards as evenly as can be, and two nodes seven to nine each")
+    @Test("three to six nodes lead 16 shards as evenly as possible, and two nodes seven to nine each")
     func evenLeaders() throws {
         for seed in 1...300 as ClosedRange<UInt64> {
             let leaders = try growth(to: 6, seed: seed).map { RingLoad(of: $0).led.sorted() }

@@ -1,7 +1,7 @@
 import HashRing
 import Testing
 
-@Suite("What makes no ring")
+@Suite("Invalid ring parameters")
 struct ValidationTests {
     private let node = HashRing.Member(id: NodeID(rawValue: 1))
 

@@ -34,7 +34,7 @@ struct ZoneTests {
     }
 
     @Test(
-        "where there are fewer, a zone holds no more replicas of a shard than it must",
+        "with fewer zones than replicas, a zone holds no more replicas of a shard than necessary",
         arguments: [
             ([3, 3], 3, 2), ([1, 5], 3, 2), ([6], 3, 3), ([4, 4], 5, 3), ([1, 10], 5, 4), ([2, 2, 2], 5, 2),
         ])
@@ -50,7 +50,7 @@ struct ZoneTests {
         }
     }
 
-    @Test("a single node in one of three zones holds every shard, and its share says so")
+    @Test("a single node in one of three zones holds every shard, and its share reflects that")
     func singleNodeZone() throws {
         let ring = try ring([1, 4, 4], factor: 3, seed: 3)
         let lonely = try #require(ring.members.firstIndex { $0.zone == "zone 0" })
