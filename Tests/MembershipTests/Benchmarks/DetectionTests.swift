@@ -35,7 +35,7 @@ struct DetectionTests {
         for round in 0..<crashes {
             let start = cluster.now
             cluster.run(until: start + Int64(cluster.random.index(below: Int(second))))
-            // Neighbours in the round robin are of no importance: it is shuffled.
+            // The order of the crashes does not matter, because the probe order is shuffled.
             let victim = round % members
             cluster.crash(victim)
             crashedAt[victim] = cluster.now

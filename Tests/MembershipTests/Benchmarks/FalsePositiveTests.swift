@@ -9,9 +9,9 @@ struct FalsePositiveTests {
         let loss: Int
         let pausing: Bool
         let memberDays: Double
-        /// Healthy members declared dead, each time counted once however many heard of it.
+        /// Healthy members declared dead. Each case counts once, however many members learn of it.
         let falseDeaths: Int
-        /// Pausing members declared dead: right or wrong, since they did not answer.
+        /// Paused members declared dead. This is not necessarily wrong, because they did not answer.
         let pausedDeaths: Int
         let suspicions: Int
         let load: Double
@@ -23,8 +23,8 @@ struct FalsePositiveTests {
         }
     }
 
-    /// A simulated day of 20 members with clocks that drift. When `pausing`, one in ten stands still at random: every
-    /// half minute on average, for up to five seconds.
+    /// A simulated day of 20 members with clocks that drift. When `pausing`, one in ten pauses at random: every half
+    /// minute on average, for up to five seconds.
     static func measure(
         _ settings: String = "ours", loss: Int, pausing: Bool, hours: Int64, parameters: Parameters = .lan
     ) throws -> Measured {

@@ -1,7 +1,7 @@
 import Membership
 import Testing
 
-/// What a member sends, and how news spreads, by the size of the cluster.
+/// A member's traffic and the spread of updates, by cluster size.
 @Suite("load and convergence")
 struct LoadTests {
     @Test("a member's load does not grow with the cluster")

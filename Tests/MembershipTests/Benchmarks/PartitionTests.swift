@@ -1,13 +1,13 @@
 import Membership
 import Testing
 
-/// Whatever happened, views agree once it is over.
+/// After any failures have ended, all views must agree.
 @Suite("agreement after partitions")
 struct PartitionTests {
-    /// Random small clusters through a random schedule: partitions, cut links, crashes, restarts (some at another
-    /// address), pauses, loss, duplication and reordering. Then all is healed, whoever crashed is restarted or stays
-    /// away, and the views must come to agree within `patience` seconds. Returns how long it took, and whether anybody
-    /// that ran was buried by anybody when it was healed; `nil` when the views did not come to agree.
+    /// Runs random small clusters through a random schedule: partitions, cut links, crashes, restarts (some at another
+    /// address), pauses, loss, duplication and reordering. Then all failures end, crashed members restart or stay down,
+    /// and the views must agree within `patience` seconds. Returns how long it took, and whether a running member was
+    /// regarded as dead when the failures ended; `nil` when the views did not agree.
     static func run(seed: UInt64, patience: Int64 = 180) throws -> (seconds: Double, buried: Bool)? {
         var random = RandomSource(seed: seed)
         let second = SimulatedCluster.second
@@ -22,7 +22,8 @@ struct PartitionTests {
             try disturb(cluster, step: step, using: &random)
             cluster.run(until: cluster.now + Int64(random.index(below: Int(12 * second))))
         }
-        // Always a partition last, long enough for each side to bury the other in half of the schedules.
+        // The last failure is always a partition. In half of the schedules it lasts until each side declares the other
+        // dead.
         cluster.network.partition((0..<count).map { _ in random.index(below: 2) })
         cluster.run(until: cluster.now + Int64(random.index(below: Int(20 * second))))
         cluster.network.heal()

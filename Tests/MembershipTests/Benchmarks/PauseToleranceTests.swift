@@ -1,10 +1,10 @@
 import Membership
 import Testing
 
-/// What fast detection costs: a member that stands still for a while is taken for dead sooner.
+/// The cost of fast detection: a paused member is declared dead sooner.
 @Suite("the price of fast detection")
 struct PauseToleranceTests {
-    /// Of 20 members one pauses, `trials` times; the share of pauses in which anybody took it for dead.
+    /// Pauses one of 20 members `trials` times. Returns the share of pauses in which any member declared it dead.
     private func share(seconds: Int64, parameters: Parameters, trials: Int = 60) throws -> Double {
         let cluster = try SimulatedCluster(members: 20, seed: UInt64(seconds), parameters: parameters)
         cluster.keeps = { if case .dead = $0 { true } else { false } }
@@ -25,7 +25,7 @@ struct PauseToleranceTests {
         return Double(buried) / Double(trials)
     }
 
-    @Test("pauses below two seconds are borne; the reference bears five, and takes that much longer to notice a crash")
+    @Test("pauses below two seconds are tolerated; the reference tolerates five, but detects a crash later")
     func pauses() throws {
         var table = ["share of pauses taken for death, 20 members", "pause, s     ours  reference"]
         for seconds in [1, 2, 3, 4, 5, 7, 10] as [Int64] {

@@ -1,13 +1,13 @@
 import Membership
 import Testing
 
-@Suite("links and members that are not well")
+@Suite("faulty links and members")
 struct AdversityTests {
     private func deaths(_ cluster: SimulatedCluster) -> Int {
         cluster.reports.count { if case .dead = $0.event { true } else { false } }
     }
 
-    @Test("a link that works in one direction only kills nobody: relays go around it")
+    @Test("a one-way link causes no false death, because relays bypass it")
     func asymmetricLink() throws {
         let cluster = try SimulatedCluster(members: 6, seed: 21)
         cluster.network.cut(from: 0, to: 1)
@@ -26,7 +26,7 @@ struct AdversityTests {
         #expect(deaths(cluster) == 0)
     }
 
-    @Test("a member that hears nobody slows down, and talks nobody to death")
+    @Test("a member that receives nothing slows down and causes no false death")
     func deafMember() throws {
         let cluster = try SimulatedCluster(members: 12, seed: 23)
         for index in 1..<12 { cluster.network.cut(from: index, to: 0) }
@@ -39,7 +39,7 @@ struct AdversityTests {
         #expect(cluster.memberships[0].healthScore == Parameters.healthCeiling - 1)
     }
 
-    @Test("slow members are borne, and bear the others")
+    @Test("slow members are not declared dead, and declare no others dead")
     func slowMembers() throws {
         let cluster = try SimulatedCluster(members: 12, seed: 24)
         for index in 0..<3 { cluster.machines[index].slowness = 150_000_000 }
@@ -56,7 +56,7 @@ struct AdversityTests {
         #expect(deaths(cluster) == 0)
     }
 
-    @Test("a minority that was cut off for a minute is buried, and found again by itself")
+    @Test("a minority that was cut off for a minute is declared dead, and rejoins automatically")
     func longPartition() throws {
         let cluster = try SimulatedCluster(members: 30, seed: 26)
         cluster.network.partition((0..<30).map { $0 < 10 ? 1 : 0 })
@@ -68,7 +68,7 @@ struct AdversityTests {
         #expect(cluster.agree())
     }
 
-    @Test("a large lossy cluster buries nobody that answers")
+    @Test("a large lossy cluster declares no responsive member dead")
     func largeLossyCluster() throws {
         let cluster = try SimulatedCluster(members: 400, seed: 27)
         cluster.network.loss = 100_000

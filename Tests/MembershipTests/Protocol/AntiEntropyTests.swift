@@ -33,7 +33,7 @@ struct AntiEntropyTests {
         #expect(scene.membership.member(Scene.id(9))?.registryVersion == 3)
     }
 
-    @Test("another view's dead are suspected, not buried; this member itself refutes")
+    @Test("members that are dead in another view are only suspected; this member refutes its own death")
     func mergedDead() throws {
         var scene = try Scene(others: 3)
         let rows = try [0, 2].map {
@@ -61,7 +61,7 @@ struct AntiEntropyTests {
         #expect(zip(started, started.dropFirst()).allSatisfy { $1 - $0 >= Parameters.lan.pushPullFloor })
     }
 
-    @Test("two contents under one incarnation are settled the same way in any order")
+    @Test("conflicting contents of one incarnation are resolved the same way in any order")
     func settled() throws {
         let left = try Scene.record(1, incarnation: 2, host: "a")
         let right = try Scene.record(1, incarnation: 2, host: "b")
@@ -72,7 +72,7 @@ struct AntiEntropyTests {
         }
     }
 
-    @Test("an address learnt after a suspicion of the same incarnation is taken over")
+    @Test("an address learnt after a suspicion of the same incarnation is adopted")
     func suspicionRunsAhead() throws {
         var scene = try Scene(others: 3)
         _ = try scene.hear(from: 2, [.suspect(Scene.id(1), Incarnation(5), by: [Scene.id(2)])])

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("a member's own health")
 struct HealthTests {
-    @Test("a member whose relays are silent as well mistrusts itself, and probes more slowly")
+    @Test("a member whose relays are silent as well lowers its own health and probes more slowly")
     func silentRelays() throws {
         var scene = try Scene(others: 6)
         _ = scene.passUntil { if case .event(.suspected) = $0 { true } else { false } }
@@ -14,7 +14,7 @@ struct HealthTests {
         #expect(scene.membership.counters.probes - before < 15, "a healthy one starts twenty and asks more")
     }
 
-    @Test("relays that say that they heard nothing leave its health as it is")
+    @Test("negative acknowledgements from relays leave its health unchanged")
     func nacks() throws {
         var scene = try Scene(others: 6)
         let ping = try #require(scene.passUntil { $0.ping != nil }?.ping)
@@ -27,7 +27,7 @@ struct HealthTests {
         #expect(scene.membership.healthScore == 0)
     }
 
-    @Test("answers bring its health back")
+    @Test("answers restore its health")
     func recovery() throws {
         var scene = try Scene(others: 3)
         _ = try scene.hear(from: 1, [.dead(Scene.id(0), .first)])
@@ -37,7 +37,7 @@ struct HealthTests {
         #expect(scene.membership.healthScore == 0)
     }
 
-    @Test("time that a member did not live through is not held against others")
+    @Test("time in which a member was paused does not count against others")
     func stall() throws {
         var scene = try Scene(others: 5)
         _ = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2), Scene.id(3), Scene.id(4)])])
@@ -48,7 +48,7 @@ struct HealthTests {
         #expect(try scene.hear(from: 1, [.alive(Scene.record(1, incarnation: 1))]).events == [.refuted(Scene.id(1))])
     }
 
-    @Test("an answer that is read after its time counts, if it was there before the time was looked at")
+    @Test("a late answer counts if it is read before the timeout is handled")
     func answerInHand() throws {
         var scene = try Scene(others: 5)
         let ping = try #require(scene.passUntil { $0.ping != nil }?.ping)
@@ -60,7 +60,7 @@ struct HealthTests {
         #expect(scene.status(number) == .alive)
     }
 
-    @Test("a clock that falls back is held")
+    @Test("time does not go backwards when the clock does")
     func fallingClock() throws {
         var scene = try Scene(others: 2)
         _ = scene.pass(.seconds(10))

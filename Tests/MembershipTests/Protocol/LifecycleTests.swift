@@ -14,7 +14,7 @@ struct LifecycleTests {
         return cluster
     }
 
-    @Test("everybody who joins through one seed is known to all within five seconds")
+    @Test("every member that joins through one seed is known to all within five seconds")
     func join() throws {
         for count in [2, 5, 40] {
             let cluster = try joined(count, seed: UInt64(count))
@@ -24,7 +24,7 @@ struct LifecycleTests {
         }
     }
 
-    @Test("a newcomer to a large cluster tells nobody what all know already")
+    @Test("a newcomer to a large cluster does not gossip what all members already know")
     func newcomerIsQuiet() throws {
         let cluster = try SimulatedCluster(members: 200, seed: 8)
         cluster.crash(0)
@@ -37,7 +37,7 @@ struct LifecycleTests {
         #expect(cluster.agree())
     }
 
-    @Test("a seed that does not answer is asked again, ever less often, until one does")
+    @Test("an unresponsive seed is retried with back-off until a seed answers")
     func joinRetries() throws {
         var scene = try Scene(others: 0)
         var effects = try scene.membership.join(through: [Scene.address(8), Scene.address(9)], now: .zero)
@@ -50,7 +50,7 @@ struct LifecycleTests {
         #expect(scene.status(8) == .alive)
     }
 
-    @Test("whoever leaves is gone for all, is told so itself, and is suspected by nobody")
+    @Test("a member that leaves is seen as left by all, including itself, and is never suspected")
     func leave() throws {
         let cluster = try SimulatedCluster(members: 12, seed: 3)
         cluster.network.loss = 100_000
@@ -66,7 +66,7 @@ struct LifecycleTests {
         }
     }
 
-    @Test("whoever left may join again in the same process")
+    @Test("a member that left may join again in the same process")
     func rejoinAfterLeaving() throws {
         let cluster = try SimulatedCluster(members: 5, seed: 4)
         cluster.tell(4) { $0.leave(now: $1) }
@@ -115,7 +115,7 @@ struct LifecycleTests {
         #expect(cluster.reports.count { $0.event == .updated(record) } == 7)
     }
 
-    @Test("whoever is expelled is forgotten and refused")
+    @Test("an expelled member is forgotten and refused")
     func expel() throws {
         var scene = try Scene(others: 3)
         #expect(scene.membership.expel(Scene.id(2), now: .zero).events == [.forgotten(Scene.id(2))])
@@ -125,7 +125,7 @@ struct LifecycleTests {
         #expect(scene.status(2) == nil)
     }
 
-    @Test("the dead are forgotten after a day")
+    @Test("dead members are forgotten after a day")
     func forgetting() throws {
         var scene = try Scene(others: 2)
         _ = try scene.hear(from: 2, [.left(Scene.id(1), .first)])

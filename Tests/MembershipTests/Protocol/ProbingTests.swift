@@ -17,7 +17,7 @@ struct ProbingTests {
         #expect(Array(targets[0..<6]) != Array(targets[6..<12]), "rounds are shuffled")
     }
 
-    @Test("a member that does not answer is asked for through three others, then suspected")
+    @Test("a member that does not answer is probed through three others, then suspected")
     func indirectProbe() throws {
         var scene = try Scene(others: 6)
         let ping = try #require(scene.passUntil { $0.ping != nil }?.ping)
@@ -54,7 +54,7 @@ struct ProbingTests {
         #expect(scene.pass(.milliseconds(700)).events.contains(.suspected(ping.target)))
     }
 
-    @Test("a ping meant for whoever had this address before is not answered")
+    @Test("a ping for the previous owner of this address is not answered")
     func pingForAnother() throws {
         var scene = try Scene(others: 2)
         let digest = scene.membership.digest
@@ -65,7 +65,7 @@ struct ProbingTests {
         #expect(right.datagrams.first?.address == (try Scene.address(1)))
     }
 
-    @Test("a relay hands the answer on, or says that it heard nothing before the asker gives up")
+    @Test("a relay forwards the answer, or sends a negative acknowledgement before the prober's timeout")
     func relaying() throws {
         var scene = try Scene(others: 3)
         let request = Message.pingRequest(

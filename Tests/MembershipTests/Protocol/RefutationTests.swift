@@ -3,7 +3,7 @@ import Testing
 
 @Suite("refutation")
 struct RefutationTests {
-    @Test("a member that hears that it is suspect, dead or gone says that it is alive, under a new incarnation")
+    @Test("a member refutes a rumor that it is suspect, dead or gone with a new incarnation")
     func refutes() throws {
         let lies: [Rumor] = [
             .suspect(Scene.id(0), try Incarnation(4), by: [Scene.id(2)]), .dead(Scene.id(0), try Incarnation(4)),
@@ -43,7 +43,7 @@ struct RefutationTests {
         #expect(answer.datagram.rumors.first == .alive(try Scene.record(0, incarnation: 1)))
     }
 
-    @Test("a member that restarted and finds a later life of its own in the cluster outbids it")
+    @Test("a restarted member that finds a higher incarnation of itself goes above it")
     func forgottenIncarnation() throws {
         var scene = try Scene(others: 2)
         let past = try Scene.record(0, incarnation: 7, host: "elsewhere")
@@ -51,7 +51,7 @@ struct RefutationTests {
         #expect(scene.membership.own == (try Scene.record(0, incarnation: 8)))
     }
 
-    @Test("two processes under one identity outbid each other once a gossip interval, not without end")
+    @Test("two processes with one identity raise their incarnations only once per gossip interval")
     func stolenIdentity() throws {
         var scene = try Scene(others: 2)
         for _ in 0..<100 {
@@ -62,14 +62,14 @@ struct RefutationTests {
         #expect((9...11).contains(scene.membership.counters.refutations))
     }
 
-    @Test("its own words coming back change nothing")
+    @Test("its own rumors change nothing when they return")
     func ownWords() throws {
         var scene = try Scene(others: 2)
         #expect(try scene.hear(from: 1, [.alive(Scene.record(0))]).isEmpty)
         #expect(scene.membership.own.incarnation == .first)
     }
 
-    @Test("anything from a member held for dead is answered with its bad name")
+    @Test("a message from a member regarded as dead is answered with the rumor of its death")
     func toldToTheDead() throws {
         var scene = try Scene(others: 3)
         _ = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2)]), .dead(Scene.id(1), .first)])

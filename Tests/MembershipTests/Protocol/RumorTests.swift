@@ -23,7 +23,7 @@ struct RumorTests {
                 #expect(scene.status(1) == before)
                 _ = try scene.hear(from: 2, [rumor(after, .first)])
                 let expected = max(before.rawValue, after.rawValue)
-                // A death heard of an unsuspected member is a last call.
+                // A death rumor about an unsuspected member starts a short suspicion.
                 let lastCall = before == .alive && after == .dead
                 #expect(
                     scene.status(1) == (lastCall ? .suspect : MemberStatus(rawValue: expected)), "\(before) \(after)")
@@ -33,7 +33,7 @@ struct RumorTests {
         }
     }
 
-    @Test("only an alive introduces a member")
+    @Test("only an alive rumor introduces a member")
     func unknown() throws {
         var scene = try Scene(others: 2)
         let about = Scene.id(9)
@@ -56,7 +56,7 @@ struct RumorTests {
         }
     }
 
-    @Test("nobody is told news about itself")
+    @Test("no member is sent rumors about itself")
     func notAboutItself() throws {
         var parameters = Parameters.lan
         parameters.protocolPeriod = .seconds(1000)
@@ -69,7 +69,7 @@ struct RumorTests {
         }
     }
 
-    @Test("no datagram is above its bound, however long the names, and all news gets out")
+    @Test("no datagram exceeds its limit, however long the names, and all rumors are sent")
     func datagramBound() throws {
         var scene = try Scene(others: 40)
         let long = String(repeating: "x", count: Limits.hostBytes)
@@ -85,7 +85,7 @@ struct RumorTests {
         #expect(Set(effects.rumors.map(\.subject)).count >= 40)
     }
 
-    @Test("gossip goes to a few, and to the recently dead so that they may refute")
+    @Test("gossip goes to a few members, and to recently dead ones so that they can refute")
     func gossipToTheDead() throws {
         var scene = try Scene(others: 3)
         _ = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2)]), .dead(Scene.id(1), .first)])
@@ -101,7 +101,7 @@ struct RumorTests {
         #expect(!effects.datagrams.contains { $0.address == address && $0.datagram.message == .gossip })
     }
 
-    @Test("the newest registry version is reported once, with who holds it")
+    @Test("the newest registry version is reported once, with the member that has it")
     func registryVersion() throws {
         var scene = try Scene(others: 3)
         func hear(_ version: UInt64, from number: Int) throws -> [Membership.Event] {

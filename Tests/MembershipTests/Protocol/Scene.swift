@@ -1,7 +1,7 @@
 import Membership
 
-/// One member under test, `A`, with others that are only names: what it sends is looked at, what it is told is written
-/// by the test.
+/// One member under test, `A`. The other members exist only as names: the test inspects A's output and supplies its
+/// input.
 struct Scene {
     var membership: Membership
     var now: Duration = .zero
@@ -25,7 +25,7 @@ struct Scene {
             incarnation: Incarnation(incarnation), application: application)
     }
 
-    /// Member `number` sends this.
+    /// Delivers a message from member `number`.
     mutating func hear(_ message: Message = .gossip, from number: Int, _ rumors: [Rumor] = []) throws
         -> [Membership.Effect]
     {
@@ -33,7 +33,7 @@ struct Scene {
         return membership.receive(datagram, from: try Self.address(number), now: now)
     }
 
-    /// Lets time pass, waking the member when it wants to be.
+    /// Advances the time and runs the member's timers.
     mutating func pass(_ duration: Duration) -> [Membership.Effect] {
         let end = now + duration
         var effects: [Membership.Effect] = []

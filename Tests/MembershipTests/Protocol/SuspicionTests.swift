@@ -23,7 +23,7 @@ struct SuspicionTests {
         #expect(try time(members: 6, suspecters: [2, 3, 4]) == .milliseconds(1200))
     }
 
-    @Test("the shortest suspicion grows with the logarithm of the cluster")
+    @Test("the shortest suspicion grows with the logarithm of the cluster size")
     func grows() throws {
         let large = try time(members: 1000, suspecters: [2, 3, 4])
         #expect(large > .milliseconds(3599) && large < .milliseconds(3601))
@@ -36,12 +36,12 @@ struct SuspicionTests {
         #expect(try time(members: 2, suspecters: [2]) == .milliseconds(3600))
     }
 
-    @Test("the same suspecter counts once")
+    @Test("repeated suspicions from one member count once")
     func repeated() throws {
         #expect(try time(members: 6, suspecters: [2, 2, 2]) == .milliseconds(7200))
     }
 
-    @Test("an alive of a greater incarnation ends a suspicion, one of the same does not")
+    @Test("an alive rumor of a greater incarnation ends a suspicion, one of the same does not")
     func refuted() throws {
         var scene = try Scene(others: 4)
         _ = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2)])])
@@ -53,7 +53,7 @@ struct SuspicionTests {
         #expect(scene.status(1) == .alive, "a suspicion of an older incarnation is over")
     }
 
-    @Test("whoever hears of a suspicion in a small cluster asks the suspect itself")
+    @Test("in a small cluster every member that learns of a suspicion probes the suspect")
     func secondOpinion() throws {
         var scene = try Scene(others: 4)
         let effects = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2)])])
@@ -61,7 +61,7 @@ struct SuspicionTests {
         #expect(ping.datagram.rumors.first == .suspect(Scene.id(1), .first, by: [Scene.id(2)]), "the buddy's word")
     }
 
-    @Test("in a large cluster about six ask for a second opinion")
+    @Test("in a large cluster about six members probe the suspect")
     func secondOpinionByLot() throws {
         var asked = 0
         for seed in UInt64(1)...400 {
@@ -69,11 +69,12 @@ struct SuspicionTests {
             let effects = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2)])])
             asked += effects.compactMap(\.ping).count { $0.target == Scene.id(1) }
         }
-        // Of 98 each with 6/98: 6 expected, and 400 draws of one member give 24.5 with a deviation of 5.
+        // Each of 98 members probes with probability 6/98. So 400 trials of one member give 24.5 probes, with a
+        // standard deviation of 5.
         #expect((5...50).contains(asked))
     }
 
-    @Test("a death heard of without a suspicion is a last call, not a burial")
+    @Test("a death rumor about an unsuspected member starts a short suspicion")
     func lastCall() throws {
         var scene = try Scene(others: 4)
         #expect(try scene.hear(from: 2, [.dead(Scene.id(1), .first)]).events == [.suspected(Scene.id(1))])
@@ -82,7 +83,7 @@ struct SuspicionTests {
         #expect(scene.now - start == .milliseconds(1200))
     }
 
-    @Test("a death heard of during a suspicion is believed")
+    @Test("a death rumor about a suspected member is accepted")
     func confirmedDeath() throws {
         var scene = try Scene(others: 4)
         _ = try scene.hear(from: 2, [.suspect(Scene.id(1), .first, by: [Scene.id(2)])])

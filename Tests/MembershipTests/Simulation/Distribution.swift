@@ -1,4 +1,4 @@
-/// Samples, and what is said about them.
+/// Samples and their statistics.
 struct Distribution {
     private(set) var sorted: [Double]
 

@@ -29,7 +29,7 @@ extension SimulatedCluster {
         machines[index].wakeAt = .max
     }
 
-    /// Lets a paused member go on. What waits in its socket is read before or after its timers run: chance decides.
+    /// Resumes a paused member. It reads its socket before or after its timers run, at random.
     func resume(_ index: Int) {
         guard machines[index].condition == .paused else { return }
         machines[index].condition = .running
@@ -40,10 +40,10 @@ extension SimulatedCluster {
         schedule(index)
     }
 
-    /// The members that run.
+    /// The running members.
     var running: [Int] { memberships.indices.filter { machines[$0].condition == .running } }
 
-    /// Whether all that run have the same view, and it shows exactly them as living.
+    /// Whether all running members have the same view, in which exactly they are alive.
     func agree() -> Bool {
         let running = running
         guard let first = running.first else { return true }

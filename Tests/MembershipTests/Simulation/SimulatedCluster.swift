@@ -26,12 +26,12 @@ final class SimulatedCluster {
     /// Arrivals kept while paused: the default socket buffer (212,992 bytes) filled with the smallest datagrams.
     static let socketCapacity = 256
 
-    /// The protocol's side of each member, and what it runs on. In arrays of their own: an event touches little.
+    /// Each member's protocol state and machine. They are separate arrays, so that an event touches little memory.
     var memberships: [Membership] = []
     var machines: [SimulatedMachine] = []
-    /// What waits in the sockets of the paused.
+    /// The messages that wait in the sockets of paused members.
     var sockets: [[Arrival]] = []
-    /// Where each member is.
+    /// The members' addresses.
     var addresses: [PeerAddress] = []
     var network: SimulatedNetwork
     var random: RandomSource
@@ -45,7 +45,7 @@ final class SimulatedCluster {
     private var queue = EventQueue<Occurrence>()
     private var owners: [Int] = Array(repeating: -1, count: 65536)
 
-    /// `acquainted`: everybody knows everybody from the start; otherwise nobody knows anybody.
+    /// With `acquainted`, all members know each other from the start. Otherwise each knows only itself.
     init(
         members count: Int, seed: UInt64, acquainted: Bool = true, drift: Int64 = 0, parameters: Parameters = .lan
     ) throws {
@@ -72,7 +72,7 @@ final class SimulatedCluster {
     static func index(of id: MemberID) -> Int { Int(id.rawValue) - 1 }
     static func address(_ port: Int) throws -> PeerAddress { try PeerAddress(host: "10.0.0.1", port: UInt16(port)) }
 
-    /// Runs until `deadline`, or until `isDone` says so after an event.
+    /// Runs until `deadline`, or until `isDone` returns true after an event.
     func run(until deadline: Int64, isDone: () -> Bool = { false }) {
         while let time = queue.nextTime, time <= deadline, let (_, occurrence) = queue.next() {
             now = time
@@ -157,7 +157,7 @@ final class SimulatedCluster {
         queue.add(.pushPull(target, life: machines[target].life, message), at: time)
     }
 
-    /// Sees to it that the member is woken when its protocol wants to be.
+    /// Schedules the member's next timer.
     func schedule(_ index: Int) {
         guard machines[index].condition == .running else { return }
         let due = max(machines[index].global(memberships[index].nextDeadline), now)
@@ -166,14 +166,14 @@ final class SimulatedCluster {
         queue.add(.wake(index, life: machines[index].life), at: due)
     }
 
-    /// Gives an address to a member, its earlier ones to nobody.
+    /// Gives a member a new address and frees its earlier ones.
     func assign(port: Int, to index: Int) {
         for other in owners.indices where owners[other] == index { owners[other] = -1 }
         owners[port] = index
     }
 }
 
-/// What members have sent.
+/// The traffic that members have sent.
 struct Traffic {
     var datagrams = 0
     var datagramBytes = 0

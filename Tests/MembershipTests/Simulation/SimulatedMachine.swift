@@ -1,4 +1,4 @@
-/// What a simulated member runs on: a clock that drifts, and what may be wrong with it.
+/// The machine of a simulated member: its drifting clock and its failures.
 struct SimulatedMachine {
     enum Condition: Equatable {
         case running
@@ -7,15 +7,15 @@ struct SimulatedMachine {
     }
 
     var condition = Condition.running
-    /// Counts restarts, so that what was meant for an earlier life is not delivered.
+    /// Counts restarts, so that events for an earlier process are not delivered.
     var life = 0
-    /// When the queue will wake it; the maximum for never.
+    /// The time of its next timer, or the maximum value if there is none.
     var wakeAt = Int64.max
     /// Added to everything that it sends and receives, in nanoseconds.
     var slowness: Int64 = 0
-    /// What its clock showed in the beginning, in nanoseconds.
+    /// The initial reading of its clock, in nanoseconds.
     let origin: Int64
-    /// By how many millionths its clock runs fast.
+    /// The drift of its clock in parts per million. Positive means fast.
     let drift: Int64
 
     init(origin: Int64, drift: Int64) {
@@ -27,7 +27,7 @@ struct SimulatedMachine {
         .nanoseconds(origin + time + time / 1_000_000 * drift)
     }
 
-    /// When its clock will show `local`, not before.
+    /// The earliest global time at which its clock has reached `local`.
     func global(_ local: Duration) -> Int64 {
         let (seconds, attoseconds) = local.components
         let elapsed = seconds * 1_000_000_000 + attoseconds / 1_000_000_000 - origin

@@ -1,6 +1,6 @@
 import Membership
 
-/// What a network does to datagrams. Times in nanoseconds, shares in millionths.
+/// The delays and losses of a simulated network. Times in nanoseconds, shares in millionths.
 struct SimulatedNetwork {
     /// Every delivery takes this long and a random part of `jitter` on top.
     var latency: Int64 = 500_000
@@ -10,7 +10,7 @@ struct SimulatedNetwork {
     /// Share of datagrams that are overtaken: they take up to `reorderDelay` longer.
     var reordering = 0
     var reorderDelay: Int64 = 50_000_000
-    /// Members of different sides do not hear each other.
+    /// Members on different sides cannot reach each other.
     private var side: [Int]
     /// Directed links that are cut, as `from * count + to`.
     private var cut: Set<Int> = []
@@ -39,7 +39,7 @@ struct SimulatedNetwork {
         return delay
     }
 
-    /// How long a message over a reliable link takes: a handshake and what has to be sent again.
+    /// How long a message over a reliable link takes, including the handshake and retransmissions.
     func reliableDelay(using random: inout RandomSource) -> Int64 {
         let attempts = loss > 0 && random.index(below: 1_000_000) < loss ? 2 : 1
         return Int64(attempts) * 3 * latency + Int64(attempts - 1) * 200_000_000
