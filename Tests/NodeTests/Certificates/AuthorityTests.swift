@@ -8,7 +8,7 @@ import Testing
 struct AuthorityTests {
     private static let now = Date(timeIntervalSince1970: 1_767_225_600)
 
-    @Test("an authority that is kept as bytes issues as before")
+    @Test("an authority restored from bytes issues certificates as before")
     func bytes() throws {
         let authority = try CertificateAuthority.found(cluster: "c", now: Self.now)
         let kept = try CertificateAuthority(
@@ -28,7 +28,7 @@ struct AuthorityTests {
     }
 
     @Test(
-        "strangers show certificates, too: a name that is long or not ASCII is not even compared",
+        "a long or non-ASCII name in an untrusted certificate is not compared",
         arguments: ["c\u{300}", String(repeating: "c", count: 256)])
     func strangeNames(cluster: String) throws {
         let key = try PrivateKey.make()
@@ -40,7 +40,7 @@ struct AuthorityTests {
         #expect(shown.names.count == 1 && PeerIdentity(shown) == nil)
     }
 
-    /// Whether a client that knows `root` alone believes a node that shows these certificates, at that time.
+    /// Whether a client that trusts only `root` accepts these certificates at that time.
     private static func believes(_ root: Certificate, _ shown: [Certificate], at time: Date) -> Bool {
         guard let last = shown.first else { return false }
         if last.isIssued(by: root, at: time) { return true }
@@ -49,7 +49,7 @@ struct AuthorityTests {
         return believes(root, Array(rest[next...]), at: time)
     }
 
-    @Test("clients that know an earlier authority believe the present one for a day")
+    @Test("clients that know an earlier authority accept the current one for a day")
     func succession() throws {
         let first = try CertificateAuthority.found(cluster: "c", now: Self.now)
         let second = try first.successor(now: Self.now)
@@ -64,11 +64,11 @@ struct AuthorityTests {
         #expect(Self.believes(third.authority.certificate, shown, at: day))
         #expect(!Self.believes(first.certificate, shown, at: day))
         #expect(!Self.believes(second.authority.certificate, shown, at: day))
-        // Where the disk is in others' hands nothing leads from the old one to the new one.
+        // After a compromise there is no cross-certificate from the old authority to the new one.
         #expect(!Self.believes(first.certificate, [node.certificate], at: hour))
     }
 
-    @Test("a certificate of another authority is for the same key, and is kept with what leads there")
+    @Test("a certificate from a new authority keeps the key, and is stored with its chain")
     func sameKey() throws {
         try Self.withFolder { folder in
             var contents = try Self.prepare(folder, node: "n1")
@@ -87,7 +87,7 @@ struct AuthorityTests {
         }
     }
 
-    @Test("a folder from before there were peers gets a certificate that names its node")
+    @Test("a folder from a version without peers gets a certificate that names its node")
     func upgrade() throws {
         try Self.withFolder { folder in
             let first = try Self.prepare(folder, node: "n1")
@@ -97,7 +97,7 @@ struct AuthorityTests {
         }
     }
 
-    @Test("without the authority's key the folder is whole, and is not renewed by itself")
+    @Test("without the authority's key the folder is valid, but cannot renew its own certificate")
     func withoutKey() throws {
         try Self.withFolder { folder in
             let made = try Self.prepare(folder, node: "n1")

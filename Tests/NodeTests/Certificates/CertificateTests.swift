@@ -30,7 +30,7 @@ struct CertificateTests {
     }
 
     @Test(
-        "started again, it carries on with what it has; at 60 days the node's certificate is renewed, the authority stays"
+        "a restart reuses the certificates; at 60 days the node's is renewed and the authority stays"
     )
     func renewal() throws {
         try Self.withFolder { folder in
@@ -68,7 +68,7 @@ struct CertificateTests {
         }
     }
 
-    @Test("an authority of another cluster does not pass")
+    @Test("an authority of another cluster is refused")
     func foreignAuthority() throws {
         try Self.withFolder { folder in
             _ = try Self.prepare(folder)

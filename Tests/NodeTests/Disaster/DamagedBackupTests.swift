@@ -2,9 +2,9 @@ import Foundation
 import Node
 import Testing
 
-@Suite("A backup is written whole or not at all, and believed only as it was written", .timeLimit(.minutes(2)))
+@Suite("A backup is written atomically, and refused if it was altered", .timeLimit(.minutes(2)))
 struct DamagedBackupTests {
-    @Test("a changed, a missing and a further byte are found, wherever they are, and nothing is made")
+    @Test("a changed, missing or extra byte is detected anywhere, and nothing is created")
     func damage() async throws {
         try await withScratchFolder { scratch in
             try await FolderNode.run(in: scratch + "/old") { try await $0.backup(to: scratch + "/b") }
@@ -27,7 +27,7 @@ struct DamagedBackupTests {
         }
     }
 
-    @Test("a part that broke off is taken back; a backup that was not finished leaves no file")
+    @Test("an interrupted part is removed, and an unfinished backup leaves no file")
     func unfinished() async throws {
         try await withScratchFolder { scratch in
             let manifest = BackupManifest(cluster: "c", takenAt: "2026-01-31T00:00:00.000Z", shards: 1, registry: "")

@@ -4,9 +4,9 @@ import NIOPosix
 import Node
 import Testing
 
-@Suite("The owner of a data folder makes operators without a token", .timeLimit(.minutes(2)))
+@Suite("The owner of a data folder creates operators without a token", .timeLimit(.minutes(2)))
 struct OwnerAccessTests {
-    /// A call through the socket in the folder, which may not be there in the first moment.
+    /// A call through the socket in the folder, which may not exist yet.
     private func call(_ method: String, _ target: String, _ body: String? = nil, in folder: String) async throws
         -> RawAnswer
     {
@@ -33,12 +33,12 @@ struct OwnerAccessTests {
         try #require(try JSONDocument(parsing: answer).root["token"]?.string)
     }
 
-    /// Whether the token is let in; what was kept is committed a moment after the start.
+    /// Waits for the token to be accepted or refused. Stored requests are committed shortly after the start.
     private func waitUntil(_ status: Int, _ token: String, at node: FolderNode) async throws {
         while try await node.call("GET", "/v1/services", token: token).status != status { await Task.yield() }
     }
 
-    @Test("through a socket that is the owner's alone, however deep the folder lies, and for nothing else")
+    @Test("through a private socket that serves no other calls, however long the folder's path")
     func socket() async throws {
         try await withScratchFolder { scratch in
             let folder = scratch + "/" + String(repeating: "deep/", count: 30) + "data"
@@ -60,7 +60,7 @@ struct OwnerAccessTests {
         }
     }
 
-    @Test("a socket that a killed node left behind is in nobody's way")
+    @Test("a socket that a killed node left behind does not block the next start")
     func staleSocket() async throws {
         try await withScratchFolder { scratch in
             let folder = scratch + "/n"
@@ -68,7 +68,7 @@ struct OwnerAccessTests {
             let (path, aside) = (folder + "/dmcheck.sock", scratch + "/aside")
             let killed = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                 .bind(unixDomainSocketPath: path).get()
-            // A clean end would take it away.
+            // A clean stop would remove it.
             try FileManager.default.moveItem(atPath: path, toPath: aside)
             try? await killed.close()
             try FileManager.default.moveItem(atPath: aside, toPath: path)
@@ -79,7 +79,7 @@ struct OwnerAccessTests {
         }
     }
 
-    @Test("what is asked of a stopped node is kept without a secret, and committed after its next start")
+    @Test("a request to a stopped node is stored without a secret, and committed after its next start")
     func stopped() async throws {
         try await withScratchFolder { scratch in
             let folder = scratch + "/n"
@@ -112,7 +112,7 @@ struct OwnerAccessTests {
         }
     }
 
-    @Test("a folder that is no node's is refused")
+    @Test("a folder that is not a data folder is refused")
     func foreignFolder() async throws {
         try await withScratchFolder { scratch in
             for folder in [scratch, scratch + "/nothing"] {

@@ -5,11 +5,11 @@ import Node
 import ShardStore
 import Testing
 
-@Suite("A replica goes on alone where a majority is gone for good", .timeLimit(.minutes(2)))
+@Suite("A replica continues alone after a majority is permanently lost", .timeLimit(.minutes(2)))
 struct RecoveryTests {
     private static let moment = "2026-01-31T00:00:00.000Z"
 
-    @Test("it serves again with all that it had, the end of its log included, and is noted")
+    @Test("it serves all its data again, including the end of its log, and the recovery is recorded")
     func goesOn() async throws {
         try await withScratchFolder { scratch in
             let folder = scratch + "/n1"
@@ -36,7 +36,7 @@ struct RecoveryTests {
         }
     }
 
-    @Test("groups that have their majority are left alone, and nobody is gone who is no member")
+    @Test("groups with a majority are unchanged, and an unknown node cannot be declared lost")
     func leftAlone() async throws {
         try await withScratchFolder { scratch in
             let before = try await FolderNode.run(in: scratch + "/n1") { node in
@@ -56,7 +56,7 @@ struct RecoveryTests {
         }
     }
 
-    /// As if two further voters had been there, and had acknowledged one more entry of shard 1 with this node.
+    /// Simulates two more voters, with which this node has acknowledged one more entry of shard 1.
     private static func loseMajority(of folder: String) throws {
         let log = try NodeLog(path: folder + "/node.db")
         // Three voters 1, 2, 3, and three empty lists.

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("A backup is restored as a new cluster", .timeLimit(.minutes(2)))
 struct RestoreTests {
-    @Test("users, verdicts, clients and live leases are there; authority, token and cluster are new")
+    @Test("users, verdicts, clients and live leases are restored; authority, token and cluster are new")
     func roundTrip() async throws {
         try await withScratchFolder { scratch in
             let volunteer = FolderVolunteer(id: "7")
@@ -40,7 +40,8 @@ struct RestoreTests {
         }
     }
 
-    @Test("shards of different moments agree: no slot stays that nothing closes", arguments: [[1, 2], [2, 1]])
+    @Test(
+        "shards copied at different times are consistent: no slot stays open for ever", arguments: [[1, 2], [2, 1]])
     func moments(order: [Int]) async throws {
         try await withScratchFolder { scratch in
             let volunteers = (1...4).map { FolderVolunteer(id: "\($0)") }
@@ -68,7 +69,7 @@ struct RestoreTests {
                     let found = try await volunteer.statistics(at: node)
                     #expect(found.assigned == found.done + found.released + found.held)
                     #expect(found.held == held.count)
-                    // What is told from now on arrives: nothing waits for a number that was used before the backup.
+                    // New events are delivered: no shard waits for a sequence number from before the backup.
                     for lease in held { try await volunteer.report(lease, at: node) }
                     let more = try await volunteer.lease(4, at: node)
                     #expect(more.count == 4)
@@ -81,7 +82,7 @@ struct RestoreTests {
         }
     }
 
-    @Test("a snapshot that cannot be written takes nothing from its shard: the next can, and two at once")
+    @Test("a failed snapshot does not harm its shard: the next one works, and so do two at once")
     func unwritten() async throws {
         try await withScratchFolder { scratch in
             let folder = scratch + "/n"
@@ -99,7 +100,7 @@ struct RestoreTests {
         }
     }
 
-    @Test("a folder with anything in it is refused, and is left as it is")
+    @Test("a non-empty folder is refused and left unchanged")
     func occupied() async throws {
         try await withScratchFolder { scratch in
             try await FolderNode.run(in: scratch + "/old") { try await $0.backup(to: scratch + "/b") }

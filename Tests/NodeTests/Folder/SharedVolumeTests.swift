@@ -4,18 +4,18 @@ import Testing
 
 @Suite("A data folder on a volume that an orchestrator mounts")
 struct SharedVolumeTests {
-    /// Who runs the node, and the group that may write to the volume.
+    /// The user that runs the node, and the group that may write to the volume.
     private static let user: uid_t = 12345
     private static let group: gid_t = 23456
 
-    /// A folder of root's that the group may write to.
+    /// Creates a group-writable folder owned by root.
     private static func makeVolume(_ path: String) {
         mkdir(path, 0o700)
         chown(path, 0, group)
         chmod(path, 0o2770)
     }
 
-    /// This process is the node's user's from now on.
+    /// Switches this process to the node's user.
     private static func becomeUser() -> Bool {
         var groups = [group]
         return setgroups(1, &groups) == 0 && setgid(user) == 0 && setuid(user) == 0
@@ -27,7 +27,7 @@ struct SharedVolumeTests {
     }
 
     @Test(
-        "a folder of root's that the group may write to is taken, and what the node writes there is private",
+        "a group-writable folder owned by root is accepted, and the node's files in it are private",
         .enabled(if: getuid() == 0, "only root can make such a volume"))
     func writableByGroup() async throws {
         try await withScratchFolder { scratch in
@@ -54,7 +54,7 @@ struct SharedVolumeTests {
     }
 
     @Test(
-        "its user makes operators without a token, and what root does there leaves every file that user's",
+        "its user creates operators without a token, and still owns all files after commands run by root",
         .enabled(if: getuid() == 0, "only root can make such a volume"))
     func commands() async throws {
         try await withScratchFolder { scratch in
@@ -84,7 +84,7 @@ struct SharedVolumeTests {
     }
 
     @Test(
-        "what root restores is for the folder's owner, or for the volume's group", .enabled(if: getuid() == 0),
+        "files that root restores belong to the folder's owner or the volume's group", .enabled(if: getuid() == 0),
         arguments: [true, false])
     func restore(isVolume: Bool) async throws {
         try await withScratchFolder { scratch in

@@ -2,7 +2,7 @@ import Coding
 import Node
 import Testing
 
-@Suite("What a node answers a call that was passed on")
+@Suite("The encoding of answers to forwarded calls")
 struct ForwardedAnswerTests {
     private static let full = ForwardedAnswer.answered(
         status: 429, headers: [("Retry-After", "1")], contentType: "application/problem+json", body: [])
@@ -32,17 +32,17 @@ struct ForwardedAnswerTests {
         }
     }
 
-    @Test("an answer that was cut off anywhere before its body is none", arguments: 0..<full.encoded().count)
+    @Test("an answer truncated before its body is refused", arguments: 0..<full.encoded().count)
     func truncated(length: Int) {
         #expect((try? ForwardedAnswer(encoded: Array(Self.full.encoded().prefix(length)))) == nil)
     }
 
-    @Test("a status that ends no call is none", arguments: [0, 100, 199, 600, 65_535])
+    @Test("a status that is not a final status is refused", arguments: [0, 100, 199, 600, 65_535])
     func status(status: Int) {
         #expect((try? ForwardedAnswer(encoded: [2, UInt8(status >> 8), UInt8(status & 255), 0, 0, 0, 0, 0])) == nil)
     }
 
-    @Test("that it belongs elsewhere is said in one byte, and an unknown answer is none")
+    @Test("the answer `elsewhere` takes one byte, and an unknown answer is refused")
     func elsewhere() {
         #expect(ForwardedAnswer.elsewhere.encoded() == [1])
         guard case .elsewhere? = try? ForwardedAnswer(encoded: [1]) else {

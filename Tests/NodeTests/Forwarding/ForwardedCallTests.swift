@@ -3,7 +3,7 @@ import HTTPTypes
 import Node
 import Testing
 
-@Suite("What one node passes on to another for a client")
+@Suite("The encoding of forwarded calls")
 struct ForwardedCallTests {
     private static let calls = [
         ForwardedCall(
@@ -36,29 +36,29 @@ struct ForwardedCallTests {
         #expect(read.body == call.body)
     }
 
-    @Test("a call that was cut off anywhere before its body is none", arguments: 0..<bare.count)
+    @Test("a call truncated before its body is refused", arguments: 0..<bare.count)
     func truncated(length: Int) { #expect((try? ForwardedCall(encoded: Array(Self.bare.prefix(length)))) == nil) }
 
-    @Test("what follows the headers is the body, however long")
+    @Test("all bytes after the headers are the body")
     func body() throws {
         let body = [UInt8](repeating: 7, count: 1 << 20)
         #expect(try ForwardedCall(encoded: Self.bare + body).body == body)
     }
 
-    @Test("a text that is said to be longer than what is there is none", arguments: [4, 1 << 16, Int(UInt32.max)])
+    @Test("a text whose length exceeds the remaining bytes is refused", arguments: [4, 1 << 16, Int(UInt32.max)])
     func tooLong(length: Int) {
         let head = (0..<4).map { UInt8(truncatingIfNeeded: length >> (24 - 8 * $0)) }
         #expect((try? ForwardedCall(encoded: head + Array("GET".utf8))) == nil)
         #expect((try? ForwardedAnswer(encoded: [2, 0, 200] + head + Array("abc".utf8))) == nil)
     }
 
-    @Test("a text that is no UTF-8 is none")
+    @Test("a text that is not UTF-8 is refused")
     func notText() {
         #expect((try? ForwardedCall(encoded: [0, 0, 0, 1, 0xFF] + Self.bare.dropFirst(7))) == nil)
         #expect((try? ForwardedAnswer(encoded: [2, 0, 200, 0, 0, 0, 1, 0x80, 0])) == nil)
     }
 
-    @Test("fewer headers than were said are no headers")
+    @Test("a call with fewer headers than announced is refused")
     func tooFewHeaders() {
         let none = ForwardedCall(method: "GET", path: "/", headers: [], peer: "", body: []).encoded()
         #expect((try? ForwardedCall(encoded: none)) != nil)
@@ -66,7 +66,7 @@ struct ForwardedCallTests {
         #expect((try? ForwardedCall(encoded: none.dropLast() + [255] + Self.bare)) == nil)
     }
 
-    @Test("a call whose method no client could send is carried out nowhere")
+    @Test("a call with an invalid method is not executed")
     func method() {
         var call = Self.calls[0]
         #expect(call.head?.path == call.path)
@@ -83,7 +83,7 @@ struct ForwardedCallTests {
         #expect(fields.allSatisfy { !$0.value.contains(where: \.isNewline) })
     }
 
-    @Test("a call's number is its first eight bytes, and fewer are none")
+    @Test("a call's number is its first eight bytes, and fewer bytes are refused")
     func number() throws {
         let bytes: [UInt8] = [1, 2, 3, 4, 5, 6, 7, 0xFF]
         let (number, rest) = try #require(CallNumber.take(from: bytes + [9]))

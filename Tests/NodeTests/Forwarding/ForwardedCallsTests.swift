@@ -6,12 +6,12 @@ import Testing
 struct ForwardedCallsTests {
     private let calls = ForwardedCalls()
 
-    /// Passes a call on; `send` may do anything while the call waits already.
+    /// Forwards a call. It is already waiting when `send` runs.
     private func forward(_ seconds: Int, send: @escaping @Sendable (CallNumber) -> Bool) async -> ForwardedAnswer {
         await calls.forward(to: "n2", within: .seconds(seconds), send: send, onCancel: { _ in })
     }
 
-    @Test("one that finds no link was not carried out", .timeLimit(.minutes(1)))
+    @Test("a call without a link is not applied", .timeLimit(.minutes(1)))
     func noLink() async {
         guard case .elsewhere = await forward(15, send: { _ in false }) else {
             Issue.record("it is something else")
@@ -19,7 +19,7 @@ struct ForwardedCallsTests {
         }
     }
 
-    @Test("one whose link breaks is lost, and its answer comes too late", .timeLimit(.minutes(1)))
+    @Test("a call is lost when its link breaks, and a later answer is ignored", .timeLimit(.minutes(1)))
     func linkBreaks() async {
         let answer = await forward(15) { [calls] number in
             calls.lose(at: "n2")
@@ -32,7 +32,7 @@ struct ForwardedCallsTests {
         }
     }
 
-    @Test("another node's answer, or its end, is nobody's", .timeLimit(.minutes(1)))
+    @Test("an answer from another node, or the loss of that node, does not affect the call", .timeLimit(.minutes(1)))
     func others() async {
         let answer = await forward(15) { [calls] number in
             calls.take(.elsewhere, to: number, from: "n3")
@@ -46,7 +46,7 @@ struct ForwardedCallsTests {
         }
     }
 
-    @Test("one whose answer got lost ends when its time is over, not before", .timeLimit(.minutes(1)))
+    @Test("a call whose answer is lost ends at its timeout, not before", .timeLimit(.minutes(1)))
     func answerLost() async {
         let answer = await forward(3) { [calls] _ in
             for _ in 0..<4 { calls.passRound() }
@@ -68,7 +68,7 @@ struct ForwardedCallsTests {
     }
 
     @Test(
-        "one whose caller has gone before it left is taken back after it has been sent, not only before",
+        "if the caller hangs up before the call is sent, a cancellation still follows the call",
         .timeLimit(.minutes(1)))
     func cancelledBefore() async {
         enum Said { case call, cancel }
@@ -93,7 +93,7 @@ struct ForwardedCallsTests {
         #expect(said.all.contains(.call) && said.all.last == .cancel, "\(said.all)")
     }
 
-    /// What was said, in order.
+    /// The sent messages, in order.
     private final class Log<Entry: Sendable>: Sendable {
         private let entries = Mutex<[Entry]>([])
         var all: [Entry] { entries.withLock { $0 } }

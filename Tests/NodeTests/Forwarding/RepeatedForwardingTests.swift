@@ -5,7 +5,7 @@ import Testing
 
 @Suite("A call that is forwarded again after its link broke", .timeLimit(.minutes(1)))
 struct RepeatedForwardingTests {
-    /// Reports one result; the other node answers so, one attempt after the other.
+    /// Reports one result. The other node gives these answers to successive attempts.
     private func report(_ answers: [ForwardedAnswer]) async throws -> RawAnswer? {
         let left = Mutable(answers)
         return try await TestServer.run(
@@ -33,7 +33,7 @@ struct RepeatedForwardingTests {
     }
 
     @Test(
-        "a refusal says nothing of the attempt before, which may have been carried out and be the reason",
+        "a refusal leaves the outcome unknown, because the earlier attempt may have caused it",
         arguments: [401, 404, 409, 410, 503, 504])
     func lostBefore(status: Int) async throws {
         let answer = try #require(try await report([.lost, refusal(status)]))
@@ -59,14 +59,14 @@ struct RepeatedForwardingTests {
         #expect(answer?.text.contains(#""outcome":"unknown""#) == true)
     }
 
-    @Test("a refusal of the only attempt that was carried anywhere stands", arguments: [410, 503, 504])
+    @Test("a refusal is final if no other attempt was delivered", arguments: [410, 503, 504])
     func elsewhereBefore(status: Int) async throws {
         let answer = try #require(try await report([.elsewhere, refusal(status)]))
         #expect(answer.status == status)
         #expect(answer.text.contains(#""outcome":"notApplied""#), "\(answer.text)")
     }
 
-    @Test("an answer that says yes is the call's")
+    @Test("a successful answer is returned to the caller")
     func answered() async throws {
         let yes = ForwardedAnswer.answered(status: 204, headers: [], contentType: nil, body: [])
         #expect(try await report([.lost, .elsewhere, yes])?.status == 204)

@@ -5,7 +5,7 @@ import Testing
 struct RateLimiterTests {
     static let policy = TokenBucket.Policy(capacity: 3, windowMilliseconds: 60_000)
 
-    @Test("a burst up to the capacity, then one token each time it has filled")
+    @Test("a burst up to the capacity, then one token per refill interval")
     func burst() {
         var limiter = RateLimiter<String>(limit: 10)
         let verdicts = (0..<4).map { _ in limiter.take("a", policy: Self.policy, at: 0) }
@@ -43,7 +43,7 @@ struct RateLimiterTests {
         #expect((700...707).contains(allowed))
     }
 
-    @Test("the table is bounded: the key that was silent longest makes room")
+    @Test("the table is bounded: the least recently used key is evicted")
     func eviction() {
         var limiter = RateLimiter<Int>(limit: 3)
         for key in [1, 2, 3] { for _ in 0..<3 { _ = limiter.take(key, policy: Self.policy, at: 0) } }
@@ -55,7 +55,7 @@ struct RateLimiterTests {
         #expect(limiter.take(2, policy: Self.policy, at: 1).remaining == 2, "2 was forgotten and starts anew")
     }
 
-    @Test("a flood of keys leave the table as small as it was")
+    @Test("a flood of keys does not grow the table")
     func flood() {
         var limiter = RateLimiter<Int>(limit: 64)
         for key in 0..<100_000 { _ = limiter.take(key, policy: Self.policy, at: Int64(key)) }

@@ -1,9 +1,9 @@
 import Node
 import Testing
 
-@Suite("Places are shared out, and whoever idles longest makes room")
+@Suite("Slots are shared among owners, and the longest idle one is evicted")
 struct SlotPoolTests {
-    @Test("an owner has its share and no more, and another finds a place all the same")
+    @Test("an owner is limited to its share, and other owners still get slots")
     func shares() {
         var places = SlotPool<Int, String>(limit: 10, share: 3)
         #expect((1...3).map { places.enter($0, of: "greedy") } == [.free, .free, .free])
@@ -12,7 +12,7 @@ struct SlotPoolTests {
         #expect(places.count == 4)
     }
 
-    @Test("when all places are taken, the longest idle goes, whoever owns it")
+    @Test("when the pool is full, the longest idle slot of any owner is evicted")
     func full() {
         var places = SlotPool<Int, String>(limit: 3, share: 2)
         for (holder, owner) in [(1, "a"), (2, "b"), (3, "a")] { _ = places.enter(holder, of: owner) }
@@ -22,7 +22,7 @@ struct SlotPoolTests {
         #expect(places.enter(5, of: "d") == .instead(of: 3), "1 has only just begun to idle")
     }
 
-    @Test("nobody at work loses its place")
+    @Test("a busy slot is never evicted")
     func work() {
         var places = SlotPool<Int, String>(limit: 9, share: 2)
         for holder in [1, 2] {
@@ -35,14 +35,14 @@ struct SlotPoolTests {
         #expect(places.enter(3, of: "a") == .free)
     }
 
-    @Test("whoever speaks for many has no share")
+    @Test("an owner that represents many clients is not limited to a share")
     func proxies() {
         var places = SlotPool<Int, String>(limit: 8, share: 2)
         #expect((1...8).allSatisfy { places.enter($0, of: nil) == .free })
         #expect(places.enter(9, of: nil) == .instead(of: 1))
     }
 
-    @Test("a flood leaves the table as small as it was")
+    @Test("a flood does not grow the table")
     func flood() {
         var places = SlotPool<Int, Int>(limit: 16, share: 4)
         for holder in 0..<10_000 { _ = places.enter(holder, of: holder) }

@@ -17,7 +17,7 @@ struct TokenTests {
     }
 
     @Test(
-        "everything else is nobody",
+        "any other token is refused",
         arguments: [
             "", "Bearer", "Bearer ", "Basic 1.\(secret)", "Bearer 1", "Bearer 1.", "Bearer .\(secret)",
             "Bearer 0.\(secret)", "Bearer 01.\(secret)", "Bearer 12345678901234567890.\(secret)", "Bearer -1.\(secret)",

@@ -3,12 +3,12 @@ import NIOCore
 import Node
 import Testing
 
-@Suite("Only a trusted proxy says for whom it asks")
+@Suite("Only a trusted proxy can name the client's address")
 struct TrustedProxyTests {
     private static let ranges = ["127.0.0.1", "10.0.0.0/8", "2001:db8::/32"]
 
     @Test(
-        "of X-Forwarded-For counts the right-most address that is no proxy's",
+        "the right-most address in X-Forwarded-For that is not a proxy counts",
         arguments: [
             ("127.0.0.1", ["192.0.2.7"], "192.0.2.7"),
             ("127.0.0.1", ["6.6.6.6, 192.0.2.7, 10.1.1.1"], "192.0.2.7"),
@@ -29,7 +29,7 @@ struct TrustedProxyTests {
     private static let signature: [UInt8] = [13, 10, 13, 10, 0, 13, 10, 81, 85, 73, 84, 10]
 
     @Test(
-        "the PROXY protocol is read in both versions, and taken off",
+        "the PROXY header is read in both versions and stripped",
         arguments: [
             (Array("PROXY TCP4 192.0.2.7 10.0.0.1 51000 443\r\n".utf8), "192.0.2.7"),
             (Array("PROXY TCP6 2001:db9::7 ::1 51000 443\r\n".utf8), "2001:db9:0:0:0:0:0:7"),
@@ -52,7 +52,7 @@ struct TrustedProxyTests {
         #expect(Array(whole.readableBytesView) == [22, 3, 1])
     }
 
-    @Test("a connection may begin without it; what is like it and is not, is refused")
+    @Test("the PROXY header is optional, but a malformed one is refused")
     func others() {
         for text in ["GET / HTTP/1.1\r\n", "\u{16}\u{3}", "PUT "] {
             var buffer = ByteBuffer(string: text)

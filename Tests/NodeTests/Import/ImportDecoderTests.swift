@@ -3,7 +3,7 @@ import Node
 import SeededRandom
 import Testing
 
-@Suite("A list of users is read as people have it, and loses no row")
+@Suite("Lists of users are read in common formats without losing a row")
 struct ImportDecoderTests {
     private static let clean = "screenName,accountID\nlone_pine,1\nwet_stone,2\n"
 
@@ -43,7 +43,7 @@ struct ImportDecoderTests {
     ]
 
     @Test(
-        "separator, encoding, line ends, headings and what spreadsheets add are found out",
+        "separator, encoding, line ends, headings and spreadsheet artefacts are detected",
         arguments: ImportDecoderTests.files)
     func dialects(name: String, file: [UInt8]) throws {
         for size in [1, 2, 3, 7, 1000] {
@@ -66,7 +66,7 @@ struct ImportDecoderTests {
         #expect(batch.rows.first?.line == 1)
     }
 
-    @Test("what is no list of users is refused whole, and told what it is")
+    @Test("a file that is not a list of users is refused, and the error names its type")
     func unreadable() {
         let files: [(String, [UInt8])] = [
             ("empty", []), ("empty", Self.utf8("\n \n,,\n")), ("city,year", Self.utf8("city,year\nParis,2024")),
@@ -81,7 +81,7 @@ struct ImportDecoderTests {
         }
     }
 
-    @Test("names and ids are taken out of what stands around them")
+    @Test("names and ids are extracted from the surrounding text")
     func fields() throws {
         let names = [
             "@alice", " alice ", "\u{A0}alice\u{200B}", "\"alice\n\"", "https://twitter.com/alice?lang=en",
@@ -126,7 +126,7 @@ struct ImportDecoderTests {
         #expect(batch.invalid.filter { $0.reason == .invalidAccountID }.map(\.line) == [10, 11])
     }
 
-    @Test("what is no name, and an id that has lost digits, are invalid with the reason")
+    @Test("a malformed name, and an id that has lost digits, are invalid with the reason")
     func invalidFields() throws {
         let text = """
             screenName;accountID
@@ -148,7 +148,7 @@ struct ImportDecoderTests {
             ])
     }
 
-    @Test("a stray quotation mark costs one row at most, wherever it stands")
+    @Test("a stray quotation mark costs one row at most, at any position")
     func strayQuotes() throws {
         let marks: [(String, Int?)] = [
             (#"6'2" and growing"#, nil), (#"the "real" one"#, nil), (#""the "real" one""#, nil),
@@ -165,7 +165,7 @@ struct ImportDecoderTests {
     }
 
     @Test(
-        "a mark that is closed by accident, many rows later or in the next one, takes no row with it",
+        "a quotation mark that is closed by accident in a later row loses no row",
         arguments: [1, 2, 300])
     func quotesThatMeet(distance: Int) throws {
         var rows = (1...1000).map { "person_\($0),\($0),likes tea" }
@@ -176,7 +176,7 @@ struct ImportDecoderTests {
         #expect(batch.invalid.map { "\($0.line) \($0.reason)" } == ["101 unclosedQuote"])
     }
 
-    @Test("text over several lines within quotation marks is one field, and lines are counted as they stand")
+    @Test("quoted text over several lines is one field, and line numbers stay correct")
     func longTexts() throws {
         let text = """
             bio,screenName,accountID
@@ -197,14 +197,14 @@ struct ImportDecoderTests {
         }
     }
 
-    @Test("a row with more fields than the header is invalid: nobody knows which one is the name")
+    @Test("a row with more fields than the header is invalid, because the name is ambiguous")
     func tooManyFields() throws {
         let batch = try Self.decode(.csv, Self.utf8("bio,screenName\ntea, coffee,alice\ntea,bob\nno name here"))
         #expect(Self.rows(batch) == ["bob -"])
         #expect(batch.invalid.map { "\($0.line) \($0.reason)" } == ["2 malformedRow", "4 malformedRow"])
     }
 
-    @Test("NDJSON: each line is judged by itself, other members are not looked at")
+    @Test("NDJSON: each line is validated separately, and other members are ignored")
     func ndjson() throws {
         let lines = [
             #"{"screenName":"Alice","accountID":"9007199254740993"}"#, "", #"{"screenName":"b b"}"#, "{", "[]", "\"x\"",
@@ -242,7 +242,7 @@ struct ImportDecoderTests {
     }
 
     @Test(
-        "of a row that is refused, that row is shown and nothing after it",
+        "the error for a row shows that row and nothing after it",
         arguments: [#"{"a":"}]\"}"}"#, "[[1],{}]", "{}", #"["\#(String(repeating: "x", count: 100))"]"#])
     func shown(row: String) throws {
         let rows = try JSONDocument(parsing: Array("[\(row),{\"screenName\":\"next\"}]".utf8)).root
@@ -269,7 +269,7 @@ struct ImportDecoderTests {
     }
 
     @Test(
-        "random lists are read without a trap, the same in any pieces; no line gives two rows, no name without a mark is lost"
+        "random lists read the same in any chunks; no line gives two rows, and no unquoted name is lost"
     )
     func noise() throws {
         let seed: UInt64 = 11

@@ -5,7 +5,7 @@ import Testing
 @Suite("A JSON text is read exactly")
 struct JSONParserTests {
     @Test(
-        "texts outside the grammar are refused, with the offence",
+        "texts outside the grammar are refused, with the reason",
         arguments: [
             ("", JSONSyntaxError.Reason.unexpectedEnd), (" ", .unexpectedEnd), ("{", .unexpectedEnd),
             ("[1,", .unexpectedEnd), ("[1,]", .unexpectedByte), ("{\"a\":1,}", .unexpectedByte),
@@ -94,7 +94,7 @@ struct JSONParserTests {
         #expect(error?.offset == 46)
     }
 
-    @Test("any prefix of a text, and any byte of it changed, is read or refused but never trapped on")
+    @Test("a truncated or altered text is read or refused, and never traps")
     func mutations() {
         let seed: UInt64 = 7
         var random = SplitMix64(seed: seed)

@@ -51,14 +51,14 @@ struct JSONSchemaTests {
         #expect(problem?.field == field)
     }
 
-    @Test("where a word or a list may stand, another word is told of both")
+    @Test("if a field takes a keyword or a list, the error for a wrong keyword names both")
     func eitherOr() {
         let problem = Self.problem(#"{"screenName":"a","users":"all"}"#)
         #expect(problem?.detail == #"users must be an array or "unmarked"."#)
     }
 
     @Test(
-        "what fits is taken",
+        "a valid body is accepted",
         arguments: [
             #"{"screenName":"a"}"#, #"{"count":10,"screenName":"fifteen_letters"}"#,
             #"{"screenName":"a","users":"unmarked","capability":{}}"#, #"{"screenName":"a","users":[]}"#,
@@ -102,7 +102,7 @@ struct JSONDigestTests {
     }
 
     @Test(
-        "everything else does",
+        "any other difference matters",
         arguments: [
             (#"{"a":1}"#, #"{"a":"1"}"#), (#"{"a":1}"#, "{}"), ("[1,2]", "[2,1]"), ("[1]", "[-1]"), ("[1]", "[10]"),
             ("[9007199254740993]", "[9007199254740992]"), (#"{"a":null}"#, "{}"), ("[[]]", "[{}]"),

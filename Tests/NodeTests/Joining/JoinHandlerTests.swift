@@ -4,7 +4,7 @@ import Node
 import Synchronization
 import Testing
 
-@Suite("Who answers newcomers")
+@Suite("The handler of join requests")
 struct JoinHandlerTests {
     @Test("a newcomer that proves no key, or cannot be given a certificate, does not spend its token")
     func unreadableKey() async throws {
@@ -21,7 +21,7 @@ struct JoinHandlerTests {
         #expect(asked.newcomers.isEmpty)
     }
 
-    @Test("the registry is asked once, and its refusal is told in words")
+    @Test("the registry is asked once, and its refusal is explained")
     func refused() async throws {
         let asked = Asked()
         let request = try JoinRequest.sample()
@@ -33,7 +33,7 @@ struct JoinHandlerTests {
         #expect(try answer.welcome() == nil)
     }
 
-    @Test("what cannot be read is answered, too")
+    @Test("a malformed request also gets an answer")
     func noRequest() async throws {
         #expect(try await answer(to: [0xFF], by: Asked()).refusal == JoinRefusal.malformed.description)
     }
@@ -57,7 +57,7 @@ struct JoinHandlerTests {
     }
 }
 
-/// Remembers who asked to come in, and refuses.
+/// Records join requests and refuses them.
 private final class Asked: RequestPerforming {
     private let asked = Mutex<[Newcomer]>([])
     var newcomers: [Newcomer] { asked.withLock { $0 } }

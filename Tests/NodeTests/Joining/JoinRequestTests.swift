@@ -5,7 +5,7 @@ import HashRing
 import Node
 import Testing
 
-@Suite("What a newcomer asks for")
+@Suite("Join requests")
 struct JoinRequestTests {
     @Test("a request is read as it was written, and its newcomer can be given a certificate")
     func accepted() throws {
@@ -22,14 +22,14 @@ struct JoinRequestTests {
         #expect(PeerIdentity(certificate) == PeerIdentity(cluster: cluster.name, node: newcomer.node))
     }
 
-    @Test("a program that says no version applies the first")
+    @Test("a request without a version means the first version")
     func firstProgram() throws {
         var request = try JoinRequest.sample()
         request.stateVersion = nil
         #expect(try JoinRequest(encoded: try request.encoded()).newcomer(with: []).stateVersion == 1)
     }
 
-    @Test("what no member may have is refused", arguments: excesses)
+    @Test("values that are invalid for a member are refused", arguments: excesses)
     func refused(_ change: Change) throws {
         var request = try JoinRequest.sample()
         change.apply(&request)
@@ -37,7 +37,7 @@ struct JoinRequestTests {
         #expect(throws: JoinRefusal.malformed) { _ = try read.newcomer(with: []) }
     }
 
-    @Test("a request that was cut off, or is none, is refused")
+    @Test("a truncated or malformed request is refused")
     func malformed() throws {
         let whole = try JoinRequest.sample().encoded()
         for bytes in [whole.dropLast(), [], Array("[]".utf8), [UInt8](repeating: UInt8(ascii: "["), count: 60_000)] {
@@ -75,7 +75,7 @@ struct JoinRequestTests {
 }
 
 extension JoinRequest {
-    /// One that is in order.
+    /// A valid request.
     static func sample() throws -> JoinRequest {
         let secret = Base64URL.encode([UInt8](repeating: 7, count: JoinToken.partBytes))
         return try JoinRequest(

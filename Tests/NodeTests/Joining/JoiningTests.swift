@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Joining by address and token", .timeLimit(.minutes(1)))
 struct JoiningTests {
-    @Test("a token's text is read back, and nothing else is read")
+    @Test("a token survives a round trip through text, and other text is refused")
     func token() throws {
         let token = try #require(
             JoinToken(authorityFingerprint: Array(0..<32), secret: [UInt8](repeating: 0xFE, count: 32)))
@@ -49,7 +49,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("a large answer comes whole, and unreachable addresses before the right one do not matter")
+    @Test("a large answer arrives completely, and unreachable addresses before the right one do not matter")
     func large() async throws {
         let cluster = try PeerCluster()
         let answer = [UInt8](repeating: 5, count: PeerLimits.frameBytes)
@@ -78,7 +78,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("a node certificate in the authority's place does not pass: its own fingerprint leads to nothing")
+    @Test("a node certificate is not accepted as the authority, even with its own fingerprint")
     func leafAsAuthority() async throws {
         let cluster = try PeerCluster()
         let certificate = try cluster.certificate(PeerCluster.node(2))
@@ -102,7 +102,7 @@ struct JoiningTests {
         limits.joinAnswer = .milliseconds(100)
         let cluster = try PeerCluster()
         let recorder = PeerRecorder { _ in
-            // Until the connection's time is over and the node stops.
+            // Waits until the connection times out and the node stops.
             try? await Task.sleep(for: .seconds(60))
             return []
         }
@@ -116,7 +116,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("a newcomer that gets no answer, or none yet, asks again, and says so once")
+    @Test("a newcomer without a final answer retries, and logs that once")
     func asksAgain() async throws {
         let answers = Mutable([
             // Too long to be sent: the connection ends without it.
@@ -161,7 +161,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("newcomers of one address beyond those that are answered at once are turned away")
+    @Test("concurrent join requests from one address are limited")
     func crowd() async throws {
         let recorder = PeerRecorder { _ in
             try? await Task.sleep(for: .seconds(60))
@@ -189,7 +189,7 @@ struct JoiningTests {
     }
 }
 
-/// Counts what is logged.
+/// Counts log messages.
 private struct CountingLog: LogHandler {
     let count = Mutable(0)
     var logLevel = Logger.Level.trace

@@ -29,7 +29,7 @@ struct PrometheusTests {
         #expect(String(decoding: registry.exposition(), as: UTF8.self).contains("x{a=\"2\",b=\"1\"} 6\n"))
     }
 
-    @Test("the number of series is bounded, and what was dropped is counted")
+    @Test("the number of series is bounded, and dropped ones are counted")
     func bounded() {
         let registry = PrometheusRegistry()
         for number in 0..<5000 {

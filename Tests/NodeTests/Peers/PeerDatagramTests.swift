@@ -25,7 +25,7 @@ struct PeerDatagramTests {
         }
     }
 
-    @Test("one that is too large is dropped by the sender, and by the receiver of a careless sender")
+    @Test("an oversized datagram is dropped by the sender, and also by the receiver")
     func tooLarge() async throws {
         try await TestPeer.run(1, in: try PeerCluster()) { one in
             let large = [UInt8](repeating: 3, count: PeerLimits.datagramBytes + 1)
@@ -42,7 +42,7 @@ struct PeerDatagramTests {
         }
     }
 
-    @Test("a name without an address, and an address that the socket cannot reach, cost the datagram and no more")
+    @Test("an unresolvable name or an unreachable address loses only that datagram")
     func unreachable() async throws {
         try await TestPeer.run(1, in: try PeerCluster()) { one in
             one.network.sendDatagram([1], to: HostPort(host: "nobody.dmcheck.invalid", port: 1))

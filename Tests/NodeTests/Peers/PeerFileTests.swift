@@ -28,7 +28,7 @@ struct PeerFileTests {
         }
     }
 
-    @Test("an empty file is one too")
+    @Test("an empty file arrives too")
     func empty() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -43,7 +43,7 @@ struct PeerFileTests {
     }
 
     @Test(
-        "a file that is cut off, has another digest or is no file leaves nothing",
+        "a truncated file, a wrong digest or a malformed transfer leaves nothing behind",
         arguments: ["cut", "digest", "order"])
     func broken(_ fault: String) async throws {
         let cluster = try PeerCluster()
@@ -70,7 +70,7 @@ struct PeerFileTests {
         }
     }
 
-    @Test("what an earlier run left unfinished is gone after the start; files that came whole stay")
+    @Test("a start deletes the partial files of an earlier run and keeps complete ones")
     func leftovers() async throws {
         let cluster = try PeerCluster()
         let inbox = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
@@ -84,7 +84,7 @@ struct PeerFileTests {
         }
     }
 
-    @Test("a file for nobody, one that is not there, and one too many are errors that say which")
+    @Test("an unknown peer, a missing file and too many transfers give distinct errors")
     func errors() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -119,7 +119,7 @@ struct PeerFileTests {
         }
     }
 
-    /// The receiver's first word: a frame of one byte.
+    /// The receiver's first message: a frame of one byte.
     private static let ready: [UInt8] = [0, 0, 0, 1, 1]
 
     private static func content(_ count: Int) -> Data {

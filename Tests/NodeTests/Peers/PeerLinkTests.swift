@@ -44,7 +44,7 @@ struct PeerLinkTests {
         }
     }
 
-    @Test("what waits for a peer is bounded: beyond that frames are dropped and counted")
+    @Test("the queue for a peer is bounded: further frames are dropped and counted")
     func bounded() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -82,7 +82,7 @@ struct PeerLinkTests {
         }
     }
 
-    @Test("a peer that moves is dialled at its new address; one that is no peer any more is left alone")
+    @Test("a peer that moves is dialled at its new address; a former peer is not dialled")
     func moves() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -102,13 +102,13 @@ struct PeerLinkTests {
         }
     }
 
-    @Test("a link on which nothing comes any more is given up, although its connection stands")
+    @Test("a silent link is closed although its connection is still open")
     func silence() async throws {
         var impatient = PeerLimits()
         impatient.ping = .milliseconds(100)
         impatient.silence = .milliseconds(300)
         var mute = PeerLimits()
-        // Says nothing within the test's time, like a peer that is paused.
+        // Sends nothing during the test, like a peer that is paused.
         mute.ping = .hours(1)
         mute.silence = .hours(1)
         let cluster = try PeerCluster()
@@ -121,7 +121,7 @@ struct PeerLinkTests {
         }
     }
 
-    @Test("signs of life keep an idle link up")
+    @Test("keep-alives hold an idle link open")
     func idle() async throws {
         var limits = PeerLimits()
         limits.ping = .milliseconds(50)
@@ -132,7 +132,7 @@ struct PeerLinkTests {
         try await TestPeer.run(1, in: cluster, limits: limits, group: group) { one in
             try await TestPeer.run(2, in: cluster, limits: limits, group: group) { two in
                 await Self.link(one, two)
-                // The idleness itself is what is tested: several times what a silent link is allowed.
+                // Stay idle for several times the timeout of a silent link.
                 try await Task.sleep(for: .milliseconds(2500))
                 #expect(!one.recorder.events.contains(.disconnected(two.node)))
             }
@@ -140,7 +140,7 @@ struct PeerLinkTests {
         try await group.shutdownGracefully()
     }
 
-    @Test("certificates are renewed while links are up: they stay, and new ones show the new certificate")
+    @Test("links survive the renewal of certificates, and new links use the new certificate")
     func renewal() async throws {
         let cluster = try PeerCluster()
         let stranger = try PeerCluster()

@@ -7,8 +7,7 @@ import Testing
 
 @Suite("Silent connections do not keep members out", .timeLimit(.minutes(1)))
 struct PeerPlacesTests {
-    /// Opens connections that say nothing, or that begin a handshake and leave it at that; the last of them is still open when
-    /// this returns.
+    /// Opens connections that send nothing or stall in the handshake. The last one is still open on return.
     private static func hold(_ count: Int, at port: Int, greeting: Bool = false) async throws -> [any Channel] {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.certificateVerification = .none
@@ -30,14 +29,14 @@ struct PeerPlacesTests {
         return held
     }
 
-    /// Hands on nothing of what the other side says.
+    /// Drops everything that the other side sends.
     private final class Deaf: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
     }
 
     @Test(
-        "a peer links up, and a newcomer asks, through more silent connections of the same address than there are places"
+        "peers and newcomers connect although silent connections from their address exceed the limit"
     )
     func members() async throws {
         let cluster = try PeerCluster()
@@ -59,7 +58,7 @@ struct PeerPlacesTests {
         }
     }
 
-    @Test("a peer comes back through more handshakes that stall at its own address than there are places")
+    @Test("a peer reconnects although stalled handshakes from its address exceed the limit")
     func stalledHandshakes() async throws {
         let cluster = try PeerCluster()
         var limits = PeerLimits()

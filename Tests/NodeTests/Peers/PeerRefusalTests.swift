@@ -5,9 +5,9 @@ import NIOCore
 import Node
 import Testing
 
-@Suite("Nobody gets in without a member's key", .timeLimit(.minutes(1)))
+@Suite("A link requires a member's key", .timeLimit(.minutes(1)))
 struct PeerRefusalTests {
-    /// What a stranger shows, and why it is refused.
+    /// A stranger's certificate, and the reason for its refusal.
     enum Stranger: String, CaseIterable {
         case nobody, stolenAuthority, memberOfThatName, otherCluster, noIdentity, removed, copyOfThisNode, otherProtocol
 
@@ -26,13 +26,13 @@ struct PeerRefusalTests {
             switch self {
             case .nobody: return .init()
             case .stolenAuthority:
-                // Whoever has the authority's key certifies whom he likes: here a member, with another key.
+                // The authority's key can certify anything: here a member's id with another key.
                 return .init(certificate: try cluster.certificate(node))
             case .memberOfThatName:
-                // Signed by somebody else, for a member.
+                // A member's id, signed by another authority.
                 return .init(certificate: try PeerCluster().certificate(node))
             case .otherCluster:
-                // The node that it calls takes itself for one of another cluster.
+                // The dialled node has another cluster's id.
                 return .init(certificate: try cluster.certificate(PeerCluster.node(4)))
             case .noIdentity:
                 return .init(certificate: try cluster.authority.issue(node: "somebody", hosts: [], now: Date()))
@@ -44,7 +44,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("a stranger is refused, counted, and nothing of what it sends is delivered", arguments: Stranger.allCases)
+    @Test("a stranger is refused, counted, and none of its frames is delivered", arguments: Stranger.allCases)
     func refused(_ stranger: Stranger) async throws {
         let cluster = try PeerCluster()
         let recorder = PeerRecorder()
@@ -60,7 +60,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("a member's key lets it in, whoever has signed its certificate")
+    @Test("a member's key is accepted, regardless of who signed its certificate")
     func keyCounts() async throws {
         let (cluster, other) = (try PeerCluster(), try PeerCluster())
         let (node, recorder) = (PeerCluster.node(2), PeerRecorder())
@@ -77,7 +77,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("who answers with another key than the member that was dialled gets nothing, and cannot send it away")
+    @Test("an impostor at a member's address receives nothing and cannot send a removal notice")
     func impostor() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -91,7 +91,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("a file is taken from members only, and sent to them only")
+    @Test("files are exchanged only with members")
     func files() async throws {
         let cluster = try PeerCluster()
         let member = try cluster.certificate(PeerCluster.node(2))
@@ -114,7 +114,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("members that are not where they are dialled are found where somebody else is dialled, and where it was said")
+    @Test("a member that has moved is found at another member's address or at a given one")
     func found() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -147,7 +147,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("a node that was removed is told so when it comes back, and by nobody else")
+    @Test("a removed node gets a removal notice when it reconnects")
     func toldOfRemoval() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -166,7 +166,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("a node that answers in another's place is refused by the one that dialled")
+    @Test("a node that answers at another member's address is refused by the one that dialled")
     func otherNode() async throws {
         let cluster = try PeerCluster()
         try await TestPeer.run(1, in: cluster) { one in
@@ -214,7 +214,7 @@ struct PeerRefusalTests {
         }
     }
 
-    @Test("who says nothing is closed after a while")
+    @Test("a silent connection is closed after a timeout")
     func silent() async throws {
         var limits = PeerLimits()
         limits.introduction = .milliseconds(200)

@@ -1,8 +1,8 @@
 import Testing
 
-@Suite("What every answer says besides its body", .timeLimit(.minutes(1)))
+@Suite("The headers of every answer", .timeLimit(.minutes(1)))
 struct AnswerFieldTests {
-    @Test("a caller's trace goes on in the answer; where there is none, or a wrong one, a trace begins")
+    @Test("the answer continues the caller's trace, or starts one if that is missing or invalid")
     func trace() async throws {
         try await TestServer.run { server in
             let given = "00-\(String(repeating: "a", count: 32))-\(String(repeating: "b", count: 16))-01"
@@ -18,7 +18,7 @@ struct AnswerFieldTests {
     }
 
     @Test(
-        "a read that may be stale says by how much, whatever is read",
+        "every stale read gives a bound on its age",
         arguments: [
             "/v1/users", "/v1/users/known", "/v1/users/known/events", "/v1/counts", "/v1/clients", "/v1/clients/7",
             "/v1/clients/7/activity", "/v1/services", "/v1/services/dmcheck", "/v1/operators", "/v1/settings",
@@ -40,7 +40,7 @@ struct AnswerFieldTests {
         }
     }
 
-    @Test("a refusal of a stale read says no bound")
+    @Test("a refusal of a stale read gives no bound")
     func refusedStaleRead() async throws {
         try await TestServer.run { server in
             let token = StandInCoordinator.operatorToken

@@ -29,7 +29,7 @@ struct CallTests {
         }
     }
 
-    @Test("an operator's token is answered once; the coordinator hears its hash, and of no name that is none")
+    @Test("an operator's token is shown once; the coordinator gets only its hash, and no invalid name")
     func operators() async throws {
         try await TestServer.run { server in
             let token = StandInCoordinator.operatorToken
@@ -58,7 +58,7 @@ struct CallTests {
         }
     }
 
-    @Test("rows of a report are judged one by one; a body without a well-formed row is refused whole")
+    @Test("rows of a report are validated one by one; a body without a well-formed row is refused entirely")
     func report() async throws {
         try await TestServer.run { server in
             let target = "/v1/leases/AAEAAAAAAAAAAAAAAAAAAAAA/results"
@@ -172,7 +172,7 @@ struct CallTests {
     }
 
     @Test(
-        "T_7_1_4 and T_7_1_5: registering without or with a wrong detail names the field, and nothing is asked for",
+        "T_7_1_4 and T_7_1_5: a missing or wrong field of a registration is named, and no request is made",
         arguments: [
             ("9", "{}", 422, "screenName"), ("9", #"{"screenName":"a"}"#, 422, "secret"),
             ("9", #"{"screenName":"a","secret":"short"}"#, 422, "secret"),
@@ -225,7 +225,7 @@ struct CallTests {
     }
 
     @Test(
-        "a path that can name nothing says what a name looks like",
+        "the error for an invalid name in a path describes the valid form",
         arguments: [
             ("/v1/clients/abc", "1 to 19 digits"), ("/v1/users/a%20b", "1 to 15 of A-Z a-z 0-9 _"),
             ("/v1/services/A", "a letter first"),

@@ -8,7 +8,7 @@ import Testing
     "Bad input: no 5xx, the right problem, nothing changes, the connection is in the right state",
     .timeLimit(.minutes(2)))
 struct CorpusTests {
-    /// Every call that takes a body, with the token it wants.
+    /// Every call that takes a body, with the token that it needs.
     static let bodied: [(method: String, target: String, token: String)] = [
         ("PUT", "/v1/clients/9", StandInCoordinator.clientToken),
         ("POST", "/v1/leases", StandInCoordinator.clientToken),
@@ -22,7 +22,7 @@ struct CorpusTests {
         ("POST", "/v1/invites", StandInCoordinator.operatorToken),
     ]
 
-    @Test("a body that is not JSON is 400 everywhere, and the connection goes on")
+    @Test("a body that is not JSON is 400 everywhere, and the connection stays open")
     func malformed() async throws {
         try await TestServer.run { server in
             for file in try Corpus.files("bodies/malformed") {
@@ -60,7 +60,7 @@ struct CorpusTests {
         }
     }
 
-    @Test("a request that can be read in two ways is 400, and the connection closes")
+    @Test("an ambiguous request is 400, and the connection closes")
     func framing() async throws {
         try await TestServer.run { server in
             for file in try Corpus.files("framing/400") {
@@ -92,7 +92,7 @@ struct CorpusTests {
         }
     }
 
-    @Test("tricks with paths and queries are 400 or 404, and the connection goes on")
+    @Test("tricks with paths and queries are 400 or 404, and the connection stays open")
     func targets() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -108,7 +108,7 @@ struct CorpusTests {
         }
     }
 
-    @Test("random changes to good requests never give a 5xx, and the server goes on")
+    @Test("random changes to good requests never give a 5xx, and the server keeps running")
     func noise() async throws {
         let seed: UInt64 = 2026
         try await TestServer.run { server in
@@ -164,7 +164,7 @@ struct CorpusTests {
 }
 
 extension HTTPLimits {
-    /// Deadlines that a test need not wait long for.
+    /// Short deadlines, to keep the tests fast.
     static var short: HTTPLimits {
         var limits = HTTPLimits()
         limits.head = .milliseconds(200)

@@ -74,7 +74,7 @@ struct OperationTests {
         #expect(receipt.rejected == [])
     }
 
-    @Test("the client library passes on every declared field of a verdict")
+    @Test("the client library sends every declared field of a verdict")
     func resultModel() throws {
         let row = try #require(Self.fullRows(of: CheckResult.shape).first)
         let (encoder, decoder) = (JSONEncoder(), JSONDecoder())

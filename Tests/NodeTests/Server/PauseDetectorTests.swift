@@ -2,7 +2,7 @@ import Coordinator
 import Node
 import Testing
 
-@Suite("A node that stood still changes nothing for calls that waited for it", .timeLimit(.minutes(1)))
+@Suite("After a pause, a node does not apply the calls that waited during it", .timeLimit(.minutes(1)))
 struct PauseDetectorTests {
     private let clock = Mutable(ContinuousClock.now)
 
@@ -18,7 +18,7 @@ struct PauseDetectorTests {
     }
 
     @Test(
-        "what it finds in its buffers is answered as not carried out; a question is answered, and so is what comes later"
+        "buffered writes are answered as not applied; reads and later calls are served"
     )
     func waiting() async throws {
         try await run { [clock] server in
@@ -37,7 +37,7 @@ struct PauseDetectorTests {
         }
     }
 
-    @Test("a call that had begun to come is not carried out either")
+    @Test("a partly received call is not applied either")
     func halfRead() async throws {
         try await run { [clock] server in
             try await RawConnection.open(port: server.port) { connection in
@@ -47,7 +47,7 @@ struct PauseDetectorTests {
                     body: body)
                 try await connection.send(Array(request.dropLast(body.count)))
                 #expect(try await connection.answer(interim: true)?.status == 100)
-                // The process is known to run.
+                // This answer shows that the process is running.
                 #expect(try await Self.unregister(server)?.status == 204)
                 clock.set { $0 += .seconds(60) }
                 try await connection.send(body)
@@ -56,7 +56,7 @@ struct PauseDetectorTests {
         }
     }
 
-    @Test("a call that another node has passed on goes back to it")
+    @Test("a forwarded call is returned to its sender")
     func forwardedCalls() async throws {
         let calls = ForwardedCalls()
         try await run(forwardedCalls: calls) { [clock] server in

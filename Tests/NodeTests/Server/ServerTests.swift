@@ -5,9 +5,9 @@ import ServiceLifecycle
 import Synchronization
 import Testing
 
-@Suite("The HTTP face", .timeLimit(.minutes(1)))
+@Suite("The HTTP server", .timeLimit(.minutes(1)))
 struct ServerTests {
-    @Test("every answer names the node and is not to be stored; many requests go over one connection")
+    @Test("every answer names the node and forbids caching; many requests go over one connection")
     func keepAlive() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -80,7 +80,7 @@ struct ServerTests {
         }
     }
 
-    @Test("401 comes before 404, 405, 400 and 422 for everything under /v1, and is one answer for all")
+    @Test("401 comes before 404, 405, 400 and 422 for everything under /v1, and is always the same answer")
     func authentication() async throws {
         try await TestServer.run { server in
             let tokens: [String?] = [
@@ -142,7 +142,7 @@ struct ServerTests {
         }
     }
 
-    @Test("a list that was stored in part is not said to be untouched")
+    @Test("a partly stored list is not reported as not applied")
     func partlyStored() async throws {
         try await TestServer.run { server in
             server.coordinator.batchesLeft.withLock { $0 = 1 }
@@ -193,7 +193,7 @@ struct ServerTests {
         }
     }
 
-    @Test("a client beyond its rate is answered 429; another is not touched")
+    @Test("a client beyond its rate is answered 429; another is not affected")
     func clientRate() async throws {
         try await TestServer.run { server in
             server.settings.set { $0.requestsPerSecondPerClient = 3 }
@@ -251,7 +251,7 @@ struct ServerTests {
         }
     }
 
-    @Test("on shutdown a request under way is answered, with the connection's end")
+    @Test("on shutdown an open request is answered, and its connection closes")
     func gracefulShutdown() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in

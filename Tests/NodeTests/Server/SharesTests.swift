@@ -3,7 +3,7 @@ import NIOCore
 import Node
 import Testing
 
-@Suite("Nobody takes all connections, and nobody speaks for others", .timeLimit(.minutes(1)))
+@Suite("No source can take all connections or claim another's address", .timeLimit(.minutes(1)))
 struct SharesTests {
     private static func limits(connections: Int) -> HTTPLimits {
         var limits = HTTPLimits()
@@ -31,7 +31,7 @@ struct SharesTests {
     }
 
     @Test(
-        "a body that does not come keeps nobody out, whether a client is to send it or somebody unknown",
+        "a stalled body from a known or unknown caller does not block others",
         arguments: [("PUT", "/v1/clients/9", nil), ("POST", "/v1/leases", StandInCoordinator.clientToken)]
             as [(String, String, String?)])
     func halfSentBodies(method: String, target: String, token: String?) async throws {
@@ -69,7 +69,7 @@ struct SharesTests {
         }
     }
 
-    @Test("registrations are counted by the address that a trusted proxy names, and by nobody else's word")
+    @Test("registrations are counted by the forwarded address only if the proxy is trusted")
     func forwardedFor() async throws {
         let proxies = TrustedProxies(["127.0.0.1"])
         for (proxies, second) in [(try #require(proxies), 201), (TrustedProxies(), 429)] {
@@ -89,7 +89,7 @@ struct SharesTests {
             "PUT", "/v1/clients/9", headers: ["X-Forwarded-For: \(address)"], body: Array(body.utf8))?.status
     }
 
-    @Test("a proxy that passes connections on says for whom in front of them")
+    @Test("a TCP proxy names the client in a PROXY header")
     func proxyProtocol() async throws {
         let proxies = try #require(TrustedProxies(["127.0.0.1"]))
         try await TestServer.run(limits: Self.limits(connections: 8), proxies: proxies) { server in
@@ -111,7 +111,7 @@ struct SharesTests {
         }
     }
 
-    @Test("dashboard and metrics are open to who asks this machine for itself, and to nobody else without a token")
+    @Test("dashboard and metrics need a token, except for direct local requests with a local Host")
     func pages() async throws {
         for path in ["/", "/metrics"] {
             try await TestServer.run { server in

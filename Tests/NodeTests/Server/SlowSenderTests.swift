@@ -4,9 +4,9 @@ import Node
 import Testing
 
 /// Deadlines are set short by configuration; each test ends when the server closes, and waits for nothing else.
-@Suite("Slow senders lose their connection, with an answer where there is something to answer", .timeLimit(.minutes(1)))
+@Suite("Slow senders lose their connection, with an answer if a request has begun", .timeLimit(.minutes(1)))
 struct SlowSenderTests {
-    @Test("a head that does not come to its end is 408")
+    @Test("an incomplete head is 408")
     func slowHead() async throws {
         try await TestServer.run(limits: .short) { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -19,7 +19,7 @@ struct SlowSenderTests {
         }
     }
 
-    @Test("a head that drips is 408 all the same: the deadline is for the whole")
+    @Test("a head sent byte by byte is also 408, because the deadline covers all of it")
     func drippingHead() async throws {
         try await TestServer.run(limits: .short) { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -34,7 +34,7 @@ struct SlowSenderTests {
         }
     }
 
-    @Test("a body that does not come to its end is 408")
+    @Test("an incomplete body is 408")
     func slowBody() async throws {
         try await TestServer.run(limits: .short) { server in
             try await RawConnection.open(port: server.port) { connection in

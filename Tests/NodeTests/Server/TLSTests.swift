@@ -35,7 +35,7 @@ struct TLSTests {
         }
     }
 
-    @Test("plain HTTP on the TLS port is answered with what to write instead; the server goes on")
+    @Test("plain HTTP on the TLS port gets a hint to use HTTPS, and the server keeps running")
     func plain() async throws {
         let (authority, server) = try Self.certificates()
         try await TestServer.run(certificate: ServedCertificate(server)) { server in
@@ -49,7 +49,7 @@ struct TLSTests {
         }
     }
 
-    @Test("a renewed certificate is shown to new connections at once; those that are open go on")
+    @Test("a renewed certificate is shown to new connections at once; open ones are not affected")
     func renewed() async throws {
         let (old, oldServer) = try Self.certificates()
         let (new, newServer) = try Self.certificates()
@@ -85,7 +85,8 @@ struct TLSTests {
         try await connected(to: port, tls, host: host) { try await $0() }
     }
 
-    /// Opens a connection, and hands `body` what asks one question on it and gives the first line of the answer.
+    /// Opens a connection. `body` gets a function that sends one request on it and returns the first line of the
+    /// answer.
     private static func connected<Value: Sendable>(
         to port: Int, _ tls: TLSConfiguration, host: String = "localhost",
         _ body: (_ ask: @escaping () async throws -> String) async throws -> Value
@@ -95,7 +96,7 @@ struct TLSTests {
         let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connect(host: "127.0.0.1", port: port) { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    // An address is not sent as a server name, but the certificate is held against it all the same.
+                    // An address is not sent as a server name, but the certificate is still checked against it.
                     let handler = try NIOSSLClientHandler(context: context, serverHostname: isAddress ? nil : host)
                     try channel.pipeline.syncOperations.addHandler(handler)
                     return try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)

@@ -5,7 +5,7 @@ import Testing
 /// Invariant I11 over HTTP, against a whole node.
 @Suite("Nothing that is answered 401 is written to the log", .timeLimit(.minutes(2)))
 struct UnknownCallerTests {
-    /// What a node writes of itself in the meantime: last accesses, ends of leases that homes are told of.
+    /// Entries that the node writes by itself meanwhile: last accesses and events about ended leases.
     private static let ownEntries = 20
 
     private static func entries(_ node: FolderNode) async throws -> Int {

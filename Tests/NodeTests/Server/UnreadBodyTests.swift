@@ -6,7 +6,7 @@ import Testing
 @Suite("A body is read only for callers that the node knows, and while there is room for it", .timeLimit(.minutes(1)))
 struct UnreadBodyTests {
     private static let stranger = "op-root.\(String(repeating: "x", count: 43))"
-    /// More than a source always finds room for.
+    /// Larger than the body size that a source may always send.
     private static let large = 100_000
 
     /// Names of users in a body of `length` bytes.
@@ -57,7 +57,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("a stranger that sends a large body all the same can read its answer")
+    @Test("a stranger that sends a large body anyway can still read the answer")
     func answerIsNotLost() async throws {
         try await TestServer.run { server in
             let answer = try await server.send(
@@ -66,7 +66,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("after a body that came with its head the connection goes on")
+    @Test("the connection stays open if the body arrived with its head")
     func wholeBodyIsDropped() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -81,7 +81,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("a client that was just confirmed is not asked about again, but for a call of another kind")
+    @Test("a recently authenticated client is checked again only for another kind of call")
     func confirmedOnce() async throws {
         try await TestServer.run { server in
             let token = StandInCoordinator.clientToken
@@ -99,7 +99,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("made-up tokens keep no client out that comes from the same address and is new to the node")
+    @Test("made-up tokens do not block a client from the same address that the node has not seen yet")
     func strangersHarmNobody() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -113,12 +113,12 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("made-up tokens use up their own turns, and none of an operator or of a client that has just registered")
+    @Test("the rate limit for made-up tokens does not affect operators or newly registered clients")
     func strangersAreLimited() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
                 var last: RawAnswer?
-                // The first of a connection needs no turn.
+                // The first request of a connection is not limited.
                 for _ in 0..<RateLimits.unverifiedTokensPerSecond + 2 {
                     try await connection.send(TestServer.request("GET", "/v1/settings", token: Self.stranger))
                     last = try await connection.answer()
@@ -129,7 +129,7 @@ struct UnreadBodyTests {
                     TestServer.request("GET", "/v1/settings", token: StandInCoordinator.operatorToken))
                 #expect(try await connection.answer()?.status == 200)
 
-                // Who was unknown, and registers, is looked at again.
+                // An unknown client is checked again after it registers.
                 let body = #"{"screenName":"ann","secret":"\#(StandInCoordinator.clientSecret)"}"#
                 try await connection.send(TestServer.request("PUT", "/v1/clients/7", body: Array(body.utf8)))
                 #expect(try await connection.answer()?.status == 201)
@@ -140,7 +140,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("beyond the room for bodies a request is refused unread, with when to come again; small ones find room")
+    @Test("beyond the budget for bodies a request is refused unread with Retry-After; small ones are accepted")
     func noRoom() async throws {
         var limits = HTTPLimits()
         limits.bodyMemory = Self.large
@@ -177,7 +177,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("what a client announces takes no room until it comes")
+    @Test("an announced body uses no budget until it arrives")
     func announcedByClient() async throws {
         var limits = HTTPLimits()
         limits.bodyMemory = Self.large
@@ -196,7 +196,7 @@ struct UnreadBodyTests {
         }
     }
 
-    @Test("one source takes its share and no more; one that holds next to nothing finds room in a full node")
+    @Test("a source is limited to its share; one that uses almost nothing is served even by a full node")
     func shares() throws {
         let budget = BodyBudget(total: 300_000, share: 200_000)
         let sources = try (1...4).map { try #require(Source("192.0.2.\($0)")) }
@@ -215,7 +215,7 @@ struct UnreadBodyTests {
     }
 
     @Test(
-        "a node takes as many bytes of other nodes' calls as it has room for, and sends the rest back as not carried out"
+        "forwarded calls beyond the node's byte budget are returned as not applied"
     )
     func forwardedBodies() async throws {
         let calls = ForwardedCalls()
@@ -232,7 +232,7 @@ struct UnreadBodyTests {
             }
         }
         #expect(refused.value == 20 - ForwardedCalls.byteLimit / HTTPLimits.usersBody)
-        // Who waited for them is gone, and there is room again.
+        // Their sender is gone, which frees the budget.
         calls.lose(at: "n2")
         let id = try #require(CallNumber.take(from: Array(repeating: 1, count: 8))?.0)
         calls.serve(id, from: "n3", call) { answer in
@@ -241,7 +241,7 @@ struct UnreadBodyTests {
         calls.lose(at: "n3")
     }
 
-    @Test("a node that starts anew numbers its calls from the beginning, and its old ones take no room any more")
+    @Test("a restarted node reuses its call numbers, and its old calls no longer use the budget")
     func repeatedNumbers() throws {
         let calls = ForwardedCalls()
         calls.connect(NeverAnswering())
@@ -257,7 +257,7 @@ struct UnreadBodyTests {
         calls.lose(at: "n2")
     }
 
-    /// Works on every call until nobody waits for it.
+    /// Keeps every call open until it is cancelled.
     private struct NeverAnswering: ForwardedCallResponding {
         func answer(_ call: ForwardedCall) async -> ForwardedAnswer {
             let (ended, _) = AsyncStream.makeStream(of: Void.self)

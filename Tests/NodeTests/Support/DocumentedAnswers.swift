@@ -1,16 +1,16 @@
 import Node
 
-/// Holds answers against the schemas of an OpenAPI document, as far as that document uses JSON Schema.
+/// Validates answers against the schemas of an OpenAPI document, as far as that document uses JSON Schema.
 struct DocumentedAnswers {
     let document: JSONValue
 
-    /// The schema of what a call answers with a status; `nil` where it is not described.
+    /// The schema of a call's answer with this status; `nil` where it is not described.
     func schema(_ method: String, _ path: String, _ status: Int, type: String = "application/json") -> JSONValue? {
         let steps = ["paths", path, method.lowercased(), "responses", String(status), "content", type, "schema"]
         return steps.reduce(document) { value, step in value?.member(step) }
     }
 
-    /// What a reference within the document leads to.
+    /// Resolves a reference within the document.
     func resolve(_ reference: String) -> JSONValue? {
         guard reference.hasPrefix("#/") else { return nil }
         return reference.dropFirst(2).split(separator: "/").reduce(document) { value, step in
@@ -32,11 +32,11 @@ struct DocumentedAnswers {
         return found
     }
 
-    /// Where a value is not as its schema says; a member that the schema does not have is one of these.
+    /// The places where a value does not match its schema, including unknown members.
     func differences(_ value: JSONValue, _ schema: JSONValue, at path: String = "$") -> [String] {
         if let reference = schema["$ref"]?.string {
             guard let target = resolve(reference) else { return ["\(path): \(reference) leads nowhere"] }
-            // What belongs to a kind of event is said by its name only.
+            // The schema does not list the fields that are specific to a kind of event.
             return differences(value, target, at: path).filter {
                 reference != Self.event || !$0.hasSuffix(Self.unknown)
             }

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 
-/// A connection on which any bytes can be sent, and what comes back is read as HTTP/1.1 answers.
+/// A connection that sends arbitrary bytes and reads HTTP/1.1 answers.
 struct RawConnection {
     private let outbound: NIOAsyncChannelOutboundWriter<ByteBuffer>
     private var iterator: NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator

@@ -4,21 +4,20 @@ import HashRing
 import Node
 import Synchronization
 
-/// Answers requests as a coordinator would, with one client and one operator that it knows, and remembers what it was
-/// asked for beyond authenticating.
+/// A stand-in for the coordinator that knows one client and one operator. It records the requests that it gets.
 final class StandInCoordinator: RequestPerforming {
     static let client = "7"
     static let clientSecret = String(repeating: "c", count: 43)
     static let operatorSecret = String(repeating: "o", count: 43)
     static let clientToken = "\(client).\(clientSecret)"
     static let operatorToken = "op-root.\(operatorSecret)"
-    /// How old what it says to a stale read may be.
+    /// The age bound that it gives for stale reads.
     static let staleness = 7
 
     private let recorded = Mutex<[Request]>([])
     /// The shards have no leaders now.
     let isLeaderless = Mutex(false)
-    /// Batches of users that it stores before it has too much to do.
+    /// Batches of users that it stores before it reports overload.
     let batchesLeft = Mutex(Int.max)
     /// The leader of the only shard.
     let leader = Mutex(LeaderTable.Leader.here)
@@ -29,7 +28,7 @@ final class StandInCoordinator: RequestPerforming {
     /// Each long poll as it begins.
     let longPolls = AsyncStream<Void>.makeStream()
 
-    /// What came, in order.
+    /// The received requests, in order.
     var requests: [Request] { recorded.withLock { $0 } }
 
     func perform(_ request: Request) async -> Result<Response, Refusal> {
@@ -164,7 +163,7 @@ final class StandInCoordinator: RequestPerforming {
 }
 
 extension Request {
-    /// Who calls and of which kind it must be; `nil` for what anyone may call.
+    /// The caller and the required role; `nil` for a request that anyone may make.
     fileprivate var callerAndRole: (Caller, Role)? {
         switch self {
         case .register, .readiness, .join: nil

@@ -3,7 +3,7 @@ import Coordinator
 import HashRing
 import Node
 
-/// What the stand-in has to show: one of each kind, with everything set that can be.
+/// The stand-in's sample records: one of each kind, with all fields set.
 enum StandInRecords {
     static let now = Timestamp(milliseconds: 1_767_225_600_000)
 

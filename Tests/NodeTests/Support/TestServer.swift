@@ -8,7 +8,7 @@ import Node
 import ServiceLifecycle
 import Synchronization
 
-/// A real HTTP face on a port of the system's choice, on loopback, with a stand-in behind it.
+/// A real HTTP server on a free loopback port, with a stand-in coordinator.
 struct TestServer {
     let port: Int
     let coordinator: StandInCoordinator
@@ -26,7 +26,7 @@ struct TestServer {
     ) async throws -> Value {
         let coordinator = StandInCoordinator()
         let settings = Mutable(ClusterSettings())
-        // The limits of rates are tested by themselves.
+        // Rate limits have their own tests.
         settings.set { $0.requestsPerSecondPerClient = 1_000_000 }
         settings.set { $0.registrationsPerMinutePerSource = 1_000_000 }
         var environment = HTTPEnvironment(
@@ -103,7 +103,7 @@ final class Mutable<Value: Sendable>: Sendable {
 }
 
 extension PauseDetector {
-    /// For tests of other things: many run at once, and the machine may be slow.
+    /// For tests that are not about time limits. Many run at once, and the machine may be slow.
     fileprivate static var never: PauseDetector {
         let instant = ContinuousClock.now
         return PauseDetector { instant }

@@ -8,7 +8,7 @@ struct FolderNode: Sendable {
     let port: Int
     let operatorToken: String
 
-    /// Two shards: enough for one to tell the other something.
+    /// Two shards, so that events pass between shards.
     static let shards = 2
 
     /// Runs `body` against the node of `folder`, which may have served before.
@@ -60,7 +60,7 @@ struct FolderNode: Sendable {
         _ = try await json("POST", "/v1/users", #"{"users":[\#(users)],"mark":{"service":"dmcheck"}}"#)
     }
 
-    /// Every user as the export has it, sorted.
+    /// All exported users, sorted.
     func export() async throws -> [String] {
         try await call("GET", "/v1/export").text.split(separator: "\n").map(String.init).sorted()
     }
@@ -71,7 +71,7 @@ struct FolderNode: Sendable {
         try JSONDecoder().decode(BackupManifest.self, from: Data(try await call("GET", "/v1/backup").body))
     }
 
-    /// A shard's file as a backup gets it: in pieces, each of which may be asked for again but the last.
+    /// Fetches a shard's file in pieces, as a backup does. Every piece except the last can be requested again.
     func snapshot(of shard: Int) async throws -> Snapshot {
         let taken = try await json("POST", "/v1/backup/shards/\(shard)")
         let name = try #require(taken["snapshot"]?.string)
@@ -91,7 +91,7 @@ struct FolderNode: Sendable {
         let sha256: String
     }
 
-    /// What `dmcheck backup` does.
+    /// Makes a backup, as `dmcheck backup` does.
     func backup(to path: String) async throws {
         var snapshots: [Snapshot] = []
         for shard in 1...Self.shards { snapshots.append(try await snapshot(of: shard)) }
@@ -123,7 +123,7 @@ struct FolderVolunteer: Sendable {
             """#)
     }
 
-    /// Ids of leases with their users, of a lease request or a listing.
+    /// Ids of leases with their users, from a lease request or a listing.
     static func leases(_ answer: JSONValue, _ key: StaticString) throws -> [(id: String, users: [String])] {
         try (try #require(answer[key])).elements.map { lease in
             (
@@ -148,7 +148,7 @@ struct FolderVolunteer: Sendable {
         #expect(answer["state"]?.string == "done")
     }
 
-    /// Buckets by what became of them.
+    /// The number of buckets by outcome.
     func statistics(at node: FolderNode) async throws -> (assigned: Int, done: Int, released: Int, held: Int) {
         let found = try #require(try await node.json("GET", "/v1/clients/\(id)")["statistics"])
         func number(_ key: StaticString) throws -> Int { try #require(found[key]?.number?.integer) }
@@ -159,7 +159,7 @@ struct FolderVolunteer: Sendable {
     }
 }
 
-/// A folder of a test's own, gone afterwards.
+/// Provides a temporary folder and deletes it afterwards.
 func withScratchFolder<Value>(_ body: (String) async throws -> Value) async throws -> Value {
     let path = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)

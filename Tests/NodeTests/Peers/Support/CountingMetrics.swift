@@ -13,7 +13,7 @@ final class CountingMetrics: MetricsFactory {
     /// A counter's value by its label and, in braces, the value of its dimension; 0 when it never counted.
     func count(_ name: String) -> Int64 { state.withLock { $0.counts[name] ?? 0 } }
 
-    /// Returns once the counter has come so far.
+    /// Waits until the counter reaches the value.
     func wait(for name: String, count: Int64 = 1) async {
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
@@ -25,7 +25,7 @@ final class CountingMetrics: MetricsFactory {
                 if isThere { continuation.resume() }
             }
         } onCancel: {
-            // The test's time is over: nobody waits any more.
+            // The test has timed out, so end the wait.
             let waiting = state.withLock { state in
                 defer { state.waiting = [] }
                 return state.waiting

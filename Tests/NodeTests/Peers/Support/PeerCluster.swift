@@ -5,7 +5,7 @@ import Logging
 import NIOPosix
 import Node
 
-/// An authority and what it issues.
+/// An authority and its certificates.
 struct PeerCluster: Sendable {
     let name: String
     let authority: CertificateAuthority
@@ -19,7 +19,7 @@ struct PeerCluster: Sendable {
         self.authority = authority
     }
 
-    /// Takes itself for another cluster, with the same authority.
+    /// A cluster with another id and the same authority.
     func renamed(_ name: String) -> PeerCluster { PeerCluster(name: name, authority: authority) }
 
     func certificate(_ node: NodeID) throws -> NodeCertificate {
@@ -45,7 +45,7 @@ struct TestPeer: Sendable {
 
     var address: HostPort { HostPort(host: "127.0.0.1", port: port) }
 
-    /// Starts one, runs `body`, and stops it.
+    /// Starts a peer, runs `body`, and stops it.
     static func run<Value>(
         _ number: UInt128, in cluster: PeerCluster, port: Int = 0, recorder: PeerRecorder = PeerRecorder(),
         limits: PeerLimits = PeerLimits(), inbox: String? = nil,
@@ -90,7 +90,7 @@ struct TestPeer: Sendable {
     /// A counter's value, by its name after `dmcheck_peer_`.
     func count(_ name: String) -> Int { Int(metrics.count("dmcheck_peer_\(name)")) }
 
-    /// Returns once a counter has come so far.
+    /// Waits until a counter reaches the value.
     func wait(forCount name: String, _ count: Int64 = 1) async {
         await metrics.wait(for: "dmcheck_peer_\(name)", count: count)
     }

@@ -3,7 +3,7 @@ import HashRing
 import Node
 import Synchronization
 
-/// Remembers what a network told its node, and lets a test wait for it.
+/// Records the events of a peer network, and lets a test wait for them.
 final class PeerRecorder: PeerEvents {
     /// One call.
     enum Event: Hashable, Sendable {
@@ -21,7 +21,7 @@ final class PeerRecorder: PeerEvents {
         var waiting: [(wanted: @Sendable ([Event]) -> Bool, CheckedContinuation<Void, Never>)] = []
         var refused: Set<NodeID> = []
         var removed: Set<NodeID> = []
-        /// Keys that were registered; any will do for a node that has none here.
+        /// The registered keys. A node without an entry may use any key.
         var keys: [NodeID: [UInt8]] = [:]
     }
 
@@ -41,7 +41,7 @@ final class PeerRecorder: PeerEvents {
 
     var frames: [[UInt8]] { events.compactMap { if case .frame(let bytes, _) = $0 { bytes } else { nil } } }
 
-    /// Returns once what has come so far satisfies the condition.
+    /// Waits until the recorded events satisfy the condition.
     func wait(until wanted: @escaping @Sendable ([Event]) -> Bool) async {
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
@@ -53,7 +53,7 @@ final class PeerRecorder: PeerEvents {
                 if isThere { continuation.resume() }
             }
         } onCancel: {
-            // The test's time is over: nobody waits any more.
+            // The test has timed out, so end the wait.
             let waiting = state.withLock { state in
                 defer { state.waiting = [] }
                 return state.waiting
@@ -62,26 +62,26 @@ final class PeerRecorder: PeerEvents {
         }
     }
 
-    /// Returns once this has come as often.
+    /// Waits until the event has occurred the given number of times.
     func wait(for event: Event, times: Int = 1) async {
         await wait { events in events.count { $0 == event } >= times }
     }
 
-    /// Returns once so much has come, whatever it is: looks at no event, since this runs on the network's event loop.
+    /// Waits for the given number of events. It does not inspect them, because this runs on the network's event loop.
     func wait(forEvents count: Int) async {
         await wait { $0.count >= count }
     }
 
-    /// Is a member no more.
+    /// Refuses the node from now on.
     func refuse(_ node: NodeID) { state.withLock { _ = $0.refused.insert(node) } }
 
-    /// Is a member no more, and is to be told so.
+    /// Refuses the node from now on, with a removal notice.
     func remove(_ node: NodeID) {
         refuse(node)
         state.withLock { _ = $0.removed.insert(node) }
     }
 
-    /// Is a member, and known by the key of this certificate.
+    /// Registers the node as a member with the key of this certificate.
     func register(_ node: NodeID, _ certificate: NodeCertificate) throws {
         let key = certificate.key.publicKey.fingerprint
         state.withLock { $0.keys[node] = key }

@@ -5,22 +5,22 @@ import NIOSSL
 import Node
 import Synchronization
 
-/// A connection to a peer's port that says whatever a test wants.
+/// A connection to a peer's port on which a test can send arbitrary bytes.
 struct RawPeer {
-    /// How it presents itself.
+    /// Its TLS settings.
     struct Appearance {
         /// `nil` shows no certificate.
         var certificate: NodeCertificate?
-        /// What it agrees to speak.
+        /// The protocol that it offers.
         var use = "dmcheck-link/1"
-        /// What it asks for.
+        /// The server name that it requests.
         var name: String?
     }
 
     let channel: any Channel
     private let received: Received
 
-    /// What has come, shared with the handler that takes it.
+    /// The received bytes, shared with the channel handler.
     private final class Received: Sendable {
         let bytes = Mutex<[UInt8]>([])
         let (changes, change) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -52,7 +52,7 @@ struct RawPeer {
 
     func send(_ bytes: [UInt8]) async throws { try await channel.writeAndFlush(ByteBuffer(bytes: bytes)) }
 
-    /// Sends bytes past TLS, as whoever meddles with the connection would.
+    /// Sends bytes that bypass TLS, as an attacker on the network would.
     func forge(_ bytes: [UInt8]) async throws {
         let channel = channel
         try await channel.eventLoop.flatSubmit {
@@ -65,14 +65,14 @@ struct RawPeer {
         }.get()
     }
 
-    /// Waits for the other side to have said exactly this.
+    /// Waits until the other side has sent exactly these bytes.
     func heard(_ wanted: [UInt8]) async {
         for await _ in received.changes where received.bytes.withLock({ $0 == wanted }) { return }
     }
 
     /// Waits for the other side to close.
     ///
-    /// - Returns: what it said.
+    /// - Returns: the bytes that it sent.
     func closed() async throws -> [UInt8] {
         try await channel.closeFuture.get()
         return received.bytes.withLock { $0 }
