@@ -1,12 +1,12 @@
 import NIOCore
 
-/// One direction of a TCP connection: what has been read of it and is not yet passed on, in its order. Pure: the time is given.
+/// One direction of a TCP connection: the queue of data that was read and not yet forwarded. It does no I/O, and the
+/// caller supplies the time.
 ///
-/// A stream shows its reader nothing of lost and overtaken packets but that it stands still: what follows waits for what was
-/// sent again.
+/// In a stream, lost and reordered packets appear only as a stall: later data waits for the retransmission.
 struct Lane {
     enum Parcel {
-        /// The connection itself, which the other side is to hear of.
+        /// The opening of the connection.
         case opening
         case bytes(ByteBuffer)
         case end
@@ -15,16 +15,16 @@ struct Lane {
     private var waiting: CircularBuffer<(due: NIODeadline, parcel: Parcel)> = []
     private var last = NIODeadline.uptimeNanoseconds(0)
     private var heldBytes = 0
-    /// Its sender has closed its end; what was sent before may still wait.
+    /// Whether the sender has closed its end. Earlier data may still be queued.
     private(set) var hasEnded = false
     /// The moment for which the proxy has a timer.
     var timer: NIODeadline?
 
     var hasRoom: Bool { heldBytes < ProxyLimits.heldBytes }
-    /// When the next parcel may be passed on.
+    /// When the next parcel may be forwarded.
     var due: NIODeadline? { waiting.first?.due }
 
-    /// - Parameter seconds: how long it takes on its way; it is not before those that were sent earlier.
+    /// - Parameter seconds: the parcel's delay. It never overtakes earlier parcels.
     mutating func add(_ parcel: Parcel, at now: NIODeadline, taking seconds: Double = 0) {
         last = max(last, now + .nanoseconds(Int64(seconds * 1e9)))
         waiting.append((last, parcel))

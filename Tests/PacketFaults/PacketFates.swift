@@ -1,12 +1,12 @@
 import SeededRandom
 import Synchronization
 
-/// Draws for each packet what becomes of it, by one conduct at a time.
+/// Randomly decides the delay or loss of each packet, according to the current ``Conduct``.
 package final class PacketFates: Sendable {
-    /// What becomes of a packet that is not lost.
+    /// The treatment of a packet that is not lost.
     package struct Fate: Sendable {
         package let seconds: Double
-        /// Others may pass it.
+        /// Whether other packets may overtake it.
         package let isOvertaken: Bool
     }
 
@@ -18,10 +18,10 @@ package final class PacketFates: Sendable {
         state.withLock { $0 = (conduct, SplitMix64(seed: seed), 0) }
     }
 
-    /// How many packets came since it began to behave like this.
+    /// The number of packets since the conduct was set.
     package var carried: Int { state.withLock { $0.carried } }
 
-    /// Of the next packet; nil: it is lost.
+    /// The fate of the next packet; `nil` if it is lost.
     package func next() -> Fate? {
         state.withLock { state in
             state.carried += 1

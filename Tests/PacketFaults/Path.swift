@@ -1,4 +1,4 @@
-/// From one node to another, by their numbers.
+/// A direction between two nodes, given by their numbers.
 struct Path: Hashable, Sendable {
     let sender: Int
     let receiver: Int

@@ -15,8 +15,8 @@ extension PeerProxy {
             .bind(to: address).get()
     }
 
-    /// A datagram for that node. Who it is from says its source: a node sends from where it listens, and nobody else
-    /// sends any.
+    /// Handles a datagram for that node. The source address identifies the sender, because a node sends from its
+    /// listening address.
     func arrived(_ datagram: AddressedEnvelope<ByteBuffer>, for receiver: Int) {
         guard let target = sites[receiver]?.real, let sender = senders[datagram.remoteAddress] else { return }
         let path = Path(sender: sender, receiver: receiver)
@@ -37,7 +37,7 @@ extension PeerProxy {
         }
     }
 
-    /// From the sender's advertised address, where the receiver will answer.
+    /// Sends from the sender's advertised address, so that the receiver answers there.
     private func send(_ bytes: ByteBuffer, from sender: Int, to target: SocketAddress) {
         sites[sender]?.datagrams.writeAndFlush(
             AddressedEnvelope(remoteAddress: target, data: bytes), promise: nil)
@@ -62,6 +62,6 @@ private final class DatagramEnd: ChannelInboundHandler, Sendable {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        // A fault of one datagram.
+        // The error affects only one datagram.
     }
 }

@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 
 extension PeerProxy {
-    /// Whether this machine has other loopback addresses than one, and says whose a connection is.
+    /// Whether this machine has several loopback addresses and can identify the process of a connection.
     package static func isPossible(at address: String) async -> Bool {
         let group = MultiThreadedEventLoopGroup.singleton
         guard let server = try? await ServerBootstrap(group: group).bind(host: address, port: 0).get() else {

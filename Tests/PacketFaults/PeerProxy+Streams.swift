@@ -20,8 +20,8 @@ extension PeerProxy {
             .bind(to: address).get()
     }
 
-    /// A connection for that node. Its peer believes it open, as it would not be across a cut: that nobody answers is all that it
-    /// sees of one, a moment later than it would.
+    /// Handles a new connection for that node. Unlike with a real cut, connecting succeeds. The dialler notices a cut a
+    /// little later, when it gets no answer.
     fileprivate func opened(_ id: Int, for receiver: Int, _ channel: any Channel) {
         guard let target = sites[receiver]?.real, let local = channel.remoteAddress, let remote = channel.localAddress
         else { return channel.close(promise: nil) }
@@ -30,7 +30,7 @@ extension PeerProxy {
         add(.opening, from: .near, of: id)
     }
 
-    /// Something comes from one end.
+    /// Queues a parcel from one end.
     fileprivate func add(_ parcel: Lane.Parcel, from side: Relay.Side, of id: Int) {
         guard let path = relays[id]?.path(from: side), diverted.contains(path) else {
             relays[id]?[side].add(parcel, at: .now())
@@ -46,7 +46,7 @@ extension PeerProxy {
         pump(id)
     }
 
-    /// Passes on what may be, and reads where there is room.
+    /// Forwards the parcels that are due, and reads more if there is room.
     func pump(_ id: Int) {
         for side in Relay.Side.allCases {
             while let relay = relays[id], !isStalled(relay, from: side), relay.takes(from: side),
@@ -60,8 +60,8 @@ extension PeerProxy {
         if relays[id]?.isOver == true { relays[id] = nil }
     }
 
-    /// Across a cut nothing goes; against one nothing either, since nothing is acknowledged, but for the news that an end is
-    /// closed, for which none is needed.
+    /// A cut stalls both directions, because acknowledgements are lost. Only a close passes in the reverse direction,
+    /// because it needs no acknowledgement.
     private func isStalled(_ relay: Relay, from side: Relay.Side) -> Bool {
         guard let path = relay.path(from: side) else { return false }
         return cuts.contains(path) || cuts.contains(path.reversed) && !relay[side].hasEnded
@@ -73,13 +73,13 @@ extension PeerProxy {
         case .opening: dial(relay.target, for: id)
         case .bytes(let bytes): relay.channel(side.other)?.writeAndFlush(bytes, promise: nil)
         case .end:
-            // An empty write is done when all before it are: a close would overtake them.
+            // An empty write completes after all earlier writes. An immediate close would overtake them.
             guard let channel = relay.channel(side.other) else { return }
             channel.writeAndFlush(ByteBuffer()).whenComplete { _ in channel.close(promise: nil) }
         }
     }
 
-    /// Again when the next parcel is due.
+    /// Sets a timer for the next parcel.
     private func wake(_ id: Int, _ side: Relay.Side) {
         guard let lane = relays[id]?[side], let due = lane.due, due > .now(), lane.timer != due else { return }
         relays[id]?[side].timer = due
@@ -121,7 +121,7 @@ private final class StreamEnd: ChannelInboundHandler, Sendable {
 
     private let id: Int
     private let side: Relay.Side
-    /// Whom the connection is for, at the end of who dialled.
+    /// The dialled node. Set at the dialler's end.
     private let receiver: Int?
     private let proxy: PeerProxy
 

@@ -1,19 +1,19 @@
 import NIOCore
 import NIOPosix
 
-/// Carries what nodes send each other, by UDP and TCP, where the kernel cannot be asked to lose it.
+/// A proxy for the UDP and TCP traffic between nodes, for machines on which the kernel cannot be made to drop packets.
 ///
-/// Each node listens at an address of its own that it tells nobody, and advertises another, at which the proxy listens. What
-/// comes there is passed on from the sender's advertised address, so that the answer comes through the proxy too. A cut means
-/// unheard, as with packets that are dropped: datagrams vanish, connections stand still, and neither side is told.
+/// Each node listens at a private address and advertises another, at which the proxy listens. The proxy forwards from
+/// the sender's advertised address, so that answers pass through it too. A cut acts like dropped packets: datagrams are
+/// lost, connections stall, and neither side gets an error.
 ///
-/// One event loop, whose turns give everything one order.
+/// It uses one event loop, so all events have a single order.
 package actor PeerProxy {
     nonisolated let loop: any EventLoop
     nonisolated let executor: any SerialExecutor
-    /// What becomes of packets on paths that are diverted.
+    /// Decides the delay and loss of packets on diverted paths.
     package nonisolated let fates = PacketFates()
-    /// Tells the nodes' connections apart: to be told of every process of a node.
+    /// Maps connections to nodes. Every process of a node must be registered with it.
     package nonisolated let owners = SocketOwners()
 
     struct Site {
@@ -24,11 +24,11 @@ package actor PeerProxy {
     }
 
     var sites: [Int: Site] = [:]
-    /// Who sends from there.
+    /// The node for each source address.
     var senders: [SocketAddress: Int] = [:]
     var cuts: Set<Path> = []
     var diverted: Set<Path> = []
-    /// When the last datagram arrives that none may overtake.
+    /// The arrival time of the last datagram that must not be overtaken.
     var lastArrivals: [Path: NIODeadline] = [:]
     var waitingDatagrams = 0
     var relays: [Int: Relay] = [:]
@@ -41,10 +41,10 @@ package actor PeerProxy {
         executor = loop.executor
     }
 
-    /// Listens in the place of a node.
+    /// Listens on behalf of a node.
     ///
     /// - Parameters:
-    ///   - advertised: where its peers look for it; TCP and UDP.
+    ///   - advertised: the address that its peers use, for TCP and UDP.
     ///   - real: where it listens.
     package func admit(_ number: Int, advertised: SocketAddress, real: SocketAddress) async throws {
         let listener = try await listen(for: number, at: advertised)
@@ -61,13 +61,13 @@ package actor PeerProxy {
     /// From now on nothing that `sender` sends reaches `receiver`.
     package func cut(from sender: Int, to receiver: Int) { cuts.insert(Path(sender: sender, receiver: receiver)) }
 
-    /// What stood still flows on.
+    /// Repairs the cut. Stalled connections resume.
     package func mend(from sender: Int, to receiver: Int) {
         cuts.remove(Path(sender: sender, receiver: receiver))
         for id in relays.keys { pump(id) }
     }
 
-    /// From now on ``fates`` says what becomes of what `sender` sends to `receiver`.
+    /// From now on ``fates`` applies to the packets from `sender` to `receiver`.
     package func divert(from sender: Int, to receiver: Int) {
         diverted.insert(Path(sender: sender, receiver: receiver))
     }

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// A TCP connection through the proxy: the end of who dialled, the end of who is dialled, and the two lanes between them.
+/// A TCP connection through the proxy: the dialling end, the dialled end, and the two lanes between them.
 struct Relay {
     /// The end from which bytes come.
     enum Side: CaseIterable, Sendable {
@@ -14,7 +14,7 @@ struct Relay {
         case closed
     }
 
-    /// nil where who dialled is no node: such connections pass unhindered.
+    /// `nil` if the dialler is not a node. Faults do not affect such connections.
     let path: Path?
     let target: SocketAddress
     let near: any Channel
@@ -27,7 +27,7 @@ struct Relay {
         self.near = near
     }
 
-    /// What comes from that side.
+    /// The lane for data from that side.
     subscript(side: Side) -> Lane {
         get { side == .near ? lanes.near : lanes.far }
         set { if side == .near { lanes.near = newValue } else { lanes.far = newValue } }
@@ -40,7 +40,7 @@ struct Relay {
         return if case .open(let channel) = far { channel } else { nil }
     }
 
-    /// Nothing comes and nothing can be passed on any more.
+    /// Whether nothing more can arrive or be forwarded.
     var isOver: Bool {
         guard !near.isActive else { return false }
         return switch far {
@@ -50,7 +50,7 @@ struct Relay {
         }
     }
 
-    /// Whether the other side takes what comes from this one.
+    /// Whether the other side accepts data from this one.
     func takes(from side: Side) -> Bool {
         switch (side, far) {
         case (.near, .none): true

@@ -2,17 +2,18 @@ import Foundation
 import NIOCore
 import Synchronization
 
-/// Which node a connection comes from, since all of them dial from one address: the kernel knows the process (Linux).
+/// Finds the node that opened a connection. All nodes dial from one address, so this asks the Linux kernel for the
+/// process.
 package final class SocketOwners: Sendable {
     private let processes = Mutex<[Int: Int32]>([:])
 
     package init() {}
 
-    /// That node is now that process.
+    /// Records the node's current process.
     package func node(_ number: Int, is process: Int32) { processes.withLock { $0[number] = process } }
 
     /// - Parameters:
-    ///   - local: the connection's address on the side of who dialled.
+    ///   - local: the connection's address on the dialling side.
     ///   - remote: the address that was dialled.
     func owner(local: SocketAddress, remote: SocketAddress) -> Int? {
         guard let inode = Self.inode(local, remote) else { return nil }
@@ -24,7 +25,7 @@ package final class SocketOwners: Sendable {
         }?.key
     }
 
-    /// The number by which a process's files name the socket.
+    /// The socket's inode, by which a process's file descriptors refer to it.
     private static func inode(_ local: SocketAddress, _ remote: SocketAddress) -> Substring? {
         guard let local = text(local), let remote = text(remote) else { return nil }
         for line in table().split(separator: "\n") {
@@ -35,8 +36,8 @@ package final class SocketOwners: Sendable {
         return nil
     }
 
-    /// All connections of this network namespace. The kernel hands out about a page at a time, which is not the end of the file,
-    /// whatever its size is said to be.
+    /// All connections of this network namespace. A read returns about one page, so neither a short read nor the
+    /// reported size marks the end of the file.
     private static func table() -> String {
         let file = open("/proc/net/tcp", O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return "" }
@@ -47,7 +48,7 @@ package final class SocketOwners: Sendable {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// As the table writes it: the address as a number of this machine's byte order, and the port.
+    /// The table's format: the address as a number in host byte order, and the port.
     private static func text(_ address: SocketAddress) -> String? {
         guard let octets = address.ipAddress?.split(separator: ".").compactMap({ UInt32($0) }), octets.count == 4,
             let port = address.port
