@@ -2,7 +2,7 @@ import NIOCore
 import NIOPosix
 import PacketFaults
 
-/// The network side of a node, behind a proxy: what comes to it is written into a log that all nodes share.
+/// The network side of a node behind a proxy. It writes everything that it receives to a shared log.
 struct LoneNode: Sendable {
     let number: Int
     private let real: SocketAddress
@@ -39,13 +39,13 @@ struct LoneNode: Sendable {
         try SocketAddress(ipAddress: "127.77.\(number).1", port: real.port ?? 0)
     }
 
-    /// Sends a datagram to where the other is advertised.
+    /// Sends a datagram to the other node's advertised address.
     func send(_ text: String, to other: LoneNode) async throws {
         try await datagrams.writeAndFlush(
             AddressedEnvelope(remoteAddress: other.advertised(), data: ByteBuffer(string: text)))
     }
 
-    /// Connects to where the other is advertised. What comes back is in the log too.
+    /// Connects to the other node's advertised address. Replies are logged too.
     func connect(to other: LoneNode) async throws -> any Channel {
         try await ClientBootstrap(group: Self.group)
             .channelInitializer { [log, number] channel in
@@ -62,7 +62,7 @@ struct LoneNode: Sendable {
     }
 }
 
-/// Writes down what comes by TCP, and the end.
+/// Logs received TCP data and the end of the stream.
 private final class StreamLog: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
@@ -81,7 +81,7 @@ private final class StreamLog: ChannelInboundHandler {
     func channelInactive(context: ChannelHandlerContext) { log.yield("\(name) end") }
 }
 
-/// Writes down what comes by UDP and from where.
+/// Logs received datagrams and their sources.
 private final class DatagramLog: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
 

@@ -3,8 +3,8 @@ import NIOCore
 import PacketFaults
 import Testing
 
-/// Real sockets on loopback addresses. What is sent by one node after another reaches the proxy in this order, so that what comes
-/// later says of what came earlier that it did not get through.
+/// These tests use real sockets on loopback. Packets reach the proxy in the order in which they were sent. So the
+/// arrival of a later one shows that a missing earlier one was blocked.
 @Suite("The proxy between nodes", .serialized, .timeLimit(.minutes(1)))
 struct PeerProxyTests {
     let proxy = PeerProxy()
@@ -17,7 +17,7 @@ struct PeerProxyTests {
         var nodes: [LoneNode] = []
         for number in 1...3 { nodes.append(try await LoneNode(number, behind: proxy, writer)) }
         self.nodes = nodes
-        // Whatever this process dials, the first of them dials.
+        // All connections of this process count as the first node's.
         proxy.owners.node(1, is: ProcessInfo.processInfo.processIdentifier)
     }
 
@@ -29,12 +29,12 @@ struct PeerProxyTests {
     @Test("a machine on which these tests run permits the proxy")
     func isPossible() async throws {
         #expect(await PeerProxy.isPossible(at: "127.77.0.1"))
-        // An address of nobody's (RFC 5737).
+        // An address reserved for documentation (RFC 5737).
         #expect(await !PeerProxy.isPossible(at: "192.0.2.1"))
         try await stop()
     }
 
-    @Test("a datagram comes from its sender's advertised address, is lost across a cut, and not against it")
+    @Test("a datagram comes from its sender's advertised address, and is lost only in the cut direction")
     func datagrams() async throws {
         var seen = log.makeAsyncIterator()
         try await nodes[0].send("a", to: nodes[1])
@@ -51,7 +51,7 @@ struct PeerProxyTests {
         try await stop()
     }
 
-    @Test("datagrams on a diverted path are lost and late as the conduct says")
+    @Test("datagrams on a diverted path are dropped and delayed as configured")
     func diverted() async throws {
         var seen = log.makeAsyncIterator()
         var conduct = Conduct()
@@ -73,7 +73,7 @@ struct PeerProxyTests {
         try await stop()
     }
 
-    @Test("a connection stands still while one direction is cut, and flows on", arguments: [(1, 2), (2, 1)])
+    @Test("a connection stalls while one direction is cut, and then resumes", arguments: [(1, 2), (2, 1)])
     func streams(cut: (from: Int, to: Int)) async throws {
         var seen = log.makeAsyncIterator()
         let (cut1, clear) = (try await nodes[0].connect(to: nodes[1]), try await nodes[0].connect(to: nodes[2]))
@@ -91,7 +91,7 @@ struct PeerProxyTests {
         try await stop()
     }
 
-    @Test("of a connection that is begun and ended across a cut nobody hears until it is mended")
+    @Test("a connection that is opened and closed during a cut arrives only after the repair")
     func unheard() async throws {
         var seen = log.makeAsyncIterator()
         let old = try await nodes[0].connect(to: nodes[1])
@@ -113,7 +113,7 @@ struct PeerProxyTests {
         try await stop()
     }
 
-    @Test("whose a connection is can be told among more of them than the kernel lists at once")
+    @Test("a connection's owner is found even if the kernel's table needs several reads")
     func many() async throws {
         var seen = log.makeAsyncIterator()
         var open: [any Channel] = []
@@ -129,7 +129,7 @@ struct PeerProxyTests {
         try await stop()
     }
 
-    @Test("a connection of nobody's passes whatever is cut")
+    @Test("cuts do not affect a connection that belongs to no node")
     func strangers() async throws {
         var seen = log.makeAsyncIterator()
         // No process has this number.
