@@ -1,5 +1,5 @@
-/// Draws that are the same for the same seed, on every machine (Steele, Lea and Flood: Fast Splittable Pseudorandom Number
-/// Generators, 2014, figure 15). Not for secrets.
+/// Random numbers that are the same for the same seed, on every machine (Steele, Lea and Flood: Fast Splittable
+/// Pseudorandom Number Generators, 2014, figure 15). Not for secrets.
 package struct SplitMix64: RandomNumberGenerator, Sendable {
     private var state: UInt64
 
