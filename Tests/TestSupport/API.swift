@@ -11,7 +11,7 @@ package struct Answer: Sendable {
     package let text: String
     package let json: JSON
 
-    /// The slug of the problem, when it is one.
+    /// The problem's slug, if the answer is an error.
     package var slug: String? {
         json["type"].string.flatMap { $0.hasPrefix("urn:dmcheck:problem:") ? String($0.dropFirst(20)) : nil }
     }
@@ -22,7 +22,7 @@ package struct API: Sendable {
     package let http: HTTPClient
     package let base: String
     package let operatorToken: String
-    /// How long a call is waited for.
+    /// The timeout of a call.
     package let patience: TimeAmount
 
     package init(http: HTTPClient, base: String, operatorToken: String, patience: TimeAmount = .seconds(60)) {
@@ -57,7 +57,7 @@ package struct API: Sendable {
         return Answer(status: Int(response.status.code), headers: response.headers, text: text, json: json)
     }
 
-    /// A call of the operator's.
+    /// Makes a call as the operator.
     package func operate(_ method: HTTPMethod, _ path: String, _ body: JSON? = nil) async throws -> Answer {
         try await call(method, path, token: operatorToken, body: body)
     }

@@ -4,7 +4,7 @@ import Testing
 /// The clients' view of each user. Checks that no user is in two live leases (I1) and that no result is given twice.
 package final class History: Sendable {
     private struct State {
-        /// Who holds which user now.
+        /// The current holder of each user.
         var holder: [String: String] = [:]
         var accepted: [String: Int] = [:]
         var deleted: Set<String> = []
@@ -28,7 +28,8 @@ package final class History: Sendable {
         }
     }
 
-    /// Reports some users of a lease. They are let go before the report is sent: from its commit on, others may have them.
+    /// Reports some users of a lease. They are recorded as free before the report is sent, because others may lease
+    /// them once it commits.
     package func report(_ lease: JSON, _ users: [String], as volunteer: Volunteer) async throws {
         release(users, of: lease.id)
         let answer = try await volunteer.report(lease.id, of: users)
@@ -41,7 +42,7 @@ package final class History: Sendable {
                 state.violations.append("rows of \(lease.id) do not add up")
             }
             if !rejected.isEmpty { state.violations.append("\(rejected) were rejected in \(lease.id)") }
-            // With a deletion in between it is not told which row was discarded: count only whole reports.
+            // After a deletion the answer does not say which row was discarded, so count only fully accepted reports.
             if gone == 0 { for user in users { state.accepted[user, default: 0] += 1 } }
         }
     }
@@ -83,7 +84,7 @@ package final class History: Sendable {
 }
 
 extension Array where Element == Volunteer {
-    /// All of them at once.
+    /// Runs all of them concurrently.
     package func concurrently<Value: Sendable>(
         _ body: @escaping @Sendable (Volunteer) async throws -> Value
     ) async throws -> [Value] {

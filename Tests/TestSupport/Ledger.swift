@@ -9,7 +9,7 @@ package final class Ledger: Sendable {
         var added: Set<String> = []
         /// Acknowledged results: user -> (client, lease, verdict).
         var reported: [String: (client: String, lease: String, verdict: String)] = [:]
-        /// Who was told of which user: a lease is known by its id however often it is told.
+        /// The holder of each user. A lease that appears in several answers is recognised by its id.
         var holder: [String: String] = [:]
         var clients: Set<String> = []
         var violations: [String] = []
@@ -43,7 +43,7 @@ package final class Ledger: Sendable {
     package func added(_ names: [String]) { acknowledge { $0.added.formUnion(names) } }
     package func answered() { acknowledge { _ in } }
 
-    /// A client was told that it holds these users.
+    /// Records that a client was granted these users.
     package func holds(_ lease: JSON) {
         acknowledge { state in
             for user in lease.names {
@@ -55,7 +55,7 @@ package final class Ledger: Sendable {
         }
     }
 
-    /// A client is about to end its hold on these users, by a report or by giving back.
+    /// Records that a client is about to report these users or give them back.
     package func letsGo(_ users: [String], of lease: String) {
         state.withLock { state in
             for user in users where state.holder[user] == lease { state.holder[user] = nil }
@@ -75,7 +75,7 @@ package final class Ledger: Sendable {
         state.withLock { "\($0.added.count) users added, \($0.reported.count) results, \($0.acknowledgements) answers" }
     }
 
-    /// Holds the node against the ledger: I1 to I4.
+    /// Checks the node against the ledger: I1 to I4.
     package func check(against api: API, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         let known = state.withLock { ($0.added, $0.reported, $0.clients, $0.violations) }
         #expect(known.3.isEmpty, "\(known.3.prefix(5))", sourceLocation: sourceLocation)

@@ -41,7 +41,7 @@ package struct Volunteer: Sendable {
         return try await call(.POST, "/v1/leases", .object(body), key: key)
     }
 
-    /// One lease that must be there.
+    /// Takes one lease. Fails if there is none.
     package func take(sourceLocation: SourceLocation = #_sourceLocation) async throws -> JSON {
         let answer = try await lease()
         return try #require(answer.json["leases"].array.first, "\(answer.text)", sourceLocation: sourceLocation)
@@ -63,7 +63,7 @@ package struct Volunteer: Sendable {
 
     package func unregister() async throws -> Answer { try await call(.DELETE, "/v1/clients/\(id)") }
 
-    /// Its record, with the accounts in balance (I4).
+    /// Fetches its record and checks that the accounts balance (I4).
     package func record(sourceLocation: SourceLocation = #_sourceLocation) async throws -> JSON {
         let answer = try await api.operate(.GET, "/v1/clients/\(id)")
         #expect(answer.status == 200, sourceLocation: sourceLocation)

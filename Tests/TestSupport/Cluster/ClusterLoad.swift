@@ -9,7 +9,8 @@ package final class ClusterLoad: Sendable {
     package let ledger = Ledger()
     private let nodes: [API]
     private let callers: [PersistentCaller]
-    /// The one that adds users: each of its calls reaches nearly every shard, so its gaps are those of the whole cluster.
+    /// The caller that adds users: each of its calls reaches nearly every shard, so its gaps are those of the whole
+    /// cluster.
     package let writer: PersistentCaller
     private let volunteers: Int
     private let state = Mutex((finished: false, names: 0))
@@ -50,13 +51,13 @@ package final class ClusterLoad: Sendable {
         try await load.ledger.check(against: try cluster.api(try await cluster.serving()))
     }
 
-    /// Lets the load go on for a while; fails when it does not.
+    /// Lets the load run for a while. Fails if it makes no progress.
     package func goOn(_ answers: Int = 5) async throws {
         try await writer.waitForAnswers(answers)
         await ledger.waitForAcknowledgements(10 * answers)
     }
 
-    /// How it went, in one line.
+    /// A one-line summary.
     package var summary: String {
         let all = callers + [writer]
         let refusals = all.reduce(into: [:]) { $0.merge($1.refusals, uniquingKeysWith: +) }
@@ -115,7 +116,7 @@ package final class ClusterLoad: Sendable {
             }
             guard let lease = answer.json["leases"].array.first else {
                 ledger.answered()
-                // Nothing waits: the importer is slower than the volunteers.
+                // There is no work: the importer is slower than the volunteers.
                 try await Task.sleep(for: .milliseconds(20))
                 continue
             }

@@ -18,7 +18,7 @@ package final class PersistentCaller: Sendable {
             lastAnswer = .now
         }
 
-        /// The longest so far, the one that has not ended yet included.
+        /// The longest gap so far, including the current one.
         var gap: Duration { lastAnswer.map { max(longestGap, .now - $0) } ?? longestGap }
     }
 
@@ -31,7 +31,7 @@ package final class PersistentCaller: Sendable {
         state = Mutex(State(position: home % nodes.count))
     }
 
-    /// Makes the call until it is answered; 429, 503 and 504 are no answer. Fails after `limit`.
+    /// Makes the call until it is answered; 429, 503 and 504 are retried. Fails after `limit`.
     package func answered(
         within limit: Duration = .seconds(60), sourceLocation: SourceLocation = #_sourceLocation,
         _ call: (API) async throws -> Answer
@@ -62,13 +62,13 @@ package final class PersistentCaller: Sendable {
     /// The longest time without an answer, so far.
     package var longestGap: Duration { state.withLock { $0.gap } }
 
-    /// How often a node refused for the moment, by status.
+    /// The number of temporary refusals, by status.
     package var refusals: [Int: Int] { state.withLock { $0.refusals } }
 
-    /// How often a call got no answer: the connection failed or the client's patience ended.
+    /// How often a call got no answer: the connection failed or the call timed out.
     package var silences: Int { state.withLock { $0.silences } }
 
-    /// Begins to measure gaps anew.
+    /// Resets the measurement of gaps.
     package func forgetGaps() { state.withLock { ($0.longestGap, $0.lastAnswer) = (.zero, .now) } }
 
     /// Waits until `count` more calls have been answered.

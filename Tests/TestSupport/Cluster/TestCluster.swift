@@ -24,7 +24,7 @@ package final class TestCluster: Sendable {
         nodes = Mutex([founder])
     }
 
-    /// Runs `body` with a settled cluster, and takes everything down.
+    /// Runs `body` with a settled cluster, and then cleans up.
     ///
     /// - Parameter spare: how many nodes may be added to it later.
     package static func run(
@@ -79,7 +79,7 @@ package final class TestCluster: Sendable {
         try #require(processes.first { $0.name == name }, "no node \(name)")
     }
 
-    /// A way to call one node, and no other.
+    /// A client that calls only this node.
     package func api(_ name: String, patience: TimeAmount = .seconds(30)) throws -> API {
         API(http: http, base: try process(name).base, operatorToken: operatorToken, patience: patience)
     }
@@ -95,7 +95,7 @@ package final class TestCluster: Sendable {
         let options = try NodeProcess.joinOptions(
             peers: [process(inviting).peer], token: token, file: "\(folder)/join.token")
         let added = try nodes.withLock { nodes in
-            // A removed node's name is not used again: its identity is never let in.
+            // A removed node's name is not used again, because its identity stays refused.
             let last = nodes.compactMap { Int($0.name.dropFirst()) }.max() ?? 0
             let added = (last + 1...last + count).map { NodeProcess($0, in: folder, basePort: basePort) }
             nodes += added
@@ -106,7 +106,7 @@ package final class TestCluster: Sendable {
         return added
     }
 
-    /// Takes a member out, dead or alive, and returns when it has left.
+    /// Removes a member, dead or alive, and returns when it has left.
     package func remove(_ name: String, within limit: Duration = .seconds(60)) async throws {
         let asked = try await serving(except: name)
         let answer = try await api(asked).operate(.DELETE, "/v1/nodes/\(name)")
@@ -149,7 +149,7 @@ package final class TestCluster: Sendable {
     }
 
     package func isReady(_ name: String) async throws -> Bool {
-        // A node that hangs, or is not there, is not ready.
+        // A node that hangs, or is down, is not ready.
         (try? await api(name, patience: .seconds(2)).call(.GET, "/readyz"))?.status == 200
     }
 
