@@ -6,7 +6,7 @@ import Wire
 
 @Suite("the bytes of datagrams")
 struct DatagramTests {
-    @Test("what is decoded is what was encoded, and every part stays within its model", arguments: 1...8)
+    @Test("datagrams survive a round trip, and every part stays within its size model", arguments: 1...8)
     func roundTrip(seed: UInt64) throws {
         var random = Chance(seed: seed)
         for _ in 0..<2_000 {
@@ -39,13 +39,13 @@ struct DatagramTests {
         for rumor in rumors { #expect(rumor.encoded().count < rumor.encodedSize) }
     }
 
-    @Test("a part that membership does not take is refused by its name")
+    @Test("an invalid part is refused, and the error names it")
     func refusals() throws {
         let gossip = try Datagram(source: MemberID(rawValue: 7), registryVersion: 1, message: .gossip, rumors: [])
         let bytes = gossip.encoded()
         let zero = [UInt8](repeating: 0, count: 64)
         let about = zero.prefix(24)
-        // Rumors, each with what is said of it.
+        // Rumors with their expected errors.
         let refused: [(rumor: [UInt8], error: CodingError)] = [
             ([1] + about + [0, 1, 0, 0], .refused(.hostLength(0))),
             ([1] + about + [0, 1, 1, 0xFF, 0], .malformed("String")),
@@ -73,7 +73,7 @@ struct DatagramTests {
         #expect(throws: CodingError.malformed("source")) { try Datagram(encoded: bytes, sealedBy: 8) }
     }
 
-    @Test("any bytes are a datagram or an error")
+    @Test("arbitrary bytes give a datagram or an error")
     func assault() throws {
         try Mutilation.assault(Datagram.self, seed: 0xDA7A) { try Samples.datagram(&$0) }
     }

@@ -1,10 +1,11 @@
 import Membership
 import Testing
 
-/// An hour of fifty members that hear each other only through bytes, with crashes, restarts, news and lost datagrams.
-@Suite("an hour in bytes")
+/// Simulates an hour of fifty members that exchange encoded messages, with crashes, restarts, updates and lost
+/// datagrams.
+@Suite("an hour of encoded gossip")
 struct HourTests {
-    @Test("no datagram is longer than its model, and everybody is still known to everybody")
+    @Test("no datagram exceeds its size model, and all members still know each other")
     func hour() throws {
         var cluster = try SealedCluster(count: 50, seed: 1)
         try cluster.run(for: .seconds(600))

@@ -6,7 +6,7 @@ import Wire
 
 @Suite("the bytes of comparisons of views")
 struct PushPullTests {
-    @Test("what is decoded is what was encoded, within the model", arguments: 1...4)
+    @Test("comparisons survive a round trip and stay within the size model", arguments: 1...4)
     func roundTrip(seed: UInt64) throws {
         var random = Chance(seed: seed)
         for _ in 0..<500 {
@@ -17,7 +17,7 @@ struct PushPullTests {
         }
     }
 
-    @Test("as many rows as a view holds are taken, and no more")
+    @Test("the number of rows is limited to the size of a view")
     func rows() throws {
         var random = Chance(seed: 1)
         let record = try Samples.record(&random)
@@ -30,7 +30,7 @@ struct PushPullTests {
         }
     }
 
-    @Test("any bytes are a part of a comparison or an error")
+    @Test("arbitrary bytes give a part of a comparison or an error")
     func assault() throws {
         try Mutilation.assault(PushPull.self, seed: 0x5717) { try Samples.pushPull(rows: 3, &$0) }
     }

@@ -1,6 +1,6 @@
 import SeededRandom
 
-/// Under a name of its own, as `Consensus` has a `SplitMix64` too.
+/// An alias, because `Consensus` also has a `SplitMix64`.
 typealias Chance = SeededRandom.SplitMix64
 
 extension Chance {

@@ -1,6 +1,6 @@
 import Testing
 
-/// Nanoseconds that one round of `work` takes: the least of ten runs, as whatever else the machine does only adds.
+/// Nanoseconds that one round of `work` takes: the fastest of ten runs, because other load only adds time.
 func cost(_ rounds: Int = 20_000, _ work: () throws -> Int) rethrows -> Double {
     var least = Double.infinity
     var sum = 0

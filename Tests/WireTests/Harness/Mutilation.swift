@@ -3,11 +3,11 @@ import SeededRandom
 import Testing
 import Wire
 
-/// Bytes that are not what they should be: at random, or a genuine form with a few things done to it.
+/// Invalid input: random bytes, or a valid encoding with a few mutations.
 enum Mutilation {
     static func noise(_ random: inout Chance) -> [UInt8] {
         (0..<random.index(below: 200)).map { _ in
-            // Small numbers are kinds and lengths: they get further.
+            // Small numbers are valid kinds and lengths, so they reach more of the decoder.
             let byte = random.next()
             return UInt8(truncatingIfNeeded: byte & 1 == 0 ? byte >> 8 & 7 : byte >> 8)
         }

@@ -4,7 +4,7 @@ import Wire
 
 /// Messages of every kind, with extreme numbers among them.
 enum RaftSamples {
-    /// A number that is believed, the ends of the range often.
+    /// A valid counter, often at an end of its range.
     static func counter(_ random: inout Chance) -> UInt64 {
         switch random.index(below: 4) {
         case 0: WireLimits.counter

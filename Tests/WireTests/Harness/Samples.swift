@@ -11,7 +11,7 @@ enum Samples {
         }
     }
 
-    /// Any number, the ends of the range often.
+    /// Any number, often at an end of the range.
     static func number(_ random: inout Chance) -> UInt64 {
         switch random.index(below: 6) {
         case 0: .max
@@ -25,7 +25,7 @@ enum Samples {
         try Incarnation(min(number(&random), Limits.incarnation))
     }
 
-    /// Of one, two and four bytes a letter; the longest host often.
+    /// An address with characters of one, two and four bytes. The host often has the maximum length.
     static func address(_ random: inout Chance) throws -> PeerAddress {
         let length = random.chance(1, in: 3) ? Limits.hostBytes : 1 + random.index(below: Limits.hostBytes)
         var host = ""

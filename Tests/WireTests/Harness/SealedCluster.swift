@@ -3,8 +3,8 @@ import Membership
 import SeededRandom
 import Wire
 
-/// Members that talk to each other in bytes only: what one sends is encoded, sealed, opened and decoded before another
-/// gets it. Virtual time; every delivery takes a millisecond, so the network is a queue.
+/// Members that exchange real bytes: each message is encoded, sealed, opened and decoded on its way. Virtual time;
+/// every delivery takes a millisecond, so the network is a queue.
 struct SealedCluster {
     private struct Arrival {
         let time: Duration
@@ -23,7 +23,7 @@ struct SealedCluster {
     private var random: Chance
     private(set) var now: Duration = .zero
     private(set) var traffic = EncodedTraffic()
-    /// Of a hundred datagrams so many are lost.
+    /// The percentage of datagrams that are lost.
     var loss = 0
 
     init(count: Int, seed: UInt64) throws {
@@ -73,7 +73,7 @@ struct SealedCluster {
 
     mutating func crash(_ index: Int) { isRunning[index] = false }
 
-    /// The same identity without any memory, under the next boot number.
+    /// Restarts a member with the same identity, no state and the next boot number.
     mutating func restart(_ index: Int) throws {
         let own = members[index].own
         boots[index] += 1
@@ -122,7 +122,7 @@ struct SealedCluster {
     }
 }
 
-/// Datagrams in bytes, beside what the model gives them.
+/// The encoded sizes of datagrams, compared with the size model.
 struct EncodedTraffic {
     private(set) var datagrams = 0
     private(set) var plainBytes = 0

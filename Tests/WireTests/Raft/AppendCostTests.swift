@@ -3,7 +3,7 @@ import Consensus
 import Testing
 import Wire
 
-/// What an append of one entry of 1 KiB costs in time: it is coded once for each follower of each proposal.
+/// The time to encode and decode an append with one entry of 1 KiB. This happens once per follower and proposal.
 @Suite("the cost of appends", .serialized)
 struct AppendCostTests {
     private static func message() -> Message {

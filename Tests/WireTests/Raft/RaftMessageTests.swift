@@ -4,9 +4,9 @@ import SeededRandom
 import Testing
 import Wire
 
-@Suite("the bytes of messages of consensus")
+@Suite("the bytes of Raft messages")
 struct RaftMessageTests {
-    @Test("what is decoded is what was encoded", arguments: 1...8)
+    @Test("messages survive a round trip", arguments: 1...8)
     func roundTrip(seed: UInt64) throws {
         var random = Chance(seed: seed)
         for _ in 0..<2_000 {
@@ -25,7 +25,7 @@ struct RaftMessageTests {
         }
     }
 
-    @Test("an entry stands where its append puts it")
+    @Test("an entry's index follows from its position in the append")
     func consecutive() throws {
         let entries = (8...10).map { Entry(index: LogIndex($0), term: Term(2), payload: .command([1])) }
         let append = Message.Append(
@@ -33,17 +33,17 @@ struct RaftMessageTests {
         #expect(try Message.Append(encoded: append.encoded()).entries.map(\.index.rawValue) == [8, 9, 10])
     }
 
-    @Test("what a group could not hold is refused by its name")
+    @Test("an invalid value is refused, and the error names it")
     func refusals() {
         let zero = [UInt8](repeating: 0, count: 24)
         let most = [UInt8](repeating: 255, count: 8)
         let tooLong: [UInt8] = zero.prefix(8) + [1, 0, 4, 0, 1]
-        // Bodies behind a header of zeros, each with what is said of it.
+        // Bodies after a header of zeros, with their expected errors.
         let refused: [(body: [UInt8], error: CodingError)] = [
             ([0], .unknownCase),
             ([8] + most, .malformed("counter \(UInt64.max)")),
             ([12, 0], .leftOver(1)),
-            // A count that nothing backs reserves nothing.
+            // A count that exceeds the remaining bytes allocates no memory.
             ([7] + zero + most.prefix(4), .cutShort),
             ([7] + zero + [0, 0, 0, 1] + tooLong, .malformed("command length \(256 * 1024 + 1)")),
             ([14] + zero.prefix(16) + [33], .malformed("replica count 33")),
@@ -62,7 +62,7 @@ struct RaftMessageTests {
         #expect(try Message.Append(encoded: append.encoded()) == append)
     }
 
-    @Test("any bytes are messages or an error")
+    @Test("arbitrary bytes give messages or an error")
     func assault() throws {
         try Mutilation.assault(Message.self, seed: 0x4AF7) { RaftSamples.message(&$0).message }
         try Mutilation.assault(Batch.self, seed: 0xBA7C) { random in

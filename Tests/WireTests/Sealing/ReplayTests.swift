@@ -15,7 +15,7 @@ struct ReplayTests {
         for bytes in sealed { #expect(throws: SealError.replayed) { try bob.open(bytes) } }
     }
 
-    @Test("what is older than the window is refused, seen or not")
+    @Test("a datagram older than the window is refused, seen or not")
     func window() throws {
         var alice = try SealTests.seal(1)
         var bob = try SealTests.seal(2)
@@ -25,7 +25,7 @@ struct ReplayTests {
         _ = try bob.open(sealed[1])
     }
 
-    @Test("the window agrees with a set of all that was seen", arguments: 1...4)
+    @Test("the window agrees with a set of all counters seen", arguments: 1...4)
     func windowAgainstSet(seed: UInt64) {
         var random = Chance(seed: seed)
         var window = ReplayWindow()
@@ -42,13 +42,13 @@ struct ReplayTests {
         }
     }
 
-    @Test("the largest counter is taken as any other")
+    @Test("the largest counter is accepted like any other")
     func lastCounter() {
         var window = ReplayWindow()
         #expect(window.admit(.max) && !window.admit(.max) && window.admit(.max - 1) && !window.admit(1))
     }
 
-    @Test("a sender that started again is heard, and nothing of its earlier life")
+    @Test("a restarted sender is accepted, and datagrams from its earlier start are refused")
     func restart() throws {
         var bob = try SealTests.seal(2)
         var earlier = try SealTests.seal(1, boot: 1, salt: 9)
@@ -61,7 +61,7 @@ struct ReplayTests {
         #expect(try bob.open(later.seal([5])).plain == [5])
     }
 
-    @Test("of two processes that take themselves for one start, everybody hears the same one")
+    @Test("if two processes claim the same start, all receivers accept the same one")
     func copiedFolder() throws {
         var bob = try SealTests.seal(2)
         var carol = try SealTests.seal(3)
@@ -75,13 +75,13 @@ struct ReplayTests {
         #expect(throws: SealError.replayed) { try carol.open(late) }
     }
 
-    @Test("a node's own datagram, shown to it, is refused")
+    @Test("a node refuses its own datagram")
     func reflected() throws {
         var alice = try SealTests.seal(1)
         #expect(throws: SealError.replayed) { try alice.open(alice.seal([1])) }
     }
 
-    @Test("senders are remembered up to a bound, and whoever was heard longest ago is forgotten first")
+    @Test("the table of senders is bounded, and the least recent sender is evicted first")
     func manySenders() throws {
         var bob = try SealTests.seal(0)
         var first: [[UInt8]] = []

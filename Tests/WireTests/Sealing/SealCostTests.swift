@@ -1,11 +1,11 @@
 import Testing
 import Wire
 
-/// What sealing costs in time. A member of a large cluster sends and hears some two datagrams a second; a forger sends
-/// as many as the network carries, each of which costs a derivation.
+/// The time that sealing takes. A member of a large cluster sends and receives about two datagrams a second; a forger
+/// sends as many as the network carries, each of which costs a key derivation.
 @Suite("the cost of sealing", .serialized)
 struct SealCostTests {
-    /// The time of a refusal contains what the test library does with each error; a node's does not.
+    /// The time of a refusal includes the test library's overhead for each error, which a node does not have.
     @Test("sealing, opening and refusing take microseconds")
     func seal() throws {
         var alice = try SealTests.seal(1)

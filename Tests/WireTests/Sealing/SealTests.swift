@@ -19,7 +19,7 @@ struct SealTests {
             keyring: try keyring ?? Keyring([key(1)], primary: 1), salt: salt)
     }
 
-    @Test("what is opened is what was sealed, and who sealed it is known", arguments: [0, 1, 300, Limits.plainBytes])
+    @Test("opening returns the sealed content and its sender", arguments: [0, 1, 300, Limits.plainBytes])
     func roundTrip(count: Int) throws {
         var alice = try Self.seal(1)
         var bob = try Self.seal(2)
@@ -31,14 +31,14 @@ struct SealTests {
         #expect(sealed.count <= Limits.datagramBytes)
     }
 
-    @Test("more than a datagram holds is not sealed, nor opened")
+    @Test("oversized content is neither sealed nor opened")
     func tooLong() throws {
         var alice = try Self.seal(1)
         #expect(throws: SealError.tooLong) { try alice.seal([UInt8](repeating: 0, count: Limits.plainBytes + 1)) }
         #expect(throws: SealError.tooLong) { try alice.open([UInt8](repeating: 1, count: Limits.datagramBytes + 1)) }
     }
 
-    @Test("every altered bit and every cut is noticed")
+    @Test("every altered bit and every truncation is detected")
     func altered() throws {
         var alice = try Self.seal(1)
         var bob = try Self.seal(2)
@@ -63,14 +63,14 @@ struct SealTests {
         #expect(try bob.open(sealed).plain == [1, 2, 3])
     }
 
-    @Test("another cluster's datagram is forged, even under the same key")
+    @Test("another cluster's datagram counts as forged, even under the same key")
     func otherCluster() throws {
         var alice = try Self.seal(1, cluster: 0xC2)
         var bob = try Self.seal(2)
         #expect(throws: SealError.forged) { try bob.open(alice.seal([1])) }
     }
 
-    @Test("equal content under one key never gives equal bytes: not of one sender, of two, or of two lives")
+    @Test("equal content under one key never gives equal bytes, across messages, senders and restarts")
     func nonces() throws {
         var seen: Set<[UInt8]> = []
         var seals = [
@@ -86,7 +86,7 @@ struct SealTests {
         }
     }
 
-    @Test("another key is not known before it is installed, and not after it was removed")
+    @Test("a key is known only between its installation and its removal")
     func rotation() throws {
         let old = try Keyring([Self.key(1)], primary: 1)
         let both = try old.installing(Self.key(2))
@@ -106,7 +106,7 @@ struct SealTests {
         #expect(throws: SealError.unknownKey) { try bob.open(alice.seal([3])) }
     }
 
-    @Test("a number that was given to another secret opens nothing of the old one")
+    @Test("a key number that is reused for a new secret does not open old datagrams")
     func reusedNumber() throws {
         var alice = try Self.seal(1)
         var bob = try Self.seal(2)
@@ -129,7 +129,7 @@ struct SealTests {
         #expect("\(three.keys)" == "[key 1, key 2, key 3]", "secrets are not printed")
     }
 
-    @Test("any bytes are refused")
+    @Test("arbitrary bytes are refused")
     func assault() throws {
         var random = Chance(seed: 0x5EA1)
         var alice = try Self.seal(1)
