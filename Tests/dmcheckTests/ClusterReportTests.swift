@@ -2,7 +2,7 @@ import CheckClient
 import Testing
 import dmcheck
 
-@Suite("What people read about a cluster")
+@Suite("The text report about a cluster")
 struct ClusterReportTests {
     private func member(
         _ name: String, state: String = "active", health: String = "alive", shards: Int = 2, clock: Double = 0.001
@@ -35,7 +35,7 @@ struct ClusterReportTests {
         return try JSONCoding.decode(Cluster.self, from: Array(text.utf8))
     }
 
-    @Test("a cluster that is well is said to be in a line")
+    @Test("a healthy cluster is summarised in one line")
     func well() throws {
         let cluster = try cluster([member("n1"), member("n2")], [shard(1, leader: "n1", on: ["n1", "n2"])])
         let report = ClusterReport(cluster)
@@ -47,7 +47,7 @@ struct ClusterReportTests {
         #expect(report.shards.contains("n1:voter@7 n2:voter@7  -"))
     }
 
-    @Test("a shard that moves says where to, what it is at and how far")
+    @Test("a moving shard shows its target, stage and progress")
     func moves() throws {
         let copying = #"{"to":"n3","stage":"copying","percent":37}"#
         let cluster = try cluster(
@@ -61,7 +61,7 @@ struct ClusterReportTests {
         #expect(report.shards.contains("to n3: copying 37 %"))
     }
 
-    @Test("a shard that waits says for whom")
+    @Test("a waiting shard shows the node that it waits for")
     func waits() throws {
         let cluster = try cluster(
             [member("n1"), member("n2", health: "dead"), member("n3")],
@@ -77,7 +77,7 @@ struct ClusterReportTests {
         #expect(report.holdings(of: "n1")?.hasSuffix("; shard 1 waits for n2 (dead)") == true)
     }
 
-    @Test("a node has its share when all has moved that can, whoever else is dead")
+    @Test("a node has its share when all possible moves are done, even if another node is dead")
     func share() throws {
         let members = [member("n1"), member("n2", health: "dead"), member("n3"), member("n4")]
         let adding = #"{"to":"n4","stage":"adding"}"#
@@ -101,13 +101,13 @@ struct ClusterReportTests {
         #expect(settled.arrivals(at: "n9") == "n9 is not a member")
     }
 
-    @Test("a clock that is off is told")
+    @Test("clock skew is reported")
     func clock() throws {
         let cluster = try cluster([member("n1"), member("n2", clock: -0.8)], [])
         #expect(ClusterReport(cluster).summary.first == "n2's clock is -0.8 s off: it cannot lead")
     }
 
-    @Test("a node that holds nothing has nothing left to be given up")
+    @Test("a node without shards or leaderships has no holdings to report")
     func holdsNothing() throws {
         let empty = member("n2", shards: 0).replacing("\"leaders\":1", with: "\"leaders\":0")
         let report = ClusterReport(try cluster([member("n1"), empty], []))
@@ -116,7 +116,9 @@ struct ClusterReportTests {
         #expect(report.holdings(of: "n9") == nil)
     }
 
-    @Test("runs of shards are told as one", arguments: [(["3"], "shard 3"), (["1", "2", "3", "7"], "shards 1-3, 7")])
+    @Test(
+        "consecutive shards are shown as a range",
+        arguments: [(["3"], "shard 3"), (["1", "2", "3", "7"], "shards 1-3, 7")])
     func runs(ids: [String], text: String) {
         #expect(Wording.shards(ids) == text)
     }

@@ -2,9 +2,9 @@ import CheckClient
 import Testing
 import dmcheck
 
-@Suite("How the program ends")
+@Suite("The program's exit status")
 struct CommandExitTests {
-    /// The ending of a command line that is not run because it cannot be, or is help.
+    /// The exit of a command line that is invalid or asks for help.
     private func ending(_ arguments: String...) async -> CommandExit? {
         await CommandLineParsing.ending(of: arguments)
     }
@@ -50,7 +50,7 @@ struct CommandExitTests {
                 + "check the token (--token-file) or register the client again")
     }
 
-    @Test("what is right parses")
+    @Test("valid command lines parse")
     func rightUsage() async {
         #expect(await ending("work", "--profile", "p", "--checker", "exec:./check.sh", "--processes", "3") == nil)
         #expect(await ending("users", "recheck", "--older-than", "30d") == nil)

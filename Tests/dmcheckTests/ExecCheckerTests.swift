@@ -5,7 +5,7 @@ import dmcheck
 
 @Suite("A command as a checker")
 struct ExecCheckerTests {
-    /// Runs a command over some users; what it said, and how it failed, if it did.
+    /// Runs a command for some users. Returns its output and its failure, if any.
     private func check(
         _ command: String, _ names: [String]
     ) async -> (said: [CheckerLine], failure: CheckerFailure?) {
@@ -43,7 +43,7 @@ struct ExecCheckerTests {
         #expect(outcome.failure == nil)
     }
 
-    @Test("what it said before a crash counts, and the crash is told with its status")
+    @Test("results before a crash count, and the crash is reported with its status")
     func crash() async {
         let command = #"read -r line; echo "$line" | sed 's/}$/,"verdict":"dm"}/'; exit 3"#
         let outcome = await check(command, ["a", "b"])
@@ -51,7 +51,7 @@ struct ExecCheckerTests {
         #expect(outcome.failure?.description.contains("3") == true)
     }
 
-    @Test("a command that reads nothing and leaves at once does not block the volunteer")
+    @Test("a command that reads nothing and exits at once does not block the volunteer")
     func readsNothing() async {
         let names = (0..<5000).map { "user\($0)" }
         let outcome = await check("exit 0", names)
@@ -64,7 +64,7 @@ struct ExecCheckerTests {
         #expect(await check("/nowhere/check 2>/dev/null", ["a"]).failure?.description.contains("127") == true)
     }
 
-    @Test("a line that is no result is told")
+    @Test("a line that is not a result is reported")
     func unreadable() async {
         let said = await check("echo hello; cat >/dev/null", ["a"]).said
         guard case .remark(let text) = said.first, said.count == 1 else {
@@ -74,14 +74,14 @@ struct ExecCheckerTests {
         #expect(text.hasSuffix("hello"))
     }
 
-    @Test("output without an end is a failure, in many lines or in one", arguments: ["yes", "tr '\\0' x </dev/zero"])
+    @Test("endless output is a failure, in many lines or in one", arguments: ["yes", "tr '\\0' x </dev/zero"])
     func endless(command: String) async {
         let outcome = await check(command, ["a"])
         #expect(outcome.failure != nil)
         #expect(outcome.said.count <= 2 + Limits.checkerLinesBeyond)
     }
 
-    @Test("ended, it leaves nothing behind, though its children ignore SIGTERM")
+    @Test("stopping it leaves no process behind, even if its children ignore SIGTERM")
     func stubborn() async throws {
         // The pid of a child that would live for an hour; `exec` gives the shell's own pid to sleep.
         let child = #"sh -c 'trap "" TERM; echo "{\"screenName\":\"$$\",\"verdict\":\"dm\"}"; exec sleep 3600'"#
@@ -117,7 +117,7 @@ struct ExecCheckerTests {
         FileManager.default.isExecutableFile(atPath: $0)
     }
 
-    @Test("the documented examples in Python work as they stand", .enabled(if: hasPython))
+    @Test("the documented examples in Python work unchanged", .enabled(if: hasPython))
     func documentedExamples() async throws {
         #expect(Self.examples.count == 2)
         for example in Self.examples {

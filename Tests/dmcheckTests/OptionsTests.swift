@@ -4,21 +4,21 @@ import Node
 import Testing
 import dmcheck
 
-@Suite("What the options mean")
+@Suite("Parsing options")
 struct OptionsTests {
     @Test(
-        "a length of time is seconds, or a number with a unit",
+        "a duration is seconds, or a number with a unit",
         arguments: [("90", 90), ("90s", 90), ("5m", 300), ("1h", 3600), ("7d", 604_800)])
     func lengthOfTime(text: String, seconds: Int) {
         #expect(LengthOfTime(argument: text)?.seconds == seconds)
     }
 
-    @Test("anything else is none", arguments: ["", "h", "-1s", "1w", "1.5h", "999999999999999999d"])
+    @Test("any other duration is refused", arguments: ["", "h", "-1s", "1w", "1.5h", "999999999999999999d"])
     func noLengthOfTime(text: String) {
         #expect(LengthOfTime(argument: text) == nil)
     }
 
-    @Test("assignments become one object, a dot goes into an inner one")
+    @Test("assignments become one object, and a dot selects a nested one")
     func assignments() {
         let texts = ["enrollment=invite", "malfunction.enabled=false", "malfunction.deadShare=0.4", "n=3"]
         #expect(
@@ -40,7 +40,7 @@ struct OptionsTests {
         for text in ["", "exec:", "builtin:other", "http:host"] { #expect(CheckerChoice(argument: text) == nil) }
     }
 
-    /// A location with what a data folder holds.
+    /// A location with the files of a data folder.
     private func location(
         urls: [String] = [], environment: [String: String] = [:], folder: [String: String] = [:]
     ) -> ClusterLocation {
@@ -98,7 +98,7 @@ struct OptionsTests {
         #expect(defaults.insecureHTTP == false)
     }
 
-    @Test("whom to join comes from flags, the environment (with commas) or the file (a list)")
+    @Test("join addresses come from flags, the environment (with commas) or the file (a list)")
     func join() async throws {
         let path = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).json"
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -129,7 +129,7 @@ struct OptionsTests {
         await #expect(throws: CommandFailure.self) { try await base([:], ["DMCHECK_BLUESKY_URL": "a.example"]) }
     }
 
-    @Test("trusted proxies come from flags, the environment (with commas) or the file (a list); a wrong one is told")
+    @Test("trusted proxies come from flags, the environment (with commas) or the file (a list); a wrong one is refused")
     func proxies() async throws {
         let path = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).json"
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -146,7 +146,7 @@ struct OptionsTests {
         #expect(throws: CommandFailure.self) { try wrong.configuration() }
     }
 
-    @Test("a wrong value is told, not passed over", arguments: ["many", "0", "1025"])
+    @Test("a wrong value is reported, not ignored", arguments: ["many", "0", "1025"])
     func wrongSetting(text: String) async {
         await #expect(throws: CommandFailure.self) {
             try await StartSettings(
@@ -155,7 +155,7 @@ struct OptionsTests {
     }
 
     @Test(
-        "a configuration file that is no object, or has a setting that there is not, is told",
+        "a configuration file that is not an object, or has an unknown setting, is refused",
         arguments: ["{", "[]", #"{"htpp":"h:1"}"#])
     func wrongFile(text: String) async throws {
         let path = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).json"
@@ -167,7 +167,7 @@ struct OptionsTests {
     }
 
     @Test(
-        "a name that would break a header, a path or a table is told",
+        "a name that would break a header, a path or a table is refused",
         arguments: ["", "a b", "a\r\nX: 1", "ü", "a/b", "."])
     func wrongName(text: String) async {
         await #expect(throws: CommandFailure.self) {
@@ -175,7 +175,7 @@ struct OptionsTests {
         }
     }
 
-    @Test("a configuration file that is not there is told")
+    @Test("a missing configuration file is an error")
     func missingFile() async {
         await #expect(throws: CommandFailure.self) {
             try await StartSettings(flags: [:], environment: [:], file: "/nowhere/dmcheck.json", hostName: "host")

@@ -3,7 +3,7 @@ import Node
 import Testing
 import dmcheck
 
-@Suite("What people read")
+@Suite("Text output")
 struct OutputTests {
     @Test("columns are as wide as their widest cell, and lines end without blanks")
     func table() {
@@ -18,7 +18,7 @@ struct OutputTests {
         #expect(TextTable.facts([("a", "1"), ("long", "2")]) == "a     1\nlong  2")
     }
 
-    @Test("what a volunteer writes cannot write to the terminal, nor look like another row")
+    @Test("a volunteer's text cannot control the terminal or imitate another row")
     func hostileCells() {
         var table = TextTable("NAME", "NOTE")
         let lines = table.lines([
@@ -32,7 +32,7 @@ struct OutputTests {
         #expect(TextTable.facts([("a", "1\r2")]) == #"a  1\u000d2"#)
     }
 
-    @Test("invisible characters are written out, all others stay", arguments: ["é", "日本", "مرحبا", "a b", "😀", "“x”"])
+    @Test("invisible characters are escaped, all others stay", arguments: ["é", "日本", "مرحبا", "a b", "😀", "“x”"])
     func shown(text: String) {
         #expect(text.shown() == text)
         for hidden in ["\u{200B}", "\u{2066}", "\u{FEFF}", "\u{AD}", "\u{2028}", "\u{7F}", "\u{3164}", "\u{E0041}"] {
@@ -53,7 +53,7 @@ struct OutputTests {
     }
 
     @Test(
-        "durations are told in their two largest units",
+        "durations are shown in their two largest units",
         arguments: [(0.0, "0 s"), (59.4, "59 s"), (61, "1 min 1 s"), (3600, "1 h"), (90_061, "1 d 1 h")])
     func duration(seconds: Double, text: String) {
         #expect(Wording.duration(seconds: seconds) == text)
@@ -77,7 +77,7 @@ struct OutputTests {
         #expect(Terminal.fitted("short", columns: 0).isEmpty)
     }
 
-    @Test("output to a full disk ends with 1 and says why")
+    @Test("output to a full disk exits with 1 and says why")
     func fullDisk() async throws {
         let result = await #expect(processExitsWith: .exitCode(1), observing: [\.standardErrorContent]) {
             let disk = open("/dev/full", O_WRONLY)
@@ -88,7 +88,7 @@ struct OutputTests {
         #expect(said.contains("cannot write to standard output: no space left"))
     }
 
-    @Test("output that nobody reads any more ends the program as it ends others, without a word")
+    @Test("a closed pipe ends the program silently")
     func closedPipe() async throws {
         let result = await #expect(processExitsWith: .signal(SIGPIPE), observing: [\.standardErrorContent]) {
             signal(SIGPIPE, SIG_IGN)
@@ -102,7 +102,7 @@ struct OutputTests {
         #expect(!said.contains("dmcheck: "))
     }
 
-    @Test("a closed terminal is a wish to stop, unless the program was started to outlive it")
+    @Test("a closed terminal stops the program, unless it was started to outlive it")
     func hangUp() async {
         await #expect(processExitsWith: .success) {
             signal(SIGHUP, SIG_DFL)
