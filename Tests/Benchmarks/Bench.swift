@@ -107,7 +107,7 @@ struct Bench: AsyncParsableCommand {
     private func show(_ figures: [Figure], _ outcome: Result<Void, any Error>) throws {
         let table = FigureTable(figures: figures)
         if case .failure(let error) = outcome {
-            // What was measured before the failure is worth seeing.
+            // Show the figures that were measured before the failure.
             FileHandle.standardError.write(Data("\(table.text())\n".utf8))
             throw error
         }

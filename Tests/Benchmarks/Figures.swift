@@ -24,7 +24,7 @@ struct Figure: Sendable, Encodable {
         case name, value, unit, goal, holds
     }
 
-    /// A figure without a goal is for orientation: its goal is null, and it holds.
+    /// A figure without a goal is informational: its goal is null, and it counts as met.
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(name, forKey: .name)
@@ -55,7 +55,7 @@ enum Goal: Sendable, CustomStringConvertible {
     }
 }
 
-/// A number as a person writes it: whole from 100 on, else with up to three decimals.
+/// Formats a number: without decimals from 100 on, otherwise with up to three.
 func plain(_ value: Double) -> String {
     if value == value.rounded() || abs(value) >= 100 { return String(Int(value.rounded())) }
     let thousandths = Int((abs(value) * 1000).rounded())
@@ -66,7 +66,7 @@ func plain(_ value: Double) -> String {
     return decimals.isEmpty ? "\(sign)\(thousandths / 1000)" : "\(sign)\(thousandths / 1000).\(decimals)"
 }
 
-/// How the figures are shown.
+/// Formats the figures as a table.
 struct FigureTable {
     private struct Document: Encodable {
         let figures: [Figure]
@@ -115,7 +115,7 @@ struct Latencies: Sendable {
         nanoseconds.append(contentsOf: other.nanoseconds)
     }
 
-    /// The value below which the given share of the calls lies, in milliseconds (nearest rank; 0 of nothing).
+    /// The value below which the given share of the calls lies, in milliseconds (nearest rank; 0 without calls).
     func milliseconds(at share: Double) -> Double {
         guard !nanoseconds.isEmpty else { return 0 }
         let rank = Int((share * Double(nanoseconds.count)).rounded(.up))

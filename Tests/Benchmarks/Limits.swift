@@ -1,12 +1,12 @@
 import NIOCore
 
-/// The sizes of a measurement, each with where it comes from.
+/// The sizes of a measurement, each with its reason.
 enum Limits {
     /// Users stored: the size for which the goals are given.
     static let users = 1_000_000
     /// Users stored when instructions are counted. Callgrind slows the node down about fifty times.
     static let countedUsers = 100_000
-    /// Volunteers at once: the number for which the goals are given.
+    /// Concurrent volunteers: the number for which the goals are given.
     static let volunteers = 16
     /// Users of a bucket: the platform's 180 look-ups in 15 minutes, and the service's default.
     static let bucketSize = 180
@@ -16,7 +16,7 @@ enum Limits {
     static let baselineTasks = 375 * submitsPerTransaction * bucketSize
     /// How many of the users the load phase takes; the rest is for the latencies at half of that load.
     static let loadShare = 0.55
-    /// A phase ends here even when it is slower than any goal, so that the whole is bounded.
+    /// The time limit of a phase, so that a slow run still ends.
     static let phaseSeconds = 45
     /// Timeout for a start. The goal is 2 s with a million users.
     static let readySeconds = 60
@@ -30,11 +30,11 @@ enum Limits {
     static let idleSeconds = 10
     /// Empty answers in a row after which a volunteer stops.
     static let emptyAnswers = 200
-    /// Nodes of a cluster that is measured: the fewest of which one may be lost.
+    /// The size of a measured cluster: the smallest that survives the loss of a node.
     static let nodes = 3
     /// How often a leader is killed: enough for a median and a worst case.
     static let kills = 20
-    /// How often a leader is stopped and let go on.
+    /// How often a leader is paused and resumed.
     static let pauses = 3
     /// How long a fault is observed: twice the longest allowed gap after a kill.
     static let watchSeconds = 3
@@ -44,9 +44,9 @@ enum Limits {
     static let comparedUsers = 150_000
     /// The writer's timeout for one call. It then tries the next node.
     static let writerPatienceMilliseconds: Int64 = 1000
-    /// Users of one call of the writer's: with 16 shards nearly every one of them is reached by each call.
+    /// Users per call of the writer. Each call then reaches nearly all of 16 shards.
     static let usersPerWrite = 50
-    /// A response's head and body, at most; the longest expected is a lease of 180 users, about 12 KiB.
+    /// The maximum size of a response. The longest expected is a lease of 180 users, about 12 KiB.
     static let responseBytes = 16 << 20
     /// Volunteers start after this delay, when all TLS handshakes are complete.
     static let handshakes = TimeAmount.milliseconds(500)

@@ -1,6 +1,6 @@
 import SeededRandom
 
-/// Screen names that are made up, distinct, and scattered as real ones are: no two neighbours share a beginning.
+/// Distinct generated screen names. Like real ones they are scattered: neighbours share no prefix.
 struct Names {
     private let count: Int
 
@@ -40,7 +40,7 @@ struct Names {
         return text
     }
 
-    /// 3 to 12 letters by chance, then the index in base 36, so that no two are alike: 10 to 11 characters on average.
+    /// 3 to 12 random letters, then the index in base 36, so that no two are alike: 10 to 11 characters on average.
     private func append(name index: Int, to text: inout [UInt8], random: inout SplitMix64) {
         let letters = Array("etaoinshrdlucmfwypvbgkjqxz_".utf8)
         var draw = random.next()

@@ -2,7 +2,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 
-/// Where the node is, and how a client proves to itself that it is the node.
+/// A node's address, and the TLS settings that verify its identity.
 struct Endpoint: Sendable {
     let host: String
     let port: Int

@@ -10,7 +10,7 @@ struct HTTPResponse: Sendable {
     }
 }
 
-/// Cuts the bytes of a connection into responses: those with a length, those in chunks, and those without a body.
+/// Splits the bytes of a connection into responses: those with a length, those in chunks, and those without a body.
 ///
 /// It is lean on purpose: the client shares two cores with the node that it measures.
 struct ResponseParser: ReplyParser {

@@ -1,8 +1,8 @@
 import NIOCore
 
-/// Finds in a lease answer what a report needs, by searching for two keys instead of decoding the JSON.
+/// Extracts the id and the names from a lease answer by searching for two keys instead of decoding the JSON.
 ///
-/// It relies on what the interface promises of the text: names and ids hold no character that JSON escapes.
+/// It relies on a guarantee of the API: names and ids hold no character that JSON escapes.
 enum LeaseScan {
     /// The report for a lease answer: the path to send it to, and its body. Nil if the answer grants nothing.
     struct Report {

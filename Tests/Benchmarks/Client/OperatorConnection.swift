@@ -1,6 +1,6 @@
 import NIOCore
 
-/// A connection for the calls around a measurement: one at a time, each waited for.
+/// A connection for the calls before and after a measurement. It makes one call at a time.
 struct OperatorConnection: Sendable {
     enum Failure: Error, CustomStringConvertible {
         case closed
@@ -42,7 +42,7 @@ struct OperatorConnection: Sendable {
         return response
     }
 
-    /// Closes without waiting for the other side, which may be the reason.
+    /// Closes without waiting for the other side, which may be hanging.
     func abandon() { channel.close(promise: nil) }
 
     func close() async {
@@ -50,7 +50,7 @@ struct OperatorConnection: Sendable {
     }
 }
 
-/// Cuts the bytes of a connection into replies.
+/// Splits the bytes of a connection into replies.
 protocol ReplyParser: Sendable {
     associatedtype Reply: Sendable
 

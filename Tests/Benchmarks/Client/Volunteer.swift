@@ -16,7 +16,7 @@ final class Volunteer: ChannelInboundHandler {
         /// It stops after this number of users, at `end`, or when no work is left.
         let users: Int
         let end: NIODeadline
-        /// The time for each user, when the load is to be steady; nil: as fast as it goes.
+        /// The time per user for a steady load; `nil` for full speed.
         let period: TimeAmount?
         let checker: Checker
     }
@@ -131,7 +131,7 @@ final class Volunteer: ChannelInboundHandler {
         }
     }
 
-    /// Nothing granted, or not now: once more a little later, but not for ever.
+    /// Retries a little later after an empty answer or a temporary refusal, a limited number of times.
     private func leaseAgain(
         after response: HTTPResponse, scheduled: NIODeadline, now: NIODeadline, context: ChannelHandlerContext
     )

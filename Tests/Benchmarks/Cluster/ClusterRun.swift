@@ -2,7 +2,7 @@ import Foundation
 import LocalCluster
 import NIOCore
 
-/// A measurement of several nodes: throughput against one node's, rest, growth, and how long a fault can be noticed.
+/// Measures a cluster: throughput compared with one node, idle cost, growth, and the outage after a fault.
 struct ClusterRun {
     var run: Run
     /// The nodes that run, by name.
@@ -77,7 +77,7 @@ struct ClusterRun {
         }
     }
 
-    /// Users a second that one node alone checks, as the volunteers of a cluster will.
+    /// The users per second that a single node checks under the same load as the cluster.
     mutating func throughputOfOne() async throws -> Double {
         run.note("one node alone")
         let node = NodeProcess(name: "n1", folder: "\(run.folder)/alone", port: run.port)
@@ -110,7 +110,7 @@ struct ClusterRun {
     mutating func importAndMark(_ operating: OperatorConnection) async throws {
         guard let node = nodes["n1"] else { return }
         try await run.importAndMark(node, operating)
-        // The import's own goals are those of one node alone.
+        // The goals for the import apply only to a single node.
         if let imported = run.figures.first(where: { $0.name == "import" }) {
             figures.append(Figure("clusterImport", imported.value, "users/s", "import, \(Limits.nodes) nodes"))
         }
@@ -153,7 +153,7 @@ struct ClusterRun {
         ]
     }
 
-    /// How often the nodes have waited for the disk so far, by their own word.
+    /// The number of fsyncs so far, according to the nodes' metrics.
     private func fsyncs() async throws -> Double {
         var sum = 0.0
         for name in names { sum += try await metric("dmcheck_store_fsyncs_total", of: name) }
@@ -225,7 +225,7 @@ struct ClusterRun {
                 "drainGap", gap, "s", goal: .atMost(0.1), "a writer's longest gap while a node is drained and removed"))
     }
 
-    /// Runs `body` while a writer writes at the first nodes; the writer's longest gap in that time, in seconds.
+    /// Runs `body` while a writer writes at the first nodes. Returns the writer's longest gap in that time, in seconds.
     func whileWriting(_ body: (ClusterRun, Writer) async throws -> Void) async throws -> Double {
         let members = names.filter { $0 != Self.newcomer }
         let writer = Writer(try members.map { try endpoint($0) }, token: try token())
@@ -248,7 +248,7 @@ struct ClusterRun {
         return gap.seconds
     }
 
-    /// Kills the leader of most shards, again and again.
+    /// Repeatedly kills the node that leads the most shards.
     mutating func kills() async throws {
         var gaps: [Double] = []
         for round in 1...Limits.kills {
@@ -272,7 +272,7 @@ struct ClusterRun {
         ]
     }
 
-    /// Stops the leader of most shards and lets it go on later.
+    /// Pauses the node that leads the most shards, and resumes it later.
     mutating func pauses() async throws {
         var worst = 0.0
         for round in 1...Limits.pauses {
@@ -294,7 +294,7 @@ struct ClusterRun {
                 "a writer's longest gap when the leader is stopped, worst of \(Limits.pauses)"))
     }
 
-    /// Ends and starts every node, one after the other.
+    /// Restarts all nodes, one at a time.
     mutating func rollingRestart() async throws {
         var worst = 0.0
         for name in names {

@@ -25,8 +25,8 @@ final class Writer: Sendable {
     /// How many calls were acknowledged, and how many attempts that took.
     var tally: (acknowledged: Int, attempts: Int) { state.withLock { ($0.acknowledged.count, $0.attempts) } }
 
-    /// The longest time without an acknowledgement that lies, in part at least, between these moments, and how long after the
-    /// first of them it began; in seconds.
+    /// The longest gap between acknowledgements that overlaps this period, and its start relative to the period, in
+    /// seconds.
     func longestGap(from begin: ContinuousClock.Instant, to end: ContinuousClock.Instant) -> (
         seconds: Double, at: Double
     ) {

@@ -1,11 +1,11 @@
 import Foundation
 import LocalCluster
 
-/// What the benchmarks measure of a node.
+/// Measurements of a node's process.
 extension NodeProcess {
     var identifier: Int32 { child?.identifier ?? 0 }
 
-    /// Ends it, and returns whether it ended in time.
+    /// Stops the node, and returns whether it exited in time.
     func stop() -> Bool { Self.stop([self], seconds: Limits.stopSeconds).isEmpty }
 
     func figures() -> ProcessFigures { ProcessFigures(of: identifier) }

@@ -4,7 +4,7 @@ import Foundation
 struct ProcessFigures: Sendable {
     /// Processor time in user and in kernel mode, in seconds.
     let processorSeconds: Double
-    /// Memory held now, and at most so far, in bytes.
+    /// The current and the peak resident memory, in bytes.
     let residentBytes: Int
     let peakResidentBytes: Int
     /// Bytes that the process caused to be written to a disk.

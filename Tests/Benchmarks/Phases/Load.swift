@@ -9,7 +9,7 @@ extension Run {
         let token: String
     }
 
-    /// Raises the limits that would measure themselves, and registers the volunteers.
+    /// Raises the limits that would cap the measurement, and registers the volunteers.
     func enrol(_ node: NodeProcess, _ connection: OperatorConnection) async throws -> [Enrolled] {
         let settings =
             #"{"requestsPerSecondPerClient":100000,"registrationsPerMinutePerSource":1000,"#
@@ -29,7 +29,7 @@ extension Run {
         return enrolled
     }
 
-    /// All volunteers as fast as they can, then at half of that, each lease at its time.
+    /// Runs all volunteers at full speed, then on a schedule at half of that rate.
     mutating func load(
         _ node: NodeProcess, _ connection: OperatorConnection, _ volunteers: [Enrolled], sqlite: Double?, redis: Double?
     ) async throws {
@@ -147,7 +147,7 @@ extension Run {
         let share = (users + volunteers.count - 1) / volunteers.count
         let tallies = try await withThrowingTaskGroup(of: Volunteer.Tally.self) { tasks in
             for (number, enrolled) in volunteers.enumerated() {
-                // Spread over the time of a bucket, so that they do not all knock at once.
+                // Spread the starts over the time of one bucket, so that requests do not arrive together.
                 let offset = TimeAmount.nanoseconds(
                     (period?.nanoseconds ?? 0) * Int64(Limits.bucketSize * number) / Int64(volunteers.count))
                 let endpoint = endpoints[number % endpoints.count]
@@ -170,7 +170,7 @@ extension Run {
         return outcome
     }
 
-    /// How often the node has waited for the disk so far, by its own word.
+    /// The number of fsyncs so far, according to the node's metrics.
     func syncs(_ connection: OperatorConnection) async throws -> Double? {
         let text = try await connection.call("GET", "/metrics").text
         let values = text.split(separator: "\n").compactMap { line -> Double? in

@@ -2,7 +2,7 @@ import Foundation
 import LocalCluster
 import NIOCore
 
-/// One whole measurement: a node on an empty folder, a million users, volunteers, a crash, a restart, silence.
+/// One whole measurement: a node on an empty folder, a million users, volunteers, a crash, a restart and an idle phase.
 struct Run {
     let program: String
     let folder: String
@@ -154,7 +154,7 @@ struct Run {
         try JSONDecoder().decode(type, from: Data(response.body.readableBytesView))
     }
 
-    /// Asks again and again until something holds; throws when it does not in time.
+    /// Polls until a condition holds. Throws after the timeout.
     func wait(seconds: Int, for what: String, until holds: () async throws -> Bool) async throws {
         guard try await poll(within: .seconds(seconds), every: .milliseconds(50), until: holds) else {
             throw LocalFailure("waited \(seconds) s for \(what)")
@@ -182,7 +182,7 @@ struct Run {
     mutating func idle(_ node: NodeProcess, _ connection: OperatorConnection) async throws {
         note("idle for \(Limits.idleSeconds) s")
         let syncsBefore = try await syncs(connection)
-        // Answering the question itself is not rest.
+        // The work for this request must not count as idle cost.
         try await pause(.seconds(1))
         let before = node.figures()
         try await pause(.seconds(Int64(Limits.idleSeconds)))
@@ -205,7 +205,7 @@ struct Run {
         }
     }
 
-    /// The calls that reach the disk, as the system sees them; nil where there is no strace or it may not trace.
+    /// The sync calls as counted by strace; `nil` if strace is missing or not permitted.
     private func tracedSyncs(of node: NodeProcess) throws -> Int? {
         let strace = "/usr/bin/strace"
         guard FileManager.default.isExecutableFile(atPath: strace) else { return nil }
