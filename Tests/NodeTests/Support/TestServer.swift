@@ -103,7 +103,7 @@ final class Mutable<Value: Sendable>: Sendable {
 }
 
 extension PauseDetector {
-    /// For tests that are not about time limits. Many run at once, and the machine may be slow.
+    /// Never detects a pause. Many tests run at once, and the machine may be slow.
     fileprivate static var never: PauseDetector {
         let instant = ContinuousClock.now
         return PauseDetector { instant }
