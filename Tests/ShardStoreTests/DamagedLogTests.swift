@@ -2,13 +2,13 @@ import Foundation
 import ShardStore
 import Testing
 
-@Suite("A log whose write-ahead file is damaged")
+@Suite("Damage in a log's write-ahead file")
 struct DamagedLogTests {
     private static let group = GroupID(rawValue: 1)
     private static let writes: UInt64 = 40
     private static let frameBytes = 24 + 4096
 
-    /// The files of a log as they are when the process is killed after so many writes, under another name.
+    /// Copies a log's files to another name, as a kill after the given number of writes would leave them.
     private func killed(in folder: ScratchFolder) throws -> (path: String, frames: Int) {
         let log = try NodeLog(path: folder.file("node.db"))
         try log.found(values: [("cluster", "c1")], groups: [storedGroup(1)])
@@ -33,14 +33,14 @@ struct DamagedLogTests {
         try NodeLog(path: path).records(of: Self.group, from: 1).count
     }
 
-    @Test("that is whole is read as it is")
+    @Test("an intact file is read completely")
     func whole() throws {
         let folder = try ScratchFolder("whole-log")
         #expect(try entries(try killed(in: folder).path) == Int(Self.writes))
     }
 
-    /// SQLite alone would take the wrong frame for the end and open without a word, with the acknowledged rest gone.
-    @Test("in the middle is refused and left as it is", arguments: [0.0, 0.3, 0.6, 0.9])
+    /// SQLite alone would treat the damaged frame as the end, and silently lose the acknowledged writes after it.
+    @Test("a file with damage in the middle is refused and left unchanged", arguments: [0.0, 0.3, 0.6, 0.9])
     func damagedInTheMiddle(place: Double) throws {
         let folder = try ScratchFolder("damaged-log")
         let (path, frames) = try killed(in: folder)
@@ -56,7 +56,7 @@ struct DamagedLogTests {
         #expect(try Data(contentsOf: URL(fileURLWithPath: path + "-wal")) == before)
     }
 
-    @Test("in its last transaction is what a power cut leaves: that transaction was never acknowledged")
+    @Test("damage in the last transaction counts as a power cut, so that transaction was never acknowledged")
     func cutShort() throws {
         let folder = try ScratchFolder("torn-log")
         let (path, frames) = try killed(in: folder)
@@ -64,7 +64,7 @@ struct DamagedLogTests {
         #expect(try entries(path) == Int(Self.writes) - 1)
     }
 
-    @Test("that holds what is left of an earlier round is read up to there")
+    @Test("leftover frames from before a checkpoint are ignored")
     func earlierRound() throws {
         let folder = try ScratchFolder("old-round")
         let path = folder.file("node.db")
@@ -73,7 +73,7 @@ struct DamagedLogTests {
         for index in 1...Self.writes - 5 {
             try log.write([LogWrite(group: Self.group, records: records(index...index, bytes: 300))])
         }
-        // Everything is copied, and the next write begins the file anew, over its beginning.
+        // After a full checkpoint, the next write overwrites the file from its start.
         #expect(try LogCheckpointer(path: path).run())
         for index in Self.writes - 4...Self.writes {
             try log.write([LogWrite(group: Self.group, records: records(index...index, bytes: 300))])

@@ -2,7 +2,7 @@ import Foundation
 import ShardStore
 import Testing
 
-@Suite("The node's log: what was written is there again, and nothing else")
+@Suite("The node's log returns exactly what was written")
 struct NodeLogTests {
     private let group = GroupID(rawValue: 3)
 
@@ -55,7 +55,7 @@ struct NodeLogTests {
         #expect(try log.registryState() == LogWrite.RegistryState(applied: 2, bytes: [5]))
     }
 
-    @Test("what was deleted is gone from the file, whatever SQLite was built to do")
+    @Test("deleted data is erased from the file, regardless of SQLite's build options")
     func deletesSecurely() throws {
         let folder = try ScratchFolder("secure")
         let path = folder.file("node.db")
@@ -84,7 +84,7 @@ struct NodeLogTests {
         #expect(try log.records(of: GroupID(rawValue: 2), from: 1).count == 10)
     }
 
-    @Test("compaction deletes a thousand records a call and moves the base with them")
+    @Test("compaction deletes a thousand records per call and moves the base with them")
     func compacts() throws {
         let log = try founded(nil)
         try log.write([LogWrite(group: group, records: records(1...2500, term: 3))])
@@ -136,7 +136,7 @@ struct NodeLogTests {
         }
     }
 
-    @Test("a background checkpoint runs beside the writer")
+    @Test("a background checkpoint runs concurrently with the writer")
     func checkpointsBeside() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }

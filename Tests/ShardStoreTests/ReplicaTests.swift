@@ -1,7 +1,7 @@
 import ShardStore
 import Testing
 
-@Suite("Replicas come and go in one log")
+@Suite("Creating and removing replicas in one log")
 struct ReplicaTests {
     private let group = GroupID(rawValue: 3)
 
@@ -13,7 +13,7 @@ struct ReplicaTests {
         return steps
     }
 
-    @Test("a group that was not founded here is created, with what it writes first, in one transaction")
+    @Test("a group that was not founded here is created in one transaction with its first write")
     func creates() throws {
         let log = try foundedLog(nil, groups: 0...0)
         let before = log.figures.transactions
@@ -71,7 +71,7 @@ struct ReplicaTests {
         #expect(try found(log)?.baseIndex == 2 && found(log)?.configuration == [4] && found(log)?.replica == 20)
     }
 
-    @Test("removed and created in one write, again and again, before anything is deleted")
+    @Test("a replica is repeatedly removed and created in one write, before any record is deleted")
     func createsOften() throws {
         let log = try foundedLog(nil)
         for replica in 10...20 as ClosedRange<UInt64> {
@@ -87,7 +87,7 @@ struct ReplicaTests {
         #expect(try log.records(of: GroupID(rawValue: 2), from: 1).isEmpty)
     }
 
-    @Test("an installed snapshot takes the place of the whole log, and its file's generation with it")
+    @Test("an installed snapshot replaces the whole log and the file's generation")
     func installs() throws {
         let folder = try ScratchFolder("installed")
         let path = folder.file("node.db")
@@ -111,14 +111,14 @@ struct ReplicaTests {
         #expect(try log.records(of: group.group, from: 1).map(\.index) == [4001, 4002])
     }
 
-    @Test("what is not committed is not there after a crash: the group is what it was")
+    @Test("an uncommitted write leaves the group unchanged after a crash")
     func crashes() throws {
         let folder = try ScratchFolder("crash")
         let path = folder.file("node.db")
         do {
             let log = try foundedLog(path)
             try log.write([LogWrite(group: group, records: records(1...10))])
-            // The last piece is refused, so that the transaction stays open until the connection goes.
+            // The last piece is refused, so that the transaction stays open until the connection closes.
             #expect(throws: StoreError.self) {
                 try log.write([
                     LogWrite(group: group, remove: true),
@@ -134,7 +134,7 @@ struct ReplicaTests {
         #expect(try log.records(of: group, from: 1).count == 10)
     }
 
-    @Test("a removed replica of the registry takes the registry's state along")
+    @Test("removing the registry's replica also removes the registry's state")
     func removesRegistry() throws {
         let log = try foundedLog(nil)
         let registry = GroupID(rawValue: 0)

@@ -1,7 +1,7 @@
 import Foundation
 import ShardStore
 
-/// A folder of its own for one test, gone with it.
+/// A temporary folder for one test.
 final class ScratchFolder {
     let path: String
 
@@ -22,7 +22,7 @@ final class ScratchFolder {
     }
 }
 
-/// The typed error that a piece of work ends with, if it does.
+/// The typed error that the work throws, if any.
 func storeError(_ body: () throws -> Void) -> StoreError? {
     do { try body() } catch { return error as? StoreError }
     return nil

@@ -2,7 +2,7 @@ import Foundation
 import ShardStore
 import Testing
 
-@Suite("A shard's files: snapshots, generations and whose they are")
+@Suite("A shard's files: snapshots, generations and ownership")
 struct ShardFolderTests {
     private let steps = Migrations(
         applicationID: 5, steps: [ShardFile.positionTable + "CREATE TABLE t(x BLOB) STRICT;", ShardFile.clusterColumn])
@@ -44,14 +44,14 @@ struct ShardFolderTests {
         #expect(try copy.checkpoint() == 9)
     }
 
-    /// Whether somebody holds a lock on the file, as another process would find it.
+    /// Whether another process would find the file locked.
     private func isLocked(_ path: String) throws -> Bool {
-        // Closed never: that would take the locks away.
+        // The descriptor is never closed, because that would release the process's locks.
         let descriptor = open(path, O_RDWR | O_CLOEXEC)
         try #require(descriptor >= 0)
         var lock = flock()
         lock.l_type = Int16(F_WRLCK)
-        // A lock of an open file, not of the process (`F_OFD_GETLK`): the process's own count as another's.
+        // `F_OFD_GETLK` tests on behalf of the open file, so it also reports this process's own locks.
         try #require(fcntl(descriptor, 36, &lock) == 0)
         return lock.l_type != Int16(F_UNLCK)
     }
@@ -69,7 +69,7 @@ struct ShardFolderTests {
         #expect(try file.checkpoint() == 2)
     }
 
-    @Test("a snapshot never takes the place of a file, and one that fails leaves none behind")
+    @Test("a snapshot never overwrites a file, and one that fails leaves none behind")
     func refusesSnapshots() throws {
         let folder = try ScratchFolder("refused")
         let file = try shard(folder.file("0001-1.db"))
@@ -93,7 +93,7 @@ struct ShardFolderTests {
     }
 
     @Test(
-        "a snapshot that was cut short, or is empty, or is not there, is told by name", arguments: [0, 50, 4096, 20480])
+        "a truncated, empty or missing snapshot gives a specific error", arguments: [0, 50, 4096, 20480])
     func refusesTruncated(bytes: Int) throws {
         let folder = try ScratchFolder("truncated")
         let path = folder.file("part")
@@ -162,7 +162,7 @@ struct ShardFolderTests {
         #expect(try shard(path, cluster: "c1").committedIndex == 4)
     }
 
-    @Test("what is refused is not brought up to date either")
+    @Test("a refused file is not migrated")
     func refusesUnchanged() throws {
         let folder = try ScratchFolder("unchanged")
         let path = folder.file("0002-1.db")
@@ -175,7 +175,7 @@ struct ShardFolderTests {
         #expect(try ShardFile(path: path, shard: 2, migrations: first).committedIndex == 0)
     }
 
-    @Test("what was not committed is not in the file after a crash")
+    @Test("uncommitted changes are not in the file after a crash")
     func crashes() throws {
         let folder = try ScratchFolder("crash")
         let path = folder.file("0001-1.db")
@@ -189,7 +189,7 @@ struct ShardFolderTests {
         #expect(try rows(file) == 3)
     }
 
-    @Test("at start everything goes that no group refers to, and nothing else")
+    @Test("a start deletes exactly the files that no group refers to")
     func discards() throws {
         let folder = try ScratchFolder("discard")
         let kept = ["0001-2.db", "0001-2.db-wal", "1024-1.db", "notes.txt", "01-1.db", "0001-2.db.bak", "0001-x.db"]

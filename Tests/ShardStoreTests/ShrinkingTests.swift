@@ -2,7 +2,7 @@ import Foundation
 import ShardStore
 import Testing
 
-@Suite("The log's file does not keep what was compacted")
+@Suite("The log's file shrinks after compaction")
 struct ShrinkingTests {
     private let group = GroupID(rawValue: 3)
 
@@ -40,7 +40,7 @@ struct ShrinkingTests {
         #expect(try !log.tidy())
     }
 
-    @Test("what was given back stays given back after a crash, and the records are whole")
+    @Test("the file stays small after a crash, and its records are intact")
     func shrinksDurably() throws {
         let folder = try ScratchFolder("shrunk")
         let path = folder.file("node.db")
@@ -56,7 +56,7 @@ struct ShrinkingTests {
         #expect(try Connection(path: path).text("PRAGMA integrity_check") == "ok")
     }
 
-    @Test("an idle log's write-ahead file is emptied beside the writer, and a busy one is told from it")
+    @Test("an idle log's write-ahead file is emptied in the background, and a busy log is recognised")
     func idles() throws {
         let folder = try ScratchFolder("idle")
         let path = folder.file("node.db")
@@ -95,7 +95,7 @@ struct ShrinkingTests {
         INSERT INTO records VALUES(3 << 47 | 6, 2, 1, x'AA'), (3 << 47 | 7, 2, 1, x'BB');
         """
 
-    @Test("a file of the first version keeps what it holds and can shrink from then on")
+    @Test("a file of the first version keeps its contents and can shrink from then on")
     func migrates() throws {
         let folder = try ScratchFolder("migrated")
         let path = folder.file("node.db")

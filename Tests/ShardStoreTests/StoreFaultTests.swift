@@ -2,7 +2,7 @@ import Foundation
 import ShardStore
 import Testing
 
-@Suite("Faults of the disk are told by name, with what to do, and nothing is damaged further")
+@Suite("Disk faults give a specific error with a remedy, and cause no further damage")
 struct StoreFaultTests {
     private func folder() throws -> String {
         let path = NSTemporaryDirectory() + "faults-" + UUID().uuidString
@@ -15,7 +15,7 @@ struct StoreFaultTests {
         return nil
     }
 
-    @Test("a file that is no database is left as it is")
+    @Test("a file that is not a database is left as it is")
     func noDatabase() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -83,7 +83,7 @@ struct StoreFaultTests {
         #expect(first.committedIndex == 0)
     }
 
-    @Test("a full disk is told as such, and what was committed before is there")
+    @Test("a full disk is reported, and earlier commits are kept")
     func full() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -134,7 +134,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("a missing folder is told as such")
+    @Test("a missing folder is reported")
     func missing() {
         guard case .cannotOpen? = error({ _ = try NodeLog(path: "/nowhere/at/all/node.db") }) else {
             Issue.record("cannot be opened")
