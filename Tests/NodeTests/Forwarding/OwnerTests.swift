@@ -96,4 +96,18 @@ struct OwnerTests {
             #expect(isTurnedAway && sent.value.isEmpty && server.coordinator.requests.isEmpty)
         }
     }
+
+    @Test(
+        "without a leader a malformed body is still refused as malformed",
+        arguments: [("{x", 400), ("{}", 422), (#"{"results":[]}"#, 503)])
+    func malformedWithoutLeader(body: String, status: Int) async throws {
+        try await run { server in
+            server.coordinator.leader.withLock { $0 = .unknown }
+            let answer = try await server.send(
+                "POST", Self.lease + "/results", token: Self.token, body: Array(body.utf8))
+            #expect(answer?.status == status)
+            let faults = server.coordinator.requests.count { if case .malformedReport = $0 { true } else { false } }
+            #expect(faults == (status == 503 ? 0 : 1))
+        }
+    }
 }

@@ -73,6 +73,7 @@ final class NodeResponder: ForwardedCallResponding {
         // Only a complete body can be forwarded.
         let (owner, bytes): (Owner?, [UInt8]) = if case .bytes(let bytes) = body { (owner, bytes) } else { (nil, []) }
         var attempts = ForwardingAttempts()
+        var isServedHere = false
         do {
             while true {
                 let decision = try await decide(owner, exchange)
@@ -82,7 +83,9 @@ final class NodeResponder: ForwardedCallResponding {
                         outcome: .notApplied)
                 }
                 switch decision {
-                case .serve: return try await serve(call, body, of: route, exchange)
+                case .serve:
+                    isServedHere = true
+                    return try await serve(call, body, of: route, exchange)
                 case .forward(let shard, let node):
                     let forwarded = ForwardedCall(exchange, body: bytes)
                     let reply = await environment.forward(forwarded, shard, node, route.patience)
@@ -95,6 +98,15 @@ final class NodeResponder: ForwardedCallResponding {
             }
         } catch let error where attempts.outcome == .unknown && (error is Refusal || error is Problem) {
             throw attempts.refusal
+        } catch let refusal as Refusal where !isServedHere {
+            // The owner is unavailable. A malformed body gets its own answer, because a retry cannot help.
+            do throws(MalformedCall) {
+                _ = try route.body.parse(bytes, MediaType(call.headers[.contentType]))
+            } catch {
+                try await gatekeeper.authenticateMalformed(call.caller, route)
+                throw error.problem
+            }
+            throw refusal
         }
     }
 
