@@ -50,6 +50,12 @@ struct CommandExitTests {
                 + "check the token (--token-file) or register the client again")
     }
 
+    @Test("an absurd Retry-After does not crash the command", arguments: [1e300, .infinity, .nan])
+    func absurdDelay(seconds: Double) {
+        let problem = Problem(slug: "unavailable", status: 503, retryAfterSeconds: seconds)
+        #expect(CommandExit(of: ClientError.refused(problem)).standardError == "dmcheck: unavailable; try again later")
+    }
+
     @Test("valid command lines parse")
     func rightUsage() async {
         #expect(await ending("work", "--profile", "p", "--checker", "exec:./check.sh", "--processes", "3") == nil)

@@ -63,7 +63,8 @@ extension Problem {
         case "invite-required": "ask an operator for an invitation and give it with --invite"
         case "quarantined": "ask an operator to reinstate the client"
         case "rate-limited", "unavailable":
-            retryAfterSeconds.map { "try again in \(Int($0.rounded(.up))) s" } ?? "try again later"
+            retryAfterSeconds.flatMap { Int(exactly: $0.rounded(.up)) }.map { "try again in \($0) s" }
+                ?? "try again later"
         case "timeout": "repeating the call is safe"
         case "internal": "see the node's log"
         default: nil

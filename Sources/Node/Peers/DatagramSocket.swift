@@ -176,9 +176,9 @@ private final class DatagramReceiver: ChannelInboundHandler {
 
 /// A DNS cache for datagram destinations, with the datagrams that wait for a look-up. Only ``resolve(_:_:)`` does I/O;
 /// the caller supplies the time.
-private struct HostCache {
+package struct HostCache {
     /// What to do with a datagram.
-    enum Route: Equatable {
+    package enum Route: Equatable {
         case send(SocketAddress)
         /// The cached address has expired: send to it and refresh it.
         case sendAndResolve(SocketAddress)
@@ -199,8 +199,10 @@ private struct HostCache {
     private var waiting: [HostPort: [[UInt8]]] = [:]
     private var waitingCount = 0
 
+    package init() {}
+
     /// Where a datagram goes.
-    mutating func route(_ bytes: [UInt8], to host: HostPort, at now: NIODeadline) -> Route {
+    package mutating func route(_ bytes: [UInt8], to host: HostPort, at now: NIODeadline) -> Route {
         if let address = try? SocketAddress(ipAddress: host.host, port: host.port) { return .send(address) }
         var name = names[host] ?? Name()
         // A name that is refused must not take a place in the cache.
@@ -222,7 +224,7 @@ private struct HostCache {
     ///
     /// - Parameter address: `nil` if the look-up failed. A previous address is then kept.
     /// - Returns: the datagrams queued for the host.
-    mutating func found(_ address: SocketAddress?, for host: HostPort, at now: NIODeadline) -> [[UInt8]] {
+    package mutating func found(_ address: SocketAddress?, for host: HostPort, at now: NIODeadline) -> [[UInt8]] {
         let waited = waiting.removeValue(forKey: host) ?? []
         waitingCount -= waited.count
         if let address = address ?? names[host]?.address {

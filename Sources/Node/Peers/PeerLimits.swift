@@ -22,7 +22,7 @@ package struct PeerLimits: Sendable {
     /// Lifetime of a cached DNS result. It is short because containers change addresses within seconds.
     static let addressLifetime = TimeAmount.seconds(10)
     /// Names remembered: more than a cluster has nodes.
-    static let rememberedNames = 1024
+    package static let rememberedNames = 1024
 
     /// Maximum number of unauthenticated connections. Half are reserved for members' addresses, because the restart of
     /// a large cluster needs 128 concurrent handshakes.
