@@ -6,7 +6,7 @@ package struct Export: APIOperation {
         answers: .text(
             "application/x-ndjson",
             "A line for each user, or {from, to, service, validFrom, validTo} for each relation",
-            lines: ExportedUser.shape), .text("text/csv", "With a header"),
+            lines: Detailed<ExportedUser>.shape), .text("text/csv", "With a header"),
         .text("application/graphml+xml", "Relations as a directed graph"), problems: [.notFound, .conflict])
     @Query(.valid(.serviceName), note: "if not given: dmcheck for users, all for relations")
     package var service: String? = nil

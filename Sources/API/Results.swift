@@ -47,6 +47,17 @@ public struct CheckResult: Hashable, Sendable {
     @Field(.length(0...CheckResult.noteBytes)) public var note: String? = nil
     /// Set for the schema `users`. It has users only if the outcome is ``Verdict/listed``.
     public var list: ListPart?
+    /// Further optional fields by name. In JSON they are members of the row itself.
+    public var details: [String: JSONValue] = [:]
+
+    /// The fields that ``details`` may have. To add a field to results, add an entry here:
+    ///
+    /// ```swift
+    /// FieldDescription("language", .optional(.text), .length(2...8), note: "the language of the profile")
+    /// ```
+    ///
+    /// The shape is a text, an integer, a number, a flag or a time. The node then validates, stores and shows the field.
+    package static let detailFields: [FieldDescription] = []
 
     /// The maximum size of a note.
     package static let noteBytes = 200
@@ -101,6 +112,7 @@ extension CheckResult: Codable {
                 checkedAt: row.decodeIfPresent(Date.self, forKey: .checkedAt),
                 note: row.decodeIfPresent(String.self, forKey: .note))
         }
+        details = try [String: JSONValue](Self.detailFields, from: decoder)
     }
 
     /// Writes the fields of the row's schema.
@@ -108,6 +120,7 @@ extension CheckResult: Codable {
         var row = encoder.container(keyedBy: CodingKeys.self)
         try row.encode(screenName, forKey: .screenName)
         try row.encodeIfPresent(accountID, forKey: .accountID)
+        try details.encodeSorted(to: encoder)
         if let list {
             try row.encode(verdict, forKey: .outcome)
             guard verdict == .listed else { return }
@@ -126,7 +139,9 @@ extension CheckResult: Codable {
 extension CheckResult: Shaped {
     /// One form for each schema. Both have all properties that are not named here.
     package static var shape: Shape {
-        let fields = FieldDescription.all(of: CheckResult(screenName: "", verdict: .unknown), except: "list")
+        let fields =
+            FieldDescription.all(of: CheckResult(screenName: "", verdict: .unknown), except: "list", "details")
+            + detailFields
         let shared = fields.filter { $0.name != "verdict" && $0.name != "followsChecker" }
         return .either([(.object(fields), nil), (.object(shared + ListPart.fields), nil)])
     }
@@ -290,4 +305,36 @@ public struct ClientObservation: Model {
     package static let schemaName = "Observation"
     package static let schemaNote = "status: current if the user's verdict rests on it"
     package init() {}
+}
+
+/// A model that shows a result, with that result's ``CheckResult/details``. In JSON both are one flat object.
+@dynamicMemberLookup
+public struct Detailed<Base: Codable & Hashable & Sendable>: Codable, Hashable, Sendable {
+    /// The fields that every result has.
+    public var base: Base
+    /// The further fields that the checker reported.
+    public var details: [String: JSONValue]
+
+    package init(_ base: Base, details: [String: JSONValue]) { (self.base, self.details) = (base, details) }
+
+    /// A field of ``base``.
+    public subscript<Value>(dynamicMember field: KeyPath<Base, Value>) -> Value { base[keyPath: field] }
+
+    /// Reads one flat object.
+    public init(from decoder: any Decoder) throws {
+        try self.init(Base(from: decoder), details: .init(CheckResult.detailFields, from: decoder))
+    }
+
+    /// Writes one flat object.
+    public func encode(to encoder: any Encoder) throws {
+        try base.encode(to: encoder)
+        try details.encodeSorted(to: encoder)
+    }
+}
+
+extension Detailed: Shaped, Model where Base: Model {
+    package static var schemaName: String { Base.schemaName }
+    package static var schemaNote: String { Base.schemaNote }
+    package static var schemaFields: [FieldDescription] { Base.schemaFields + CheckResult.detailFields }
+    package init() { self.init(Base(), details: [:]) }
 }

@@ -42,7 +42,7 @@ package struct ShowOrigin: APIOperation {
 }
 
 package struct ListObservations: APIOperation {
-    package static let endpoint = Endpoint<Page<ClientObservation>>(
+    package static let endpoint = Endpoint<Page<Detailed<ClientObservation>>>(
         Self(), .GET, "/v1/clients/{id}/observations", "Everything that a client said, shard by shard",
         access: .operator, answers: .json(200, "A page of observations"), problems: [.notFound, .conflict])
     @Path package var id = ""
@@ -75,7 +75,7 @@ extension Call {
     /// What a client reported, optionally within a period (RFC 3339) or under one lease.
     public static func observations(
         of client: String, from: String? = nil, to: String? = nil, lease: String? = nil
-    ) -> Self where Answer == Page<ClientObservation> {
+    ) -> Self where Answer == Page<Detailed<ClientObservation>> {
         Self(ListObservations(id: client, from: from, to: to, lease: lease))
     }
 
@@ -188,7 +188,7 @@ public struct VerdictOrigin: Model {
     /// The reports that it rests on.
     public var sources: [Source] = []
     /// Everything that was said about the user.
-    public var observations: [ClientObservation] = []
+    public var observations: [Detailed<ClientObservation>] = []
 
     package static let schemaName = "Origin"
     package init() {}

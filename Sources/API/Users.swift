@@ -157,7 +157,7 @@ public struct UserRecord: Model {
     /// The user's tasks.
     public var tasks: [Task] = []
     /// Current and past verdicts, oldest first.
-    public var verdicts: [VerdictPeriod] = []
+    public var verdicts: [Detailed<VerdictPeriod>] = []
     /// The newest 100 relations.
     @Always public var relations: [Relation]? = nil
     /// The distance from an imported user, which has depth 0.

@@ -2,19 +2,6 @@ import Checks
 import Coding
 import Testing
 
-/// Fields as a later program would add them. The shard does not know them.
-extension ResultDetails {
-    fileprivate var language: String? {
-        get { self[200] }
-        set { self[200] = newValue }
-    }
-
-    fileprivate var posts: Int? {
-        get { self[201] }
-        set { self[201] = newValue }
-    }
-}
-
 @Suite("Optional fields of a result")
 struct ResultDetailsTests {
     private let shards: Shards
@@ -38,14 +25,17 @@ struct ResultDetailsTests {
     func storedAndShown(isConditional: Bool) throws {
         var row = ReportedResult(
             screenName: name("a"), verdict: .dm, followsChecker: isConditional, details: ResultDetails(note: "hello"))
-        (row.details.posts, row.details.language) = (0, "de")
+        (row.details["score"], row.details["language"]) = (.real(0.5), .text("de"))
         #expect(try report(row)?.accepted == 2)
         let verdict = try #require(try shards.user("a")?.verdicts.first)
-        #expect(verdict.details.language == "de" && verdict.details.posts == 0)
+        #expect(verdict.details["language"] == .text("de") && verdict.details["score"] == .real(0.5))
         #expect(try shards.user("b")?.verdicts.map(\.details) == [ResultDetails()])
         #expect(try shards.observations(ClientWork(client: ann.id)).first?.result == row)
         let origin = try shards.query(.audit(.origin(name("a"), .dmcheck, asOf: nil)))
         #expect(try QueryResult(encoded: origin.encoded()) == origin)
+        let export = try QueryResult(encoded: shards.query(.export(.dmcheck, Page(limit: 10))).encoded())
+        let exported: [ExportRow] = if case .export(let page) = export { page.items } else { [] }
+        #expect(exported.map(\.details) == [verdict.details, ResultDetails()])
     }
 
     @Test("they share the limit of the note")
@@ -53,15 +43,15 @@ struct ResultDetailsTests {
         var row = ReportedResult(
             screenName: name("a"), verdict: .dm,
             details: ResultDetails(note: String(repeating: "x", count: Limits.noteLength)))
-        row.details.posts = 1
+        row.details["posts"] = .number(1)
         #expect(try report(row)?.rejected == [.init(row: 0, reason: .malformedRow)])
     }
 
     @Test("absent fields take no byte, and a row fits one cache line")
     func absent() {
         var row = ReportedResult(screenName: name("a"), verdict: .dm)
-        row.details.language = "de"
-        row.details.language = nil
+        row.details["language"] = .text("de")
+        row.details["language"] = nil
         #expect(row.encoded() == [1, 1, UInt8(ascii: "a")])
         #expect(MemoryLayout<ReportedResult>.stride <= 64)
     }

@@ -67,6 +67,16 @@ extension Dictionary where Key == String, Value: Encodable {
     }
 }
 
+extension [String: JSONValue] {
+    /// Reads those of `fields` that the decoder's object has.
+    init(_ fields: [FieldDescription], from decoder: any Decoder) throws {
+        self = try fields.reduce(into: [:]) { values, field in
+            values[field.name] = try decoder.container(keyedBy: AnyKey.self).decodeIfPresent(
+                JSONValue.self, forKey: AnyKey(stringValue: field.name))
+        }
+    }
+}
+
 private struct AnyKey: CodingKey {
     let stringValue: String
     var intValue: Int? { nil }

@@ -75,8 +75,8 @@ package struct FieldDescription: Sendable {
     }
 
     /// Describes the stored properties of a blank value.
-    static func all(of blank: Any, except omitted: String? = nil) -> [FieldDescription] {
-        StoredProperty.all(of: blank).filter { $0.name != omitted }.map { property in
+    static func all(of blank: Any, except omitted: String...) -> [FieldDescription] {
+        StoredProperty.all(of: blank).filter { !omitted.contains($0.name) }.map { property in
             guard let type = type(of: property.value) as? any Shaped.Type else {
                 preconditionFailure("\(Swift.type(of: blank)).\(property.name) needs a type that is a Model or Shaped")
             }

@@ -37,8 +37,10 @@ struct ListProgress: Codable, Hashable, Sendable {
         }
         let parts = list.split(from: nextPart)
         nextPart += parts.count
-        return parts.map {
-            CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .listed, list: $0)
+        return parts.map { part in
+            var row = result
+            row.list = part
+            return row
         }
     }
 }

@@ -127,10 +127,12 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
     package var validFrom: Timestamp?
     /// The clients whose observations made the verdict.
     package var clients: [ClientID]
+    /// The details of the current verdict.
+    package var details: ResultDetails
 
     package init(
         user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
-        clients: [ClientID]
+        clients: [ClientID], details: ResultDetails = ResultDetails()
     ) {
         self.user = user
         self.state = state
@@ -138,18 +140,20 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
         self.conditional = conditional
         self.validFrom = validFrom
         self.clients = clients
+        self.details = details
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let user = try coder.next(\.user)
-        let (isConditional, hasVerdict, hasStart): (UInt8, UInt8, UInt8) = (0x08, 0x10, 0x20)
+        let (isConditional, hasVerdict, hasStart, hasFields): (UInt8, UInt8, UInt8, UInt8) = (0x08, 0x10, 0x20, 0x40)
         let head = try coder.next {
             $0.state.position | isConditional.when($0.conditional) | hasVerdict.when($0.verdict != nil)
-                | hasStart.when($0.validFrom != nil)
+                | hasStart.when($0.validFrom != nil) | hasFields.when($0.details.fields != nil)
         }
         return try Self(
-            user: user, state: TaskState(position: head & ~(isConditional | hasVerdict | hasStart)),
+            user: user, state: TaskState(position: head & ~(isConditional | hasVerdict | hasStart | hasFields)),
             verdict: coder.next(if: head.has(hasVerdict), \.verdict), conditional: head.has(isConditional),
-            validFrom: coder.next(if: head.has(hasStart), \.validFrom), clients: coder.next(\.clients))
+            validFrom: coder.next(if: head.has(hasStart), \.validFrom), clients: coder.next(\.clients),
+            details: ResultDetails(note: nil, fields: coder.next(if: head.has(hasFields), \.details.fields)))
     }
 }

@@ -78,7 +78,8 @@ extension TaskStore {
                 ExportRow(
                     user: reference, state: state, verdict: current?.verdict,
                     conditional: current?.conditional ?? false,
-                    validFrom: current?.validFrom, clients: current?.clients ?? []))
+                    validFrom: current?.validFrom, clients: current?.clients ?? [],
+                    details: current?.details ?? ResultDetails()))
         }
         return .export(Listing(items: items, next: next))
     }

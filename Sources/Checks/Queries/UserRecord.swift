@@ -163,14 +163,17 @@ package struct EventRecord: Hashable, Sendable, PackedRecord {
         case text(String)
         case number(Int)
         case flag(Bool)
+        /// A finite number that need not be whole.
+        case real(Double)
 
-        private enum Tag: UInt8, CaseTag { case text = 1, number = 2, flag = 3 }
+        private enum Tag: UInt8, CaseTag { case text = 1, number = 2, flag = 3, real = 4 }
 
         package func write(to writer: inout ByteWriter) {
             switch self {
             case .text(let text): writer.put(Tag.text, text)
             case .number(let number): writer.put(Tag.number, Int64(number))
             case .flag(let flag): writer.put(Tag.flag, flag)
+            case .real(let number): writer.put(Tag.real, number.bitPattern)
             }
         }
 
@@ -179,6 +182,10 @@ package struct EventRecord: Hashable, Sendable, PackedRecord {
             case .text: self = try .text(reader.take())
             case .number: self = try .number(Int(reader.take(Int64.self)))
             case .flag: self = try .flag(reader.take())
+            case .real:
+                let number = try Double(bitPattern: reader.take())
+                guard number.isFinite else { throw .malformed("a number is not finite") }
+                self = .real(number)
             }
         }
     }

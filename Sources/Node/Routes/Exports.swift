@@ -157,6 +157,10 @@ extension JSONWriter {
             $0.field("conditional", row.conditional)
             $0.field("validFrom", orNull: row.validFrom?.text)
             $0.strings("clients", row.clients.lazy.map(\.description))
+            for field in row.details.fields ?? [] {
+                $0.key(named: field.name)
+                $0.raw(field.value.json.jsonBytes)
+            }
         }
     }
 

@@ -48,36 +48,6 @@ extension Endpoints {
     }
 }
 
-// MARK: Showing a result
-
-extension VerdictPeriod {
-    init(_ record: VerdictRecord) {
-        self.init()
-        service = record.service.text
-        verdict = record.verdict.name
-        conditional = record.conditional
-        validFrom = record.validFrom.date
-        validTo = record.validTo?.date
-        clients = record.clients.map(\.description)
-        leases = record.leases.map(\.description)
-    }
-}
-
-extension ClientObservation {
-    init(_ item: ObservationItem) {
-        self.init()
-        client = item.client.description
-        lease = item.lease.description
-        at = item.at.date
-        screenName = item.result.screenName.folded
-        service = item.service.text
-        verdict = item.result.verdict.name
-        followsChecker = item.result.followsChecker
-        note = item.result.note
-        status = item.status.name
-    }
-}
-
 // MARK: Reading a result
 
 /// Validates the format of a report's rows. Valid rows go to the shard; the others are rejected here.
@@ -199,6 +169,8 @@ private struct ReportRow {
             } else if key == "note" {
                 details.note = member.string
                 if (details.note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
+            } else if let field = DetailField.all.first(where: { key.equals($0.name) }) {
+                if let value = field.read(member) { details[field.name] = value } else { fault = field.name }
             } else {
                 if list == nil { list = ListFields() }
                 guard list?.read(key, member, fault: &fault) == true else { return nil }

@@ -27,7 +27,7 @@ extension Endpoints {
                     to: Timestamp(field: operation.to), lease: operation.lease.flatMap { LeaseID($0) })
                 let response = try await perform(.observations(call.caller, work, call.page))
                 guard case .observations(let page) = response else { throw UnexpectedResponse(response: response) }
-                return Page(page, ClientObservation.init)
+                return Page(page, Detailed.init)
             },
         ]
     }
@@ -95,7 +95,7 @@ extension Endpoints {
             $0.validFrom = origin.verdict?.validFrom.date
             $0.validTo = origin.verdict?.validTo?.date
             $0.sources = sources
-            $0.observations = origin.observations.map(ClientObservation.init)
+            $0.observations = origin.observations.map(Detailed.init)
         }
     }
 }

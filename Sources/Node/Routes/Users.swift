@@ -100,7 +100,7 @@ extension API.UserRecord {
                 $0.reason = task.failure?.name
             }
         }
-        verdicts = record.verdicts.map(VerdictPeriod.init)
+        verdicts = record.verdicts.map(Detailed.init)
         relations = record.relations.map { API.Relation($0, of: record.user.screenName) }
         depth = record.depth
     }
@@ -128,12 +128,6 @@ extension API.Event {
         fields["service"] = event.service.map { .string($0.text) }
         fields["client"] = event.client.map { .string($0.description) }
         fields["lease"] = event.lease.map { .string($0.description) }
-        for detail in event.details {
-            switch detail.value {
-            case .text(let text): fields[detail.name] = .string(text)
-            case .number(let number): fields[detail.name] = .integer(Int64(number))
-            case .flag(let flag): fields[detail.name] = .bool(flag)
-            }
-        }
+        for detail in event.details { fields[detail.name] = detail.value.json }
     }
 }

@@ -161,7 +161,9 @@ struct OriginCommand: AsyncParsableCommand {
         }
         guard !origin.observations.isEmpty else { return TextTable.facts(facts) }
         var table = TextTable("TIME", "CLIENT", "VERDICT", "STATUS", "LEASE")
-        let rows = origin.observations.map { [Wording.time($0.at), $0.client, $0.verdict, $0.status, $0.lease] }
+        let rows = origin.observations.map {
+            [Wording.time($0.at), $0.client, $0.verdict + $0.detailsText, $0.status, $0.lease]
+        }
         return ([TextTable.facts(facts), ""] + table.lines(rows)).joined(separator: "\n")
     }
 }
@@ -186,7 +188,7 @@ struct ObservationsCommand: AsyncParsableCommand {
         let call = Call.observations(of: id, from: period.from?.text, to: period.to?.text, lease: lease)
         let table = TextTable("TIME", "NAME", "SERVICE", "VERDICT", "STATUS", "LEASE")
         try await cluster.list(call, limit: rows.limit, table) {
-            [Wording.time($0.at), $0.screenName, $0.service, $0.verdict, $0.status, $0.lease]
+            [Wording.time($0.at), $0.screenName, $0.service, $0.verdict + $0.detailsText, $0.status, $0.lease]
         }
     }
 }

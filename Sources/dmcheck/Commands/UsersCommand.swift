@@ -190,7 +190,7 @@ struct UsersShowCommand: AsyncParsableCommand {
             facts.append(
                 (
                     verdict.conditional ? "conditional" : "verdict",
-                    "\(verdict.service): \(verdict.verdict), \(Wording.time(verdict.validFrom)) to \(until), "
+                    "\(verdict.service): \(verdict.verdict)\(verdict.detailsText), \(Wording.time(verdict.validFrom)) to \(until), "
                         + "by \(verdict.clients.joined(separator: " "))"
                 ))
         }
@@ -256,4 +256,9 @@ extension Event {
     static func cells(_ event: Event) -> [String] {
         [Wording.time(event.at), event.kind, JSONValue.object(event.fields).text]
     }
+}
+
+extension Detailed {
+    /// The text that follows the verdict; empty without details.
+    var detailsText: String { details.isEmpty ? "" : " (\(JSONValue.object(details).text))" }
 }

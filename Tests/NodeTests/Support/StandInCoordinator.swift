@@ -19,6 +19,8 @@ final class StandInCoordinator: RequestPerforming {
     let isLeaderless = Mutex(false)
     /// Batches of users that it stores before it reports overload.
     let batchesLeft = Mutex(Int.max)
+    /// The details of every result that it shows.
+    let details = Mutex(ResultDetails(note: "seen"))
     /// The leader of the only shard.
     let leader = Mutex(LeaderTable.Leader.here)
     /// The leader after a call has waited for one; `nil` if the election fails.
@@ -91,6 +93,7 @@ final class StandInCoordinator: RequestPerforming {
 
     private func response(to request: Request) -> Result<Response, Refusal> {
         let now = Timestamp(milliseconds: 1_767_225_600_000)
+        let details = details.withLock { $0 }
         switch request {
         case .lease(_, let order):
             return .success(
@@ -109,8 +112,8 @@ final class StandInCoordinator: RequestPerforming {
         case .reverts: return .success(.reverts(Listing(items: [StandInRecords.revert], next: nil)))
         case .countWork: return .success(.workCounts(WorkCounts()))
         case .observations:
-            return .success(.observations(Listing(items: StandInRecords.origin.observations, next: nil)))
-        case .query(_, .audit(.origin), _): return .success(.found(.audit(.origin(StandInRecords.origin))))
+            return .success(.observations(Listing(items: StandInRecords.origin(details).observations, next: nil)))
+        case .query(_, .audit(.origin), _): return .success(.found(.audit(.origin(StandInRecords.origin(details)))))
         case .clients: return .success(.clients(Listing(items: StandInRecords.clients, next: [1, 2, 3])))
         case .activity, .userEvents: return .success(.events(Listing(items: [StandInRecords.event], next: nil)))
         case .addUsers(_, let users, let mark, _):
@@ -128,7 +131,7 @@ final class StandInCoordinator: RequestPerforming {
         case .addKnown: return .success(.added(UserTally()))
         case .users: return .success(.users(Listing(items: StandInRecords.listed, next: nil)))
         case .user(_, let name, _):
-            let record = name.folded == "known" ? StandInRecords.user(name) : nil
+            let record = name.folded == "known" ? StandInRecords.user(name, details) : nil
             return record.map { .success(.user($0)) } ?? .failure(.notFound("No such user."))
         case .relations, .exportRelations: return .success(.relations(Listing(items: [], next: nil)))
         case .mark, .markUnmarked: return .success(.marked(MarkTally()))
@@ -139,7 +142,7 @@ final class StandInCoordinator: RequestPerforming {
                 return .success(.statistics(ClusterStatistics(totals: ShardStatistics(), at: now)))
             }
             return .success(.counts(StandInRecords.counts))
-        case .export(_, _, let page): return .success(.export(StandInRecords.exportPage(page)))
+        case .export(_, _, let page): return .success(.export(StandInRecords.exportPage(page, details)))
         case .readRegistry: return .success(.registry(Registry(services: Self.services)))
         case .changeRegistry(_, .putService), .changeRegistry(_, .setServiceState):
             return .success(.service(Self.services[0], created: false))

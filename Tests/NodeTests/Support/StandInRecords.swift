@@ -32,14 +32,14 @@ enum StandInRecords {
 
     static let listed = users.map { UserListItem(user: $0, state: .done, lane: .urgent, attempt: 1) }
 
-    static func user(_ name: ScreenName) -> UserRecord {
+    static func user(_ name: ScreenName, _ details: ResultDetails) -> UserRecord {
         UserRecord(
             user: UserReference(screenName: name, accountID: AccountID("12")), addedAt: now,
             tasks: [.init(service: .dmcheck, state: .done, lane: .normal, attempt: 1)],
             verdicts: [nil, now].map { end in
                 VerdictRecord(
                     service: .dmcheck, verdict: .nonDM, conditional: false, validFrom: now, validTo: end,
-                    clients: clients.map(\.id), leases: leases.map(\.id))
+                    clients: clients.map(\.id), leases: leases.map(\.id), details: details)
             }, possiblyRenamed: true)
     }
 
@@ -48,16 +48,19 @@ enum StandInRecords {
             id: RevertID(home: leases[0].id.shard, random: 1), work: ClientWork(client: clients[0].id, to: now),
             startedAt: now), counts: WorkCounts(), shards: 4, shardsDone: 1)
 
-    static let origin = VerdictOrigin(
-        verdict: VerdictRecord(
-            service: .dmcheck, verdict: .dm, conditional: false, validFrom: now, validTo: nil, clients: [clients[0].id],
-            leases: [leases[0].id]),
-        observations: [
-            ObservationItem(
-                service: .dmcheck, client: clients[0].id, lease: leases[0].id, at: now, status: .current,
-                result: ReportedResult(
-                    screenName: users[0].screenName, verdict: .dm, details: ResultDetails(note: "seen")))
-        ])
+    static func origin(_ details: ResultDetails) -> VerdictOrigin {
+        VerdictOrigin(
+            verdict: VerdictRecord(
+                service: .dmcheck, verdict: .dm, conditional: false, validFrom: now, validTo: nil,
+                clients: [clients[0].id],
+                leases: [leases[0].id]),
+            observations: [
+                ObservationItem(
+                    service: .dmcheck, client: clients[0].id, lease: leases[0].id, at: now, status: .current,
+                    result: ReportedResult(
+                        screenName: users[0].screenName, verdict: .dm, details: details))
+            ])
+    }
 
     static let event = EventRecord(
         at: now, kind: "reported", service: .dmcheck, client: clients.first?.id, lease: leases.first?.id,
@@ -85,12 +88,12 @@ enum StandInRecords {
         }, ringVersion: 1, balanced: true, healthy: true, underReplicated: 0)
 
     /// Three pages of two rows.
-    static func exportPage(_ page: PageRequest) -> Listing<ExportRow> {
+    static func exportPage(_ page: PageRequest, _ details: ResultDetails) -> Listing<ExportRow> {
         let number = Int(page.cursor?.first ?? 0)
         let rows = (0..<2).compactMap { ScreenName("user\(number * 2 + $0)") }.map {
             ExportRow(
                 user: UserReference(screenName: $0), state: .pending, verdict: nil, conditional: false, validFrom: nil,
-                clients: [])
+                clients: [], details: details)
         }
         return Listing(items: rows, next: number < 2 ? [UInt8(number + 1)] : nil)
     }

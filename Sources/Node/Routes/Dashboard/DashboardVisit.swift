@@ -73,8 +73,21 @@ extension HTML {
 
     static func validTo(_ end: Timestamp?) -> HTML { end.map(time) ?? pill("current", "good") }
 
-    static func verdict(_ verdict: Verdict, conditional: Bool) -> HTML {
-        conditional ? "<b>\(verdict.name)</b> (follows the checker)" : "<b>\(verdict.name)</b>"
+    static func verdict(_ verdict: Verdict, conditional: Bool, _ more: ResultDetails) -> HTML {
+        let fields: HTML = more.fields.map(details) ?? ""
+        return "<b>\(verdict.name)</b>\(conditional ? " (follows the checker)" as HTML : "")\(fields)"
+    }
+
+    private static func details(_ details: [EventRecord.Detail]) -> HTML {
+        wrapping(
+            details.map { detail -> HTML in
+                switch detail.value {
+                case .text(let text): "\(detail.name): \(text)"
+                case .number(let number): "\(detail.name): \(number)"
+                case .real(let number): "\(detail.name): \(number.description)"
+                case .flag(let flag): "\(detail.name): \(flag.description)"
+                }
+            })
     }
 
     /// - Parameter party: the first column, which links to the user or to the client.
@@ -88,7 +101,7 @@ extension HTML {
                 }
             return [
                 party(item), "\(item.service.text)",
-                verdict(item.result.verdict, conditional: item.result.followsChecker),
+                verdict(item.result.verdict, conditional: item.result.followsChecker, item.result.details),
                 status, time(item.at), lease(item.lease), item.result.note.map { wrapping(["\($0)"]) } ?? "",
             ]
         }
@@ -96,17 +109,10 @@ extension HTML {
 
     fileprivate static func events(_ events: [EventRecord]) -> HTML {
         table(["time", "event", "service", "client", "lease", "details"], events) { event in
-            let details = event.details.map { detail -> HTML in
-                switch detail.value {
-                case .text(let text): "\(detail.name): \(text)"
-                case .number(let number): "\(detail.name): \(number)"
-                case .flag(let flag): "\(detail.name): \(flag.description)"
-                }
-            }
             let client: HTML = event.client.map(link) ?? ""
             return [
                 time(event.at), "\(event.kind)", "\(event.service?.text ?? "")", client, event.lease.map(lease) ?? "",
-                wrapping(details),
+                details(event.details),
             ]
         }
     }

@@ -109,7 +109,8 @@ struct UserPages {
     private static func verdicts(_ verdicts: [VerdictRecord]) -> HTML {
         .table(["service", "verdict", "from", "until", "clients"], verdicts.sorted { $0.validFrom > $1.validFrom }) {
             [
-                "\($0.service.text)", .verdict($0.verdict, conditional: $0.conditional), .time($0.validFrom),
+                "\($0.service.text)", .verdict($0.verdict, conditional: $0.conditional, $0.details),
+                .time($0.validFrom),
                 .validTo($0.validTo), .wrapping($0.clients.map(HTML.link)),
             ]
         }
