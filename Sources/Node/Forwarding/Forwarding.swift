@@ -76,9 +76,7 @@ struct ForwardingAttempts {
         case .elsewhere: return nil
         case .lost, .silent:
             if route.method != .get { outcome = .unknown }
-            // A call that takes an idempotency key is not safe to repeat without one.
-            let lacksKey =
-                route.headers.contains(HTTPField.Name.idempotencyKey.rawName) && call.headers[.idempotencyKey] == nil
+            let lacksKey = route.takesIdempotencyKey && call.headers[.idempotencyKey] == nil
             let isGone = route.patience == .longPoll && PeerPresence.current?.isGone == true
             guard case .lost = answer, !lacksKey, !isGone else { throw refusal }
             return nil

@@ -19,12 +19,8 @@ package struct JSONProperty: Sendable {
     /// For the reader of the OpenAPI document.
     package var note: String
 
-    package static func required(_ name: String, _ schema: JSONSchema, _ note: String = "") -> JSONProperty {
-        JSONProperty(name: name, schema: schema, isRequired: true, note: note)
-    }
-
-    package static func optional(_ name: String, _ schema: JSONSchema, _ note: String = "") -> JSONProperty {
-        JSONProperty(name: name, schema: schema, isRequired: false, note: note)
+    package init(_ name: String, _ schema: JSONSchema, isRequired: Bool = false, note: String = "") {
+        (self.name, self.schema, self.isRequired, self.note) = (name, schema, isRequired, note)
     }
 }
 

@@ -2,7 +2,7 @@ import API
 import Checks
 import Foundation
 
-extension Shaped {
+extension Encodable {
     /// The value as JSON, with its fields in the order of their declaration.
     var jsonBytes: [UInt8] {
         let encoder = ModelEncoder()

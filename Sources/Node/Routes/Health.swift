@@ -11,8 +11,7 @@ extension Endpoints {
                 let response = try await perform(.readiness)
                 guard case .readiness(let reasons) = response else { throw UnexpectedResponse(response: response) }
                 guard reasons.isEmpty else {
-                    var problem = Problem.unavailable(
-                        reasons.joined(separator: "; "), retryAfterSeconds: 1, outcome: .notApplied)
+                    var problem = Problem.unavailable(reasons.joined(separator: "; "))
                     problem.reasons = reasons
                     throw problem
                 }
@@ -22,8 +21,7 @@ extension Endpoints {
                 guard let registry = environment.registry(),
                     let certificate = try? Certificate(der: registry.secrets.authorityCertificate)
                 else {
-                    throw Problem.unavailable(
-                        "This node has no registry yet.", retryAfterSeconds: 1, outcome: .notApplied)
+                    throw Problem.unavailable("This node has no registry yet.")
                 }
                 return .with {
                     $0.certificate = certificate.pem

@@ -78,8 +78,7 @@ extension Endpoints {
         }
         if case .failure(.timeout(.notApplied)) = result, PeerPresence.current?.isGone == true {
             throw Problem.unavailable(
-                "The wait was cut short: the node is shutting down, or the client has closed its side.",
-                retryAfterSeconds: 1, outcome: .notApplied)
+                "The wait was cut short: the node is shutting down, or the client has closed its side.")
         }
         return try result.get()
     }

@@ -6,11 +6,11 @@ import enum API.ProblemKind
 @Suite("A body of the wrong shape is refused with 400 or 422, and the field is named")
 struct JSONSchemaTests {
     static let schema = JSONSchema.object([
-        .required("screenName", .string(.screenName)),
-        .optional("count", .integer(1...10)),
-        .optional("release", .boolean),
-        .optional("capability", .object([.optional("maxBuckets", .integer(1...100))])),
-        .optional("users", .oneOf([.array(of: .string(.screenName), count: 0...3), .string(.oneOf(["unmarked"]))])),
+        JSONProperty("screenName", .string(.screenName), isRequired: true),
+        JSONProperty("count", .integer(1...10)),
+        JSONProperty("release", .boolean),
+        JSONProperty("capability", .object([JSONProperty("maxBuckets", .integer(1...100))])),
+        JSONProperty("users", .oneOf([.array(of: .string(.screenName), count: 0...3), .string(.oneOf(["unmarked"]))])),
     ])
 
     @Test(

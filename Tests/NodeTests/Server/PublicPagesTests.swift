@@ -5,6 +5,8 @@ import Logging
 import Node
 import Testing
 
+import enum API.Audience
+
 @Suite("The public pages and their figures")
 struct PublicPagesTests {
     /// 600 of 1,000 tasks were done a minute ago.

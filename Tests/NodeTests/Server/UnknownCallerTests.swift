@@ -29,7 +29,7 @@ struct UnknownCallerTests {
                 let before = try await Self.entries(node)
                 var calls = 0
                 for route in routes {
-                    guard case .token = route.access else { continue }
+                    guard route.access.role != nil else { continue }
                     let target = route.path.text.split(separator: "/").map { part in
                         part == "{lease}" ? lease.id : part.hasPrefix("{") ? "7" : String(part)
                     }.joined(separator: "/")

@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coordinator
 import HTTPTypes
@@ -69,7 +70,7 @@ final class Gatekeeper: Sendable {
                 try await countRequest(&exchange)
                 try await authenticate(exchange.caller, as: .operator)
             }
-        case .token: try await countRequest(&exchange)
+        case .client, .operator, .clientOrOperator: try await countRequest(&exchange)
         case .registration: try countRegistration(&exchange)
         }
         var call = Call(
@@ -82,7 +83,7 @@ final class Gatekeeper: Sendable {
             try await authenticateMalformed(exchange.caller, route)
             throw error
         }
-        if !exchange.isForwarded, route.body.isRead(of: request), case .token(let role) = route.access {
+        if !exchange.isForwarded, route.body.isRead(of: request), let role = route.access.role {
             try await confirm(exchange.caller, as: role)
             // Anyone can register as a client, so only an operator may reserve the announced size in advance. Other
             // bodies are charged as they arrive, and their connections can be evicted until they are complete.
@@ -160,7 +161,7 @@ final class Gatekeeper: Sendable {
     func authenticateMalformed(_ caller: Caller, _ route: Route) async throws {
         if let request = route.whenMalformed?(caller) {
             _ = try await environment.performer.perform(request).get()
-        } else if case .token(let role) = route.access {
+        } else if let role = route.access.role {
             try await authenticate(caller, as: role)
         }
     }
@@ -172,8 +173,7 @@ final class Gatekeeper: Sendable {
         let missing = bytes - HTTPLimits.uncountedBody - exchange.heldBytes
         guard missing > 0 else { return }
         guard bodies.take(missing, for: exchange.peer.source) else {
-            throw .unavailable(
-                "The node's memory for request bodies is full.", retryAfterSeconds: 1, outcome: .notApplied)
+            throw .unavailable("The node's memory for request bodies is full.")
         }
         exchange.heldBytes += missing
     }
@@ -191,7 +191,8 @@ final class Gatekeeper: Sendable {
         if case .client = exchange.caller { connections.serve(exchange.caller, on: channel) }
         guard let position = exchange.position, answer.status < 300 else { return }
         switch table.routes[position].access {
-        case .token: confirmed.insert(exchange.caller, at: environment.monotonicMilliseconds())
+        case .client, .operator, .clientOrOperator:
+            confirmed.insert(exchange.caller, at: environment.monotonicMilliseconds())
         // After a registration the client's token is valid.
         case .registration: connections.set(ObjectIdentifier(channel), hasSentWrongToken: false)
         case .anyone, .operatorUnlessLoopback: break

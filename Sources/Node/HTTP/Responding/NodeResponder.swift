@@ -78,9 +78,7 @@ final class NodeResponder: ForwardedCallResponding {
             while true {
                 let decision = try await decide(owner, exchange)
                 if isDelayedWrite(exchange, of: route) {
-                    throw Problem.unavailable(
-                        "The node was paused, so this request may be out of date.", retryAfterSeconds: 1,
-                        outcome: .notApplied)
+                    throw Problem.unavailable("The node was paused, so this request may be out of date.")
                 }
                 switch decision {
                 case .serve:

@@ -5,15 +5,6 @@ import HTTPTypes
 /// An operation or a page, with its handler. The router and the OpenAPI document are both built from
 /// routes, so they always agree.
 package struct Route: Sendable {
-    /// Whose token is needed.
-    package enum Access: Sendable {
-        case anyone
-        /// Anyone, at a limited rate for each source.
-        case registration
-        /// The operator's token, unless the peer is on the loopback interface.
-        case operatorUnlessLoopback
-        case token(Role)
-    }
 
     package enum Body: Sendable {
         /// No body. An empty JSON object is accepted too.
@@ -27,11 +18,11 @@ package struct Route: Sendable {
     package var method: HTTPRequest.Method
     package var path: RoutePath
     package var summary: String
-    package var access: Access
+    package var access: Audience
     package var query: [QueryParameter] = []
     package var body: Body = .none
-    /// Header fields that the call reads, beyond those of every call.
-    package var headers: [String] = []
+    /// Whether a repeat is safe only with the same `Idempotency-Key`.
+    var takesIdempotencyKey = false
     package var replies: [Success]
     /// Possible problems, besides those common to all routes of this kind.
     package var problems: [ProblemKind] = []
@@ -49,25 +40,6 @@ package struct Route: Sendable {
         replies.compactMap(\.contentType).first { $0 == "application/x-ndjson" }
     }
 
-    package init(
-        _ method: HTTPRequest.Method, _ path: RoutePath, _ summary: String, access: Access,
-        query: [QueryParameter] = [], body: Body = .none, headers: [String] = [], replies: [Success],
-        problems: [ProblemKind] = [], whenMalformed: (@Sendable (Caller) -> Request)? = nil,
-        perform: @escaping @Sendable (Call) async throws -> Answer
-    ) {
-        self.method = method
-        self.path = path
-        self.summary = summary
-        self.access = access
-        self.query = query
-        self.body = body
-        self.headers = headers
-        self.replies = replies
-        self.problems = problems
-        self.whenMalformed = whenMalformed
-        self.perform = perform
-        if mayReadStale { self.query.append(.consistency) }
-    }
 }
 
 extension Route {
@@ -99,28 +71,26 @@ extension Route {
         }
         let query = endpoint.fields.filter { $0.role == Roles.Query.self }.map(QueryParameter.init)
         self.init(
-            method, path, endpoint.summary, access: Access(endpoint.access),
-            query: Operation.Answer.self is any Paged.Type ? query + [.limit, .cursor] : query,
-            body: Body(endpoint.body, endpoint.fields),
-            headers: endpoint.takesIdempotencyKey ? ["Idempotency-Key"] : [],
-            replies: endpoint.answers, problems: endpoint.problems, whenMalformed: whenMalformed
+            method: method, path: path, summary: endpoint.summary, access: endpoint.access, query: query,
+            body: Body(endpoint.body, endpoint.fields), takesIdempotencyKey: endpoint.takesIdempotencyKey,
+            replies: endpoint.answers, problems: endpoint.problems, whenMalformed: whenMalformed, owner: owner,
+            patience: patience
         ) { call in
             try await handler(OperationDecoder.decode(call, pathNames: pathNames), call)
         }
-        self.owner = owner
-        self.patience = patience
+        if Operation.Answer.self is any Paged.Type { self.query += [.limit, .cursor] }
+        if mayReadStale { self.query.append(.consistency) }
     }
 }
 
-extension Route.Access {
-    fileprivate init(_ audience: Audience) {
-        switch audience {
-        case .anyone: self = .anyone
-        case .registration: self = .registration
-        case .client: self = .token(.client)
-        case .operator: self = .token(.operator)
-        case .clientOrOperator: self = .token(.either)
-        case .operatorUnlessLoopback: self = .operatorUnlessLoopback
+extension Audience {
+    /// The role that the caller's token must have; `nil` if a call can do without a token.
+    package var role: Role? {
+        switch self {
+        case .anyone, .registration, .operatorUnlessLoopback: nil
+        case .client: .client
+        case .operator: .operator
+        case .clientOrOperator: .either
         }
     }
 }

@@ -34,8 +34,7 @@ extension JSONSchema {
 extension JSONProperty {
     fileprivate init(_ field: FieldDescription) {
         let isRequired = if case .flag = field.shape { false } else { !field.shape.isOptional }
-        self.init(
-            name: field.name, schema: JSONSchema(field.shape, field.rule), isRequired: isRequired, note: field.note)
+        self.init(field.name, JSONSchema(field.shape, field.rule), isRequired: isRequired, note: field.note)
     }
 }
 

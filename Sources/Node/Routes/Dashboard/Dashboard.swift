@@ -37,7 +37,7 @@ extension Endpoints {
     ) -> Route {
         let cursors = cursors.map { QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section") }
         return Route(
-            .get, path, summary, access: .operatorUnlessLoopback, query: query + cursors,
+            method: .get, path: path, summary: summary, access: .operatorUnlessLoopback, query: query + cursors,
             replies: [.text("text/html", "A page")], problems: [.unauthenticated, .forbidden, .notFound]
         ) { call in
             // A token must be an operator's, also on loopback. After that the node reads in its own name.

@@ -47,7 +47,9 @@ extension Endpoints {
         _ path: RoutePath, _ summary: String, _ replies: [Success], answer: @escaping @Sendable (Call) throws -> Answer
     ) -> Route {
         let summary = "\(summary); only while publicPage is on"
-        return Route(.get, path, summary, access: .anyone, replies: replies, problems: [.notFound]) { call in
+        return Route(
+            method: .get, path: path, summary: summary, access: .anyone, replies: replies, problems: [.notFound]
+        ) { call in
             try await publicAnswer { try answer(call) }
         }
     }
