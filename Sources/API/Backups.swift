@@ -38,10 +38,14 @@ extension Call {
 
 /// The first part of a backup, which describes the rest.
 package struct Backup: Model {
-    package var format = 0
+    /// The format that this program writes. Increase it when older programs cannot read the format.
+    package static let currentFormat = 1
+
+    package var format = Backup.currentFormat
     package var cluster = ""
     @Field(.valid(.time)) package var takenAt = ""
     package var shards = 0
+    /// The registry's image. It has the keys that the shards depend on, but not those of the authority or of gossip.
     package var registry = ""
 
     package static let schemaNote = "registry: its image, base64url; keep it private"

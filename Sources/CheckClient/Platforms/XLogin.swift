@@ -67,9 +67,11 @@ package struct XLogin: Sendable {
     }
 
     /// The method `S256` of RFC 7636, section 4.2.
-    package static func challenge(for verifier: String) -> String { SHA256.hash(Array(verifier.utf8)).base64URLText }
+    package static func challenge(for verifier: String) -> String {
+        Base64URL.encode(SHA256.hash(Array(verifier.utf8)))
+    }
 
-    private static func randomText() -> String { (0..<32).map { _ in UInt8.random(in: .min ... .max) }.base64URLText }
+    private static func randomText() -> String { Base64URL.encode([UInt8].secret(count: 32)) }
 }
 
 /// Answers the browser, and passes on the query of a redirect that has the right `state`.

@@ -180,10 +180,6 @@ package struct AuthorityUpdate: Sendable {
 
     /// The fingerprint of the certificate's key, by which members are known.
     package static func key(of certificate: NIOSSLCertificate) throws -> String {
-        SHA256.hash(try certificate.extractPublicKey().toSPKIBytes()).hexDigits
+        SHA256.hash(try certificate.extractPublicKey().toSPKIBytes()).hex
     }
-}
-
-extension [UInt8] {
-    var hexDigits: String { map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
 }

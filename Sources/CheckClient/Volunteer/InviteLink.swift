@@ -62,7 +62,7 @@ package struct InviteLink: Hashable, Sendable {
                 continue
             }
             guard let certificate = try? Certificate.all(inPEM: pem).first,
-                certificate.fingerprint.hexDigits == fingerprint
+                certificate.fingerprint.hex == fingerprint
             else {
                 hasMismatch = true
                 continue

@@ -23,7 +23,7 @@ package struct Profile: Codable, Hashable, Sendable {
         id = String(UInt64.random(in: 100_000_000_000_000_000...999_999_999_999_999_999, using: &generator))
         self.screenName = screenName
         let bytes = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-        secret = bytes.base64URLText
+        secret = Base64URL.encode(bytes)
     }
 
     /// Why the profile is invalid; `nil` if it is valid.
@@ -52,7 +52,7 @@ package struct Profile: Codable, Hashable, Sendable {
 
     /// A folder name for a cluster that is known only by its addresses. It never equals a fingerprint.
     package static func key(of nodes: [NodeAddress]) -> String {
-        "url-" + SHA256.hash(Array(nodes.map(\.description).sorted().joined(separator: ",").utf8)).hexDigits
+        "url-" + SHA256.hash(Array(nodes.map(\.description).sorted().joined(separator: ",").utf8)).hex
     }
 
     private static func isWord(_ byte: UInt8) -> Bool {
@@ -62,13 +62,6 @@ package struct Profile: Codable, Hashable, Sendable {
             true
         default: false
         }
-    }
-}
-
-extension [UInt8] {
-    /// The bytes in base64url, without padding.
-    var base64URLText: String {
-        Data(self).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
     }
 }
 

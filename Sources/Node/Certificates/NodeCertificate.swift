@@ -3,14 +3,6 @@ import Foundation
 import NIOCore
 import NIOSSL
 
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
-
 /// A node's certificate and private key. The certificate is renewed. The key never changes, because peers identify the
 /// node by it.
 package struct NodeCertificate: Sendable {

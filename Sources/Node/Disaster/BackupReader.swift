@@ -1,11 +1,7 @@
+import API
 import Coding
 import Cryptography
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
+import Foundation
 
 /// Reads a backup sequentially. Verifies each part's digest, the order of the parts and the end marker.
 package final class BackupReader {
@@ -16,7 +12,7 @@ package final class BackupReader {
     /// Bytes that are read at once.
     private static let chunkBytes = 1 << 20
 
-    let manifest: BackupManifest
+    let manifest: Backup
     private let stream: BackupStream
     private var hash = SHA256()
     private var bytes = 0
@@ -42,8 +38,8 @@ package final class BackupReader {
         guard let version = try? JSONDecoder().decode(Version.self, from: Data(text)) else {
             throw .foreign(file: path)
         }
-        guard version.format == BackupManifest.currentFormat else { throw .tooNew(file: path, format: version.format) }
-        guard let manifest = try? JSONDecoder().decode(BackupManifest.self, from: Data(text)),
+        guard version.format == Backup.currentFormat else { throw .tooNew(file: path, format: version.format) }
+        guard let manifest = try? JSONDecoder().decode(Backup.self, from: Data(text)),
             (1...1024).contains(manifest.shards)
         else { throw .damaged(file: path, detail: "its manifest is incomplete") }
         self.manifest = manifest
@@ -84,7 +80,7 @@ package final class BackupReader {
     /// Reads and verifies a whole backup.
     ///
     /// - Returns: its manifest and size.
-    package static func check(_ path: String) throws(BackupError) -> (manifest: BackupManifest, bytes: Int) {
+    package static func check(_ path: String) throws(BackupError) -> (manifest: Backup, bytes: Int) {
         let reader = try BackupReader(path: path)
         do {
             return (reader.manifest, try reader.shards { (_, _) in })

@@ -2,15 +2,10 @@ import Checks
 import Coding
 import Consensus
 import Coordinator
+import Foundation
 import HashRing
 import ShardStore
 import Wire
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 
 /// `dmcheck shard recover`: makes this folder's replicas the only voters of groups that lost their majority for good.
 ///

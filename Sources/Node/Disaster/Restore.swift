@@ -1,17 +1,13 @@
+import API
 import Checks
 import Coding
 import Consensus
 import Coordinator
 import Cryptography
+import Foundation
 import HashRing
 import ShardStore
 import Wire
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 
 /// The result of a restore.
 package struct RestoreReport: Codable, Hashable, Sendable {
@@ -66,9 +62,8 @@ package enum Restore {
         _ folder: DataFolder, from backup: BackupReader, _ old: Registry
     ) throws -> RestoreReport {
         let manifest = backup.manifest
-        var random = SystemRandomNumberGenerator()
-        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
-        let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random)).description
+        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
+        let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max)).description
         try extract(backup, into: folder)
         let applied = try adopt(folder, manifest, ClusterKeys(old.secrets).forShards, by: cluster)
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
@@ -80,10 +75,7 @@ package enum Restore {
         if let key = certificates.authorityKey {
             secrets.authorityKey = key.der
         }
-        secrets.gossip = [
-            ClusterSecrets.GossipKey(
-                number: 1, bytes: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) })
-        ]
+        secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: .secret(count: 32))]
         // The addresses are placeholders. The node updates them when it starts.
         let founder = Registry.Member(
             restored: node, key: certificates.node.key.publicKey.fingerprint, name: "restored",
@@ -114,7 +106,7 @@ package enum Restore {
     ///
     /// - Returns: the applied index of each shard.
     private static func adopt(
-        _ folder: DataFolder, _ manifest: BackupManifest, _ keys: ShardKeys, by cluster: String
+        _ folder: DataFolder, _ manifest: Backup, _ keys: ShardKeys, by cluster: String
     ) throws -> [UInt64] {
         var machines: [ShardID: ShardMachine] = [:]
         for shard in ShardID.all(count: manifest.shards) {

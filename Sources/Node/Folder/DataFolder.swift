@@ -3,14 +3,6 @@ import Foundation
 import HashRing
 import ShardStore
 
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
-
 /// The layout of a data folder. Everything in it is private to the node.
 struct DataFolder: Sendable {
     let path: String

@@ -9,12 +9,6 @@ import Logging
 import ShardStore
 import Wire
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// A node's stored state, read from its folder at start or created for an empty folder.
 struct StoredNodeState: Sendable {
     let identity: IdentityFile
@@ -41,9 +35,6 @@ enum Fact: String {
 enum Founding {
     /// The name of the operator whose token the founding node keeps.
     static let operatorName = "admin"
-
-    /// The only replica of a group when its cluster is founded.
-    static let firstReplica = Layout.firstReplica
 
     static func open(
         _ configuration: NodeConfiguration, in folder: DataFolder, logger: Logger
@@ -82,15 +73,14 @@ enum Founding {
         guard (1...1024).contains(configuration.shards) else {
             throw StartError("--shards \(configuration.shards) is out of range", remedy: "choose 1 to 1024")
         }
-        var random = SystemRandomNumberGenerator()
         let keys = ClusterKeys.make()
-        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
-        let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
+        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
+        let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max))
         try PrivateFile.write(OperatorToken(for: operatorName).line, to: folder.operatorToken)
-        let voters = Configuration(voters: [firstReplica]).encoded()
+        let voters = Configuration(voters: [Layout.firstReplica]).encoded()
         let groups = (0...configuration.shards).map { number in
             StoredGroup(
-                group: GroupID(rawValue: UInt16(number)), replica: firstReplica.rawValue,
+                group: GroupID(rawValue: UInt16(number)), replica: Layout.firstReplica.rawValue,
                 hardState: LogWrite.HardState(term: 0, vote: 0, commit: 0), baseIndex: 0, baseTerm: 0,
                 configuration: voters)
         }
@@ -200,10 +190,10 @@ enum Restoring {
             zone: configuration.zone,
             weight: configuration.weight, shardCount: found.identity.shards, replicationFactor: found.replicas,
             placement: found.keys.placement(shards: found.identity.shards),
-            inviteDigest: { Digests.sha256(Array($0.utf8)) },
+            inviteDigest: { SHA256.hash(Array($0.utf8)) },
             foundingOperators: found.operators)
         identity.key = key
-        identity.digest = Digests.sha256
+        identity.digest = { SHA256.hash($0) }
         identity.nextAuthority = ClusterSecrets.Authority.next
         identity.secrets = secrets
         identity.starts = found.identity.starts ?? 0
@@ -262,8 +252,7 @@ package enum JoiningFolder {
                 "--join needs a join token, but it is missing or invalid",
                 remedy: "make one with dmcheck join-token create and give it with --join-token-file")
         }
-        var random = SystemRandomNumberGenerator()
-        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max, using: &random))
+        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
         let key = try NodeCertificate.newKey()
         let answer = try await ask(
             JoinRequest(configuration, node: node, token: token), token, configuration,

@@ -1,13 +1,8 @@
 import Checks
 import Coordinator
 import Cryptography
+import Foundation
 import HashRing
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 
 /// `node.json`: the node's identity and its addresses at the last start.
 ///
@@ -36,31 +31,23 @@ struct IdentityFile: Codable, Hashable, Sendable {
     /// Reads the file; `nil` when there is none.
     static func read(_ path: String) throws(StartError) -> IdentityFile? {
         guard let bytes = try PrivateFile.read(path) else { return nil }
-        do {
-            let identity = try JSONDecoder().decode(IdentityFile.self, from: Data(bytes))
-            guard identity.version == 1 else {
-                throw StartError(
-                    "\(path) was written by a newer dmcheck (layout \(identity.version))",
-                    remedy: "start that version, or a newer one"
-                )
-            }
-            return identity
-        } catch let error as StartError {
-            throw error
-        } catch {
+        guard let identity = try? JSONDecoder().decode(IdentityFile.self, from: Data(bytes)) else {
             throw StartError(
                 "\(path) is damaged", remedy: "restore it from a backup of this folder; never make one by hand")
         }
+        guard identity.version == 1 else {
+            throw StartError(
+                "\(path) was written by a newer dmcheck (layout \(identity.version))",
+                remedy: "start that version, or a newer one")
+        }
+        return identity
     }
 
     /// Replaces the file.
     func write(to path: String) throws(StartError) {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        let bytes: Data
-        do {
-            bytes = try encoder.encode(self)
-        } catch {
+        guard let bytes = try? encoder.encode(self) else {
             throw StartError("cannot encode \(path)", remedy: "report this: it is a bug")
         }
         try PrivateFile.write(bytes + [0x0A], to: path)
@@ -80,9 +67,7 @@ struct ClusterKeys: Sendable {
 
     /// Fresh keys from the system's source of randomness.
     static func make() -> ClusterKeys {
-        var random = SystemRandomNumberGenerator()
-        func key() -> [UInt8] { (0..<length).map { _ in UInt8.random(in: .min ... .max, using: &random) } }
-        return ClusterKeys(placement: key(), tombstone: key())
+        ClusterKeys(placement: .secret(count: length), tombstone: .secret(count: length))
     }
 
     /// The shard of a key: HMAC-SHA-256 under the placement key, its first 64 bits modulo the number of shards.
@@ -109,10 +94,4 @@ struct ClusterKeys: Sendable {
 
 extension ClusterKeys {
     init(_ secrets: ClusterSecrets) { self.init(placement: secrets.placement, tombstone: secrets.tombstone) }
-}
-
-/// Hashes for secrets that are never stored in plain text.
-enum Digests {
-    /// SHA-256, 32 bytes.
-    static func sha256(_ bytes: [UInt8]) -> [UInt8] { SHA256.hash(bytes) }
 }

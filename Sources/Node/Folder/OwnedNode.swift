@@ -2,21 +2,9 @@ import API
 import Checks
 import Coding
 import Coordinator
+import Cryptography
+import Foundation
 import ShardStore
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// A member on this machine, as accessed by the user that runs it. That user manages operators without a token, because
 /// they can read the node's keys anyway.

@@ -1,14 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
-
-// Aliases for system calls that the functions below would shadow.
-private let systemWrite: @Sendable (Int32, UnsafeRawPointer?, Int) -> Int = { write($0, $1, $2) }
-private let systemRead: @Sendable (Int32, UnsafeMutableRawPointer?, Int) -> Int = { read($0, $1, $2) }
+import Foundation
 
 /// File operations for the data folder. Files are private (`0600` in a `0700` folder) and writes are durable.
 enum PrivateFile {
@@ -21,45 +11,26 @@ enum PrivateFile {
     /// Replaces `path` atomically: writes and syncs a temporary file, renames it, and syncs the folder.
     static func write(_ bytes: some Sequence<UInt8>, to path: String) throws(StartError) {
         let temporary = path + ".new"
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw StartError.writing(path, errno) }
-        var remaining = Array(bytes)[...]
-        while !remaining.isEmpty {
-            let written = remaining.withUnsafeBytes { systemWrite(descriptor, $0.baseAddress, $0.count) }
-            guard written > 0 else {
-                let code = errno
-                close(descriptor)
-                unlink(temporary)
-                throw StartError.writing(path, code)
-            }
-            remaining = remaining.dropFirst(written)
+        let file = try OpenFile<StartError>.creating(temporary, shownAs: path)
+        do {
+            try file.write(Array(bytes))
+        } catch {
+            remove(temporary)
+            throw error
         }
-        guard fchmod(descriptor, 0o600) == 0, fsync(descriptor) == 0, close(descriptor) == 0,
-            rename(temporary, path) == 0
-        else { throw StartError.writing(path, errno) }
-        try syncFolder(of: path)
+        guard chmod(temporary, 0o600) == 0 else { throw .writing(path, errno) }
+        try file.sync()
+        try OpenFile<StartError>.move(temporary, to: path)
     }
 
     /// The file's bytes; `nil` when there is no such file.
     static func read(_ path: String) throws(StartError) -> [UInt8]? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            if errno == ENOENT { return nil }
-            throw StartError.reading(path, errno)
+        if access(path, F_OK) != 0, errno == ENOENT { return nil }
+        let bytes = try OpenFile<StartError>.reading(path).read(maximumSize + 1)
+        guard bytes.count <= maximumSize else {
+            throw StartError("\(path) is larger than expected", remedy: "restore it from a backup of this folder")
         }
-        defer { close(descriptor) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 64 * 1024)
-        while true {
-            let count = chunk.withUnsafeMutableBytes { systemRead(descriptor, $0.baseAddress, $0.count) }
-            guard count >= 0 else { throw StartError.reading(path, errno) }
-            if count == 0 { return bytes }
-            bytes += chunk.prefix(count)
-            guard bytes.count <= maximumSize else {
-                throw StartError(
-                    "\(path) is larger than expected", remedy: "restore it from a backup of this folder")
-            }
-        }
+        return bytes
     }
 
     /// Creates a private folder and its parents. An existing folder is made private if permitted. Otherwise write
@@ -99,28 +70,12 @@ enum PrivateFile {
 
     /// The names in a folder, sorted.
     static func names(in folder: String) -> [String] {
-        guard let stream = opendir(folder) else { return [] }
-        defer { closedir(stream) }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names.sorted()
+        ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
     }
 
-    private static func syncFolder(of path: String) throws(StartError) {
-        let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
-        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw StartError.writing(folder, errno) }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw StartError.writing(folder, errno) }
-    }
 }
 
-extension StartError {
+extension StartError: FileFailure {
     /// The error for a failed write with `errno` value `code`.
     static func writing(_ path: String, _ code: Int32) -> StartError {
         switch code {

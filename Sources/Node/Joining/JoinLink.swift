@@ -1,3 +1,4 @@
+import Cryptography
 import NIOCore
 
 /// The server side of a join connection, which carries one request and one response.
@@ -69,8 +70,6 @@ package struct JoinToken: Hashable, Sendable {
     /// The text form, including the secret.
     package var text: String { Self.head + Base64URL.encode([Self.version] + authorityFingerprint + secret) }
 
-    /// SHA-256 of the secret: what the registry keeps and compares.
-    package var secretDigest: [UInt8] { Digests.sha256(secret) }
 }
 
 extension JoinToken: CustomStringConvertible {

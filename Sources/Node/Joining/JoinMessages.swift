@@ -51,7 +51,7 @@ extension JoinRequest {
         else { throw .malformed }
         return Newcomer(
             node: node, key: key, name: name, http: http, peer: peer, zone: zone, weight: weight,
-            tokenDigest: Digests.sha256(secret), stateVersion: stateVersion ?? 1)
+            tokenDigest: SHA256.hash(secret), stateVersion: stateVersion ?? 1)
     }
 
     /// Whether `text` is a `HOST:PORT` in canonical form.

@@ -4,12 +4,6 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// The client side of joining. It sends one request over TLS, after the server has proved that it belongs to the
 /// cluster and the client that it holds its key.
 package enum Joining {

@@ -1,22 +1,9 @@
 import Checks
 import Coordinator
 import Cryptography
+import Foundation
 import Metrics
 import Synchronization
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// Gauges for the cluster's totals and counters for this node's storage, updated at each scrape.
 struct StateGauges: Sendable {

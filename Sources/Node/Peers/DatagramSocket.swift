@@ -1,15 +1,8 @@
+import Foundation
 import Logging
 import Metrics
 import NIOCore
 import NIOPosix
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// The UDP socket for gossip, with its send queue. It runs on the event loop of ``PeerConnections``.
 actor DatagramSocket {

@@ -96,7 +96,6 @@ struct FileSender: Sendable {
     private func transfer(_ header: [UInt8], _ path: String) async throws(FileTransferError) {
         do {
             let file = try await DiskFile.reading(path)
-            defer { file.close() }
             try await connect().executeThenClose { inbound, outbound in
                 var inbound = inbound.makeAsyncIterator()
                 try await expect(.ready, &inbound)

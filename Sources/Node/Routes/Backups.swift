@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Cryptography
 import HashRing
 import NIOCore
 
@@ -15,7 +16,6 @@ extension Endpoints {
                     throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
                 }
                 return .with {
-                    $0.format = BackupManifest.currentFormat
                     $0.cluster = found.cluster
                     $0.takenAt = environment.now().text
                     $0.shards = found.shards

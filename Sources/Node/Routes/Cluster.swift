@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Cryptography
 import HashRing
 
 /// Membership and shard placement. Drain, remove and move continue in the background.

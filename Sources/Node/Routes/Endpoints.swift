@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Cryptography
 import HashRing
 
 /// The handlers of the operations that the module `API` describes, in files of the same names. A handler gets a

@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Cryptography
 import Synchronization
 
 /// The cluster's settings and invites.
@@ -24,7 +25,7 @@ extension Endpoints {
         guard case .invite(let invite, let expiry) = response else { throw UnexpectedResponse(response: response) }
         let members = environment.registry()?.members.filter { $0.state == .active } ?? []
         return .with {
-            $0.id = InviteID(digest: Digests.sha256(Array(invite.utf8))).description
+            $0.id = InviteID(digest: SHA256.hash(Array(invite.utf8))).description
             $0.invite = invite
             $0.link = environment.inviteLinks.link(
                 invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))

@@ -1,6 +1,7 @@
 import Checks
 import Consensus
 import Coordinator
+import Cryptography
 import HashRing
 import Logging
 import NIOCore
@@ -67,7 +68,7 @@ struct NodeServices: ServiceLifecycle.Service {
             performer: host, settings: { observer.settings }, now: { clock.now().wall },
             monotonicMilliseconds: { clock.now().monotonic.milliseconds }, store: { observer.storeFigures },
             ownCaller: .node,
-            authorityFingerprint: { Digests.sha256(network.registry?.secrets.authorityCertificate ?? []) },
+            authorityFingerprint: { SHA256.hash(network.registry?.secrets.authorityCertificate ?? []) },
             metrics: metrics, logger: logger)
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node)

@@ -22,7 +22,7 @@ struct BackupCommand: AsyncParsableCommand {
     func run() async throws {
         do {
             try await cluster.connected { client in
-                let manifest = try await client.send(CheckClient.Call<Backup>.backup.answering(BackupManifest.self))
+                let manifest = try await client.send(CheckClient.Call<Backup>.backup)
                 let writer = try BackupWriter(path: out, manifest: manifest)
                 let source = ShardSource(client: client)
                 for shard in 1...max(1, manifest.shards) {
@@ -38,7 +38,7 @@ struct BackupCommand: AsyncParsableCommand {
         }
     }
 
-    private func report(_ manifest: BackupManifest, _ bytes: Int) {
+    private func report(_ manifest: Backup, _ bytes: Int) {
         guard cluster.json else {
             return Terminal.output(
                 "\(out): \(manifest.shards) shards of cluster \(manifest.cluster), \(bytes) bytes, written and read back; "

@@ -1,5 +1,6 @@
 import Checks
 import Coordinator
+import Cryptography
 import HTTPTypes
 import Logging
 import Node

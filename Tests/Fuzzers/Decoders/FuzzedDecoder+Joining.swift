@@ -1,4 +1,5 @@
 import Coordinator
+import Cryptography
 import Foundation
 import Node
 

@@ -2,6 +2,8 @@ import Foundation
 import Node
 import Testing
 
+import struct API.Backup
+
 @Suite("A backup is written atomically, and refused if it was altered", .timeLimit(.minutes(2)))
 struct DamagedBackupTests {
     @Test("a changed, missing or extra byte is detected anywhere, and nothing is created")
@@ -30,7 +32,7 @@ struct DamagedBackupTests {
     @Test("an interrupted part is removed, and an unfinished backup leaves no file")
     func unfinished() async throws {
         try await withScratchFolder { scratch in
-            let manifest = BackupManifest(cluster: "c", takenAt: "2026-01-31T00:00:00.000Z", shards: 1, registry: "")
+            let manifest = Backup.with { ($0.cluster, $0.takenAt, $0.shards) = ("c", "2026-01-31T00:00:00.000Z", 1) }
             var writer: BackupWriter? = try BackupWriter(path: scratch + "/b", manifest: manifest)
             try writer?.begin(shard: 1, bytes: 5, sha256: "")
             try writer?.append([1, 2])

@@ -14,7 +14,7 @@ struct JoiningTests {
             JoinToken(authorityFingerprint: Array(0..<32), secret: [UInt8](repeating: 0xFE, count: 32)))
         #expect(token.text.hasPrefix("dmcheck-join-AQABAgME"))
         #expect(JoinToken(token.text) == token)
-        #expect(token.secretDigest.count == 32)
+        #expect(token.secret.count == 32)
         #expect(!"\(token)".contains(token.text.suffix(40)))
         for text in ["", "dmcheck-join-", token.text + "A", String(token.text.dropLast()), "x" + token.text] {
             #expect(JoinToken(text) == nil)

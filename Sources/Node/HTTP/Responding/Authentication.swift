@@ -50,8 +50,7 @@ struct OperatorToken: Sendable {
 
     /// A new token, of 32 random bytes.
     init(for name: String) {
-        var random = SystemRandomNumberGenerator()
-        let secret = Base64URL.encode((0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) })
+        let secret = Base64URL.encode([UInt8].secret(count: 32))
         guard let hash = SecretHash(ofSecret: secret.utf8) else {
             preconditionFailure("32 bytes are 43 characters of base64url")
         }

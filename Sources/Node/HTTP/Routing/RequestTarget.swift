@@ -1,4 +1,5 @@
 import Checks
+import Cryptography
 
 /// A parsed request target: path segments and query, both percent-decoded.
 ///

@@ -1,5 +1,6 @@
 import Checks
 import Coordinator
+import Cryptography
 
 /// One request for a page of the dashboard, by an operator.
 struct DashboardVisit: Sendable {

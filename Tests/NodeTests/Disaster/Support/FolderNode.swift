@@ -3,6 +3,8 @@ import Logging
 import Node
 import Testing
 
+import struct API.Backup
+
 /// A whole node over plain HTTP on loopback, in a folder that outlives it.
 struct FolderNode: Sendable {
     let port: Int
@@ -67,8 +69,8 @@ struct FolderNode: Sendable {
 
     // MARK: Backup
 
-    func manifest() async throws -> BackupManifest {
-        try JSONDecoder().decode(BackupManifest.self, from: Data(try await call("GET", "/v1/backup").body))
+    func manifest() async throws -> Backup {
+        try JSONDecoder().decode(Backup.self, from: Data(try await call("GET", "/v1/backup").body))
     }
 
     /// Fetches a shard's file in pieces, as a backup does. Every piece except the last can be requested again.
@@ -98,7 +100,7 @@ struct FolderNode: Sendable {
         try await Self.write(try await manifest(), snapshots, to: path)
     }
 
-    static func write(_ manifest: BackupManifest, _ snapshots: [Snapshot], to path: String) async throws {
+    static func write(_ manifest: Backup, _ snapshots: [Snapshot], to path: String) async throws {
         let writer = try BackupWriter(path: path, manifest: manifest)
         for (index, snapshot) in snapshots.enumerated() {
             try writer.begin(shard: index + 1, bytes: snapshot.bytes.count, sha256: snapshot.sha256)
