@@ -72,6 +72,11 @@ public struct ImportOutcome: Model {
 
         package static let schemaNote = "line: from 1; a CSV's header is line 1, in JSON it is the index + 1"
         package init() {}
+
+        package init(line: Int, value: String, reason: String) {
+            self.init()
+            (self.line, self.value, self.reason) = (line, value, reason)
+        }
     }
 
     /// New users.

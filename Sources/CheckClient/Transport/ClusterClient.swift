@@ -1,5 +1,6 @@
 @_exported import API
 import AsyncHTTPClient
+import Foundation
 import NIOCore
 import NIOSSL
 import Synchronization
@@ -128,4 +129,34 @@ public final class ClusterClient: Sendable {
 package struct NodeRoute: Sendable {
     package let http: HTTPClient
     package let proxy: ProxyServer?
+}
+
+/// The id and secret of a client or an operator.
+public struct Credential: Hashable, Sendable {
+    /// A client's account id, or `op-NAME`.
+    public let id: String
+    /// The secret. The cluster stores only its hash.
+    public let secret: String
+
+    /// Creates a credential.
+    public init(id: String, secret: String) {
+        self.id = id
+        self.secret = secret
+    }
+
+    /// Reads `ID.SECRET`, as an operator's token file holds it.
+    ///
+    /// - Throws: ``ClientError/badInput(_:)`` for anything else.
+    public init(token: String) throws(ClientError) {
+        let token = token.trimmingCharacters(in: .whitespacesAndNewlines)
+        let parts = token.split(separator: ".", omittingEmptySubsequences: false)
+        guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty,
+            token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
+        else { throw .badInput("the token is not of the form ID.SECRET; take the file that the founding node wrote") }
+        id = String(parts[0])
+        secret = String(parts[1])
+    }
+
+    /// The value of the `Authorization` header.
+    package var authorization: String { "Bearer \(id).\(secret)" }
 }

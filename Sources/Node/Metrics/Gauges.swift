@@ -8,48 +8,35 @@ import Synchronization
 /// Gauges for the cluster's totals and counters for this node's storage, updated at each scrape.
 struct StateGauges: Sendable {
     private let registry: PrometheusRegistry
-    private let users: Gauge
-    private let leases: Gauge
-    private let oldest: Gauge
-    private let tasks: [(gauge: Gauge, count: any KeyPath<ShardCounts, Int> & Sendable)]
-    private let clients: [(gauge: Gauge, state: ClientState)]
     private let store: [(counter: MirroredCounter, total: any KeyPath<StoreFigures, Int64> & Sendable)]
 
     init(registry: PrometheusRegistry) {
         self.registry = registry
-        users = Gauge(label: "dmcheck_users", factory: registry)
-        leases = Gauge(label: "dmcheck_leases_live", factory: registry)
-        oldest = Gauge(label: "dmcheck_oldest_waiting_seconds", factory: registry)
-        func task(_ state: String) -> Gauge {
-            Gauge(label: "dmcheck_tasks", dimensions: [("state", state)], factory: registry)
-        }
-        tasks = [
-            (task("unmarked"), \.unmarked), (task("pending"), \.pending), (task("bucketed"), \.bucketed),
-            (task("leased"), \.leased), (task("done"), \.done), (task("failed"), \.failed),
-        ]
-        clients = ClientState.allCases.map {
-            (Gauge(label: "dmcheck_clients", dimensions: [("state", $0.rawValue)], factory: registry), $0)
-        }
         store = [
             (MirroredCounter("dmcheck_store_statements_total", registry), \.statements),
             (MirroredCounter("dmcheck_store_rows_total", registry), \.rows),
             (MirroredCounter("dmcheck_store_bytes_written_total", registry), \.bytesWritten),
             (MirroredCounter("dmcheck_store_fsyncs_total", registry), \.fsyncs),
         ]
+        // The series exist before the first successful scrape.
+        show(ShardStatistics(), waitingSeconds: 0)
     }
 
     func show(_ statistics: ClusterStatistics, _ figures: StoreFigures, at now: Timestamp) {
-        users.record(statistics.totals.users)
-        leases.record(statistics.totals.leasesLive)
-        let waiting =
-            statistics.totals.tasks.oldestWaiting.map { max(0, now.milliseconds - $0.milliseconds) / 1000 } ?? 0
-        oldest.record(waiting)
-        for task in tasks { task.gauge.record(statistics.totals.tasks[keyPath: task.count]) }
-        for client in clients {
-            client.gauge.record(statistics.totals.clients.first { $0.state == client.state }?.count ?? 0)
-        }
-        for figure in store { figure.counter.rise(to: figures[keyPath: figure.total]) }
+        show(statistics.totals, waitingSeconds: Int(now.seconds(since: statistics.totals.tasks.oldestWaiting)))
         show(statistics.totals.trust)
+        for figure in store { figure.counter.rise(to: figures[keyPath: figure.total]) }
+    }
+
+    private func show(_ totals: ShardStatistics, waitingSeconds: Int) {
+        registry.gauge("dmcheck_users").record(totals.users)
+        registry.gauge("dmcheck_leases_live").record(totals.leasesLive)
+        registry.gauge("dmcheck_oldest_waiting_seconds").record(waitingSeconds)
+        for (state, count) in totals.tasks.byState { registry.gauge("dmcheck_tasks", ("state", state)).record(count) }
+        for state in ClientState.allCases {
+            let count = totals.clients.first { $0.state == state }?.count ?? 0
+            registry.gauge("dmcheck_clients", ("state", state.rawValue)).record(count)
+        }
     }
 
     private func show(_ trust: TrustTotals) {
@@ -66,8 +53,8 @@ struct StateGauges: Sendable {
         byService("dmcheck_users_awaiting_third", \.awaitingThird)
         byClient("dmcheck_client_reliability", \.share)
         byClient("dmcheck_client_results_compared") { Double($0.compared) }
-        Gauge(label: "dmcheck_results_compared", factory: registry).record(trust.agreement.compared)
-        Gauge(label: "dmcheck_results_agreed", factory: registry).record(trust.agreement.agreed)
+        registry.gauge("dmcheck_results_compared").record(trust.agreement.compared)
+        registry.gauge("dmcheck_results_agreed").record(trust.agreement.agreed)
     }
 
     /// A counter that mirrors an external total. It never decreases, because concurrent scrapes can report out of
@@ -100,17 +87,14 @@ struct ClusterGauges: Sendable {
 
     init(registry: PrometheusRegistry) {
         self.registry = registry
-        func gauge(_ label: String, _ dimensions: [(String, String)] = []) -> Gauge {
-            Gauge(label: label, dimensions: dimensions, factory: registry)
-        }
-        withoutLeader = gauge("dmcheck_shards_without_leader")
-        underReplicated = gauge("dmcheck_underreplicated_shards")
-        led = gauge("dmcheck_shards_led")
-        clockOffset = gauge("dmcheck_clock_offset_seconds")
+        withoutLeader = registry.gauge("dmcheck_shards_without_leader")
+        underReplicated = registry.gauge("dmcheck_underreplicated_shards")
+        led = registry.gauge("dmcheck_shards_led")
+        clockOffset = registry.gauge("dmcheck_clock_offset_seconds")
         let stages: [ClusterView.Move.Stage] = [.adding, .copying, .joint, .leading, .removing, .waiting]
-        moving = stages.map { (gauge("dmcheck_shards_moving", [("stage", $0.rawValue)]), $0) }
+        moving = stages.map { (registry.gauge("dmcheck_shards_moving", ("stage", $0.rawValue)), $0) }
         let healths: [ClusterView.Health] = [.alive, .suspect, .dead]
-        members = healths.map { (gauge("dmcheck_members", [("health", $0.rawValue)]), $0) }
+        members = healths.map { (registry.gauge("dmcheck_members", ("health", $0.rawValue)), $0) }
     }
 
     /// - Parameter node: the id of the node that is scraped.
@@ -126,15 +110,14 @@ struct ClusterGauges: Sendable {
 
     /// Records the node's own gauges. Unknown values are omitted, because a zero would trigger an alert.
     func show(_ figures: NodeFigures) {
-        func record(_ value: Double?, _ label: String, _ dimensions: [(String, String)] = []) {
-            guard let value else { return }
-            Gauge(label: label, dimensions: dimensions, factory: registry).record(value)
+        if let end = figures.certificateEnd {
+            for party in ["clients", "peers"] {
+                registry.gauge("dmcheck_certificate_expiry_timestamp_seconds", ("shown_to", party)).record(end)
+            }
         }
-        let expiry = "dmcheck_certificate_expiry_timestamp_seconds"
-        record(figures.clientsCertificateEnds, expiry, [("shown_to", "clients")])
-        record(figures.peersCertificateEnds, expiry, [("shown_to", "peers")])
-        record(figures.disk?.free, "dmcheck_data_free_bytes")
-        record(figures.disk?.size, "dmcheck_data_size_bytes")
+        guard let disk = figures.disk else { return }
+        registry.gauge("dmcheck_data_free_bytes").record(disk.free)
+        registry.gauge("dmcheck_data_size_bytes").record(disk.size)
     }
 }
 
@@ -142,10 +125,8 @@ struct ClusterGauges: Sendable {
 struct NodeFigures: Sendable {
     /// The node's id, used to find it in the member list.
     var node: String
-    /// Expiry of the HTTP port's certificate, in seconds since 1970.
-    var clientsCertificateEnds: Double?
-    /// Expiry of the peer port's certificate, in seconds since 1970.
-    var peersCertificateEnds: Double?
+    /// Expiry of the certificate that both ports show, in seconds since 1970.
+    var certificateEnd: Double?
     /// The disk that holds the data folder.
     var disk: Disk?
 
@@ -166,11 +147,7 @@ struct NodeFigures: Sendable {
 
     /// Returns a function that reads the current values from the data folder.
     static func source(of folder: DataFolder, node: String) -> @Sendable () -> NodeFigures {
-        {
-            let end = certificateEnd(in: folder)
-            return NodeFigures(
-                node: node, clientsCertificateEnds: end, peersCertificateEnds: end, disk: Disk(under: folder.path))
-        }
+        { NodeFigures(node: node, certificateEnd: certificateEnd(in: folder), disk: Disk(under: folder.path)) }
     }
 
     private static func certificateEnd(in folder: DataFolder) -> Double? {

@@ -33,12 +33,6 @@ package final class PrometheusRegistry: MetricsFactory {
         series(label, dimensions, .counter) { CounterSeries() }
     }
 
-    package func makeFloatingPointCounter(
-        label: String, dimensions: [(String, String)]
-    ) -> any FloatingPointCounterHandler {
-        series(label, dimensions, .counter) { FloatingCounterSeries() }
-    }
-
     package func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler {
         series(label, dimensions, .gauge) { GaugeSeries() }
     }
@@ -59,7 +53,6 @@ package final class PrometheusRegistry: MetricsFactory {
 
     // Series live as long as the process: a counter that vanished and came back would look like a restart.
     package func destroyCounter(_ handler: any CounterHandler) {}
-    package func destroyFloatingPointCounter(_ handler: any FloatingPointCounterHandler) {}
     package func destroyMeter(_ handler: any MeterHandler) {}
     package func destroyRecorder(_ handler: any RecorderHandler) {}
     package func destroyTimer(_ handler: any TimerHandler) {}
@@ -84,12 +77,15 @@ package final class PrometheusRegistry: MetricsFactory {
         }
     }
 
+    /// Finds or creates a gauge.
+    func gauge(_ label: String, _ dimensions: (String, String)...) -> Gauge {
+        Gauge(label: label, dimensions: dimensions, factory: self)
+    }
+
     /// Replaces all series of a gauge whose dimension values come and go. The caller limits their number.
     func replaceGauges(_ label: String, by dimension: String, _ values: [(String, Double)]) {
         let fresh = PrometheusRegistry()
-        for (name, value) in values {
-            Gauge(label: label, dimensions: [(dimension, name)], factory: fresh).record(value)
-        }
+        for (name, value) in values { fresh.gauge(label, (dimension, name)).record(value) }
         let family = fresh.state.withLock { $0.families[label] }
         state.withLock { $0.families[label] = family }
     }
@@ -128,29 +124,18 @@ private final class CounterSeries: CounterHandler, PrometheusSeries {
     }
 }
 
-private final class FloatingCounterSeries: FloatingPointCounterHandler, PrometheusSeries {
-    private let value = AtomicDouble()
-
-    func increment(by amount: Double) { if amount > 0 { value.add(amount) } }
-    func reset() { value.set(0) }
-
-    func write(name: String, labels: String, to text: inout PrometheusText) {
-        text.sample(name, labels: labels, value.load())
-    }
-}
-
 private final class GaugeSeries: MeterHandler, RecorderHandler, PrometheusSeries {
-    private let value = AtomicDouble()
+    private let value = Mutex(0.0)
 
-    func set(_ value: Int64) { self.value.set(Double(value)) }
-    func set(_ value: Double) { self.value.set(value) }
-    func increment(by amount: Double) { value.add(amount) }
-    func decrement(by amount: Double) { value.add(-amount) }
-    func record(_ value: Int64) { self.value.set(Double(value)) }
-    func record(_ value: Double) { self.value.set(value) }
+    func set(_ value: Int64) { set(Double(value)) }
+    func set(_ value: Double) { self.value.withLock { $0 = value } }
+    func increment(by amount: Double) { value.withLock { $0 += amount } }
+    func decrement(by amount: Double) { increment(by: -amount) }
+    func record(_ value: Int64) { set(value) }
+    func record(_ value: Double) { set(value) }
 
     func write(name: String, labels: String, to text: inout PrometheusText) {
-        text.sample(name, labels: labels, value.load())
+        text.sample(name, labels: labels, value.withLock { $0 })
     }
 }
 
@@ -203,22 +188,4 @@ private enum HistogramBuckets {
     static let seconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 40]
     /// Counts and bytes, by powers of four.
     static let sizes = [1.0, 4, 16, 64, 256, 1024, 4096, 16384, 65536, 262_144, 1_048_576]
-}
-
-/// A `Double` that several threads add to.
-private final class AtomicDouble: Sendable {
-    private let bits = Atomic<UInt64>(Double(0).bitPattern)
-
-    func load() -> Double { Double(bitPattern: bits.load(ordering: .relaxed)) }
-    func set(_ value: Double) { bits.store(value.bitPattern, ordering: .relaxed) }
-
-    func add(_ amount: Double) {
-        var old = bits.load(ordering: .relaxed)
-        while true {
-            let new = (Double(bitPattern: old) + amount).bitPattern
-            let (exchanged, found) = bits.weakCompareExchange(expected: old, desired: new, ordering: .relaxed)
-            if exchanged { return }
-            old = found
-        }
-    }
 }

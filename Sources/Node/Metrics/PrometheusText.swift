@@ -4,7 +4,7 @@ struct PrometheusText {
 
     /// Writes a metric's `# HELP` line, if it has one, and its `# TYPE` line.
     mutating func type(_ name: String, _ kind: String) {
-        if let help = MetricHelp.text(of: name) { bytes.append(contentsOf: "# HELP \(name) \(help)\n".utf8) }
+        if let help = MetricHelp.texts[name] { bytes.append(contentsOf: "# HELP \(name) \(help)\n".utf8) }
         bytes.append(contentsOf: "# TYPE \(name) \(kind)\n".utf8)
     }
 
@@ -41,7 +41,7 @@ struct PrometheusText {
     /// `a="1",b="2"`, sorted by name, values escaped.
     static func labels(_ dimensions: [(String, String)]) -> String {
         dimensions
-            .map { (name($0.0).replacingColons, escaped($0.1)) }
+            .map { (name($0.0).replacing(":", with: "_"), escaped($0.1)) }
             .sorted { $0.0 < $1.0 }
             .map { "\($0.0)=\"\($0.1)\"" }
             .joined(separator: ",")
@@ -59,17 +59,9 @@ struct PrometheusText {
     }
 }
 
-extension String {
-    /// A label's name may hold no colon, unlike a metric's.
-    fileprivate var replacingColons: String { String(map { $0 == ":" ? "_" : $0 }) }
-}
-
 /// The `# HELP` text of each metric.
-enum MetricHelp {
-    /// Returns `nil` for an unknown metric.
-    static func text(of metric: String) -> String? { texts[metric] }
-
-    private static let texts = [
+private enum MetricHelp {
+    static let texts = [
         "dmcheck_alarms_total": "Alarms raised; the log says which.",
         "dmcheck_certificate_expiry_timestamp_seconds":
             "Expiry time of the certificate for clients or peers.",

@@ -114,16 +114,23 @@ extension Endpoints {
     }
 }
 
+extension ShardCounts {
+    var byState: [String: Int] {
+        [
+            "unmarked": unmarked, "pending": pending, "bucketed": bucketed, "leased": leased, "done": done,
+            "failed": failed,
+        ]
+    }
+}
+
 extension Stats {
     fileprivate init(_ report: StatisticsReport) {
         self.init()
         let totals = report.statistics.totals
         let tasks = totals.tasks
         users = totals.users
-        tasksByState = [
-            "unmarked": tasks.unmarked, "pending": tasks.pending, "bucketed": tasks.bucketed, "leased": tasks.leased,
-            "done": tasks.done, "failed": tasks.failed, "deleted": tasks.deleted,
-        ]
+        tasksByState = tasks.byState
+        tasksByState["deleted"] = tasks.deleted
         clientsByState = totals.clients.reduce(into: [:]) { $0[$1.state.rawValue] = $1.count }
         leasesLive = totals.leasesLive
         grantsPerSecond = report.rate.grantsPerSecond
@@ -137,23 +144,14 @@ extension Stats {
 
 /// Storage counters since the node started (requirement N7).
 package struct StoreFigures: Sendable {
-    package var statements: Int64
+    package var statements: Int64 = 0
     /// Rows written, changed and deleted.
-    package var rows: Int64
-    package var bytesWritten: Int64
-    package var fsyncs: Int64
+    package var rows: Int64 = 0
+    package var bytesWritten: Int64 = 0
+    package var fsyncs: Int64 = 0
     /// Results stored by this node's shards; the divisor of the per-user figures.
-    package var results: Int64
+    package var results: Int64 = 0
 
-    package init(
-        statements: Int64 = 0, rows: Int64 = 0, bytesWritten: Int64 = 0, fsyncs: Int64 = 0, results: Int64 = 0
-    ) {
-        self.results = results
-        self.statements = statements
-        self.rows = rows
-        self.bytesWritten = bytesWritten
-        self.fsyncs = fsyncs
-    }
 }
 
 /// The answer of `GET /v1/stats`, and what the dashboard shows.

@@ -98,12 +98,8 @@ extension ImportOutcome {
         invalidCount += batch.invalid.count + refused.count
         guard invalid.count < HTTPLimits.invalidRowsShown else { return }
         let merged = (batch.invalid + refused).sorted { $0.line < $1.line }
-        invalid += merged.prefix(HTTPLimits.invalidRowsShown - invalid.count).map { row in
-            .with {
-                $0.line = row.line
-                $0.value = row.value
-                $0.reason = row.reason.rawValue
-            }
+        invalid += merged.prefix(HTTPLimits.invalidRowsShown - invalid.count).map {
+            .init(line: $0.line, value: $0.value, reason: $0.reason.rawValue)
         }
     }
 

@@ -20,21 +20,17 @@ struct BackupCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        do {
-            try await cluster.connected { client in
-                let manifest = try await client.send(CheckClient.Call<Backup>.backup)
-                let writer = try BackupWriter(path: out, manifest: manifest)
-                let source = ShardSource(client: client)
-                for shard in 1...max(1, manifest.shards) {
-                    Terminal.progress("shard \(shard) of \(manifest.shards)")
-                    try await source.copy(shard: shard, to: writer)
-                }
-                let bytes = try writer.finish()
-                Terminal.endProgress()
-                report(manifest, bytes)
+        try await cluster.connected { client in
+            let manifest = try await client.send(CheckClient.Call<Backup>.backup)
+            let writer = try BackupWriter(path: out, manifest: manifest)
+            let source = ShardSource(client: client)
+            for shard in 1...max(1, manifest.shards) {
+                Terminal.progress("shard \(shard) of \(manifest.shards)")
+                try await source.copy(shard: shard, to: writer)
             }
-        } catch let error as BackupError {
-            throw CommandFailure("\(error)")
+            let bytes = try writer.finish()
+            Terminal.endProgress()
+            report(manifest, bytes)
         }
     }
 
@@ -123,13 +119,8 @@ struct RestoreCommand: ParsableCommand {
     var json = false
 
     func run() throws {
-        let report: RestoreReport
-        do {
-            report = try Restore.run(file, into: data)
-        } catch {
-            throw CommandFailure("\(error)")
-        }
-        guard !json else { return Terminal.output(String(decoding: try JSONCoding.encode(report), as: UTF8.self)) }
+        let report = try Restore.run(file, into: data)
+        guard !json else { return Terminal.output(try report.line) }
         Terminal.output(
             """
             \(data): cluster \(report.cluster) with the \(report.shards) shards that cluster \(report.from) had at \

@@ -111,10 +111,6 @@ extension ClusterOptions {
         func isGiven(_ name: String) -> Bool { environment[name]?.isEmpty == false }
         guard url.isEmpty, tokenFile == nil else { return nil }
         if data == nil, isGiven("DMCHECK_URL") || isGiven("DMCHECK_TOKEN_FILE") { return nil }
-        do {
-            return try OwnedNode.find(data ?? environment["DMCHECK_DATA"] ?? "./dmcheck-data")
-        } catch {
-            throw CommandFailure("\(error)")
-        }
+        return try OwnedNode.find(data ?? environment["DMCHECK_DATA"] ?? "./dmcheck-data")
     }
 }

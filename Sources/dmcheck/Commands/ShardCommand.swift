@@ -85,13 +85,8 @@ struct ShardRecoverCommand: ParsableCommand {
     }
 
     func run() throws {
-        let report: RecoveryReport
-        do {
-            report = try Recovery.run(data, gone: gone.isEmpty ? nil : gone, at: Wording.time(Date()))
-        } catch {
-            throw CommandFailure("\(error)")
-        }
-        Terminal.output(json ? String(decoding: try JSONCoding.encode(report), as: UTF8.self) : Self.text(report))
+        let report = try Recovery.run(data, gone: gone.isEmpty ? nil : gone, at: Wording.time(Date()))
+        Terminal.output(json ? try report.line : Self.text(report))
     }
 
     private static func text(_ report: RecoveryReport) -> String {

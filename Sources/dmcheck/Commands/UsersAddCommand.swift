@@ -132,19 +132,7 @@ struct KnownImport {
         var verdict: String? { if case .fixed(let verdict) = self { verdict } else { nil } }
     }
 
-    private struct Rejected: Encodable {
-        let line: Int
-        let value: String
-        let reason: String
-    }
-
-    /// The sum of all answers, with the line numbers of the file.
-    private struct Outcome: Encodable {
-        var added = 0
-        var existing = 0
-        var invalidCount = 0
-        var invalid: [Rejected] = []
-    }
+    private typealias Rejected = ImportOutcome.InvalidRow
 
     /// The largest file: about a million users.
     private static let fileBytes = 32 << 20
@@ -189,7 +177,8 @@ struct KnownImport {
     }
 
     func send(service: String?, _ cluster: ClusterOptions) async throws {
-        var outcome = Outcome(invalidCount: rejected.count, invalid: rejected)
+        // The sum of all answers, with the line numbers of the file.
+        var outcome = KnownOutcome.with { ($0.invalidCount, $0.invalid) = (rejected.count, rejected) }
         try await cluster.connected { client in
             for start in stride(from: 0, to: rows.count, by: Self.usersPerCall) {
                 let batch = Array(rows[start...].prefix(Self.usersPerCall))
@@ -207,9 +196,9 @@ struct KnownImport {
         var facts: [(name: String, value: String)] = [
             ("added", "\(outcome.added)"), ("existing", "\(outcome.existing)"), ("invalid", "\(outcome.invalidCount)"),
         ]
-        facts += outcome.invalid.map { ("line \($0.line)", "\($0.reason): \($0.value)") }
+        facts += outcome.invalid.map { ("line \($0.line)", "\($0.reason): \($0.value ?? "")") }
         Terminal.output(
-            cluster.json ? String(decoding: try JSONCoding.encode(outcome), as: UTF8.self) : TextTable.facts(facts))
+            cluster.json ? try outcome.line : TextTable.facts(facts))
         guard outcome.added + outcome.existing > 0 else {
             throw CommandFailure("no known user was added: the list has no valid row")
         }

@@ -132,11 +132,7 @@ struct StartCommand: AsyncParsableCommand {
         // Log to standard error. Standard output is reserved for command results.
         LoggingSystem.bootstrap { LogStream.handler(label: $0) }
         SignalMask.clear()
-        do {
-            try await NodeProgram.run(configuration, logger: Logger(label: "dmcheck"))
-        } catch {
-            throw CommandFailure("\(error)")
-        }
+        try await NodeProgram.run(configuration, logger: Logger(label: "dmcheck"))
     }
 }
 

@@ -121,28 +121,15 @@ private struct SettingsReader {
     let reader: ConfigReader
 
     func text(_ key: String) async throws -> String? {
-        do {
-            return try await reader.fetchString(forKey: ConfigKey([key]))
-        } catch {
-            throw unreadable(key, "a text")
-        }
+        try await fetch(key, as: "a text") { try await reader.fetchString(forKey: $0) }
     }
 
     func texts(_ key: String) async throws -> [String]? {
-        do {
-            return try await reader.fetchStringArray(forKey: ConfigKey([key]))
-        } catch {
-            throw unreadable(key, "a list of strings")
-        }
+        try await fetch(key, as: "a list of strings") { try await reader.fetchStringArray(forKey: $0) }
     }
 
     func number(_ key: String, in range: ClosedRange<Int>) async throws -> Int? {
-        let number: Int?
-        do {
-            number = try await reader.fetchInt(forKey: ConfigKey([key]))
-        } catch {
-            throw unreadable(key, "a whole number")
-        }
+        let number = try await fetch(key, as: "a whole number") { try await reader.fetchInt(forKey: $0) }
         if let number, !range.contains(number) {
             throw CommandFailure("\(key) is \(number); it must be \(range.lowerBound) to \(range.upperBound)")
         }
@@ -150,15 +137,18 @@ private struct SettingsReader {
     }
 
     func flag(_ key: String) async throws -> Bool? {
-        do {
-            return try await reader.fetchBool(forKey: ConfigKey([key]))
-        } catch {
-            throw unreadable(key, "true or false")
-        }
+        try await fetch(key, as: "true or false") { try await reader.fetchBool(forKey: $0) }
     }
 
-    private func unreadable(_ key: String, _ kind: String) -> CommandFailure {
-        CommandFailure("\(key) cannot be read as \(kind); correct it in the environment or in the --config file")
+    private func fetch<Value>(_ key: String, as kind: String, _ read: (ConfigKey) async throws -> Value) async throws
+        -> Value
+    {
+        do {
+            return try await read(ConfigKey([key]))
+        } catch {
+            throw CommandFailure(
+                "\(key) cannot be read as \(kind); correct it in the environment or in the --config file")
+        }
     }
 }
 
