@@ -76,7 +76,7 @@ public struct AdvertisedLimit: Model {
     package init() {}
 }
 
-/// What anyone may know about the work.
+/// The public progress figures.
 package struct PublicProgress: Model {
     package struct CurvePoint: Model {
         package var at = Date.distantPast

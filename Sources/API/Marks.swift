@@ -135,7 +135,7 @@ public struct Counts: Model {
     public var unfinished: Int { pending + bucketed + leased }
 }
 
-/// What became of the names in a service's lists.
+/// The outcomes of discovery for the names in a service's lists.
 public struct DiscoveryCounts: Model {
     /// Names that are not processed yet.
     public var underWay = 0

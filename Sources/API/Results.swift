@@ -182,7 +182,7 @@ public struct ListPart: Hashable, Sendable {
     package static let maximumUsers = 500
     package static let numbers = 0...Int(Int32.max)
 
-    /// How a row spells a part.
+    /// The JSON fields of a part.
     fileprivate static let fields = [
         FieldDescription("outcome", .optional(.text), .valid(.verdictOf(schema: "users")), note: "listed if not given"),
         FieldDescription("related", .optional(.list(UserReference.shape))),

@@ -155,7 +155,7 @@ package struct RevertDryRun: Model {
 
 /// Where a verdict comes from.
 public struct VerdictOrigin: Model {
-    /// A report, and what else may be wrong if it is.
+    /// A report behind the verdict, with the amount of work from the same lease and client.
     public struct Source: Model {
         /// The client's id.
         public var client = ""
@@ -187,7 +187,7 @@ public struct VerdictOrigin: Model {
     @Nullable public var validTo: Date? = nil
     /// The reports that it rests on.
     public var sources: [Source] = []
-    /// Everything that was said about the user.
+    /// All observations of the user.
     public var observations: [Detailed<ClientObservation>] = []
 
     package static let schemaName = "Origin"

@@ -54,7 +54,7 @@ extension Call {
     /// A service.
     public static func service(_ name: String) -> Self where Answer == Service { Self(ShowService(name: name)) }
 
-    /// Makes a service, or changes it.
+    /// Creates or changes a service.
     public static func setService(_ name: String, _ change: ServiceChange) -> Self where Answer == Service {
         Self(SetService(name: name, change: change))
     }
@@ -116,7 +116,7 @@ public struct Service: Model {
 public struct ServiceChange: Model {
     /// The result schema. It can be set only when the service is created.
     @Field(.valid(.schema), note: "never changes") public var schema: String? = nil
-    /// `x` or `bluesky`; said when the service is made.
+    /// `x` or `bluesky`; it can be set only when the service is created.
     @Field(.valid(.platform), note: "x if not given; never changes") public var platform: String? = nil
     /// Values by their names in the interface.
     @Field(.serviceSettings) public var settings: [String: JSONValue] = [:]

@@ -22,7 +22,7 @@ extension Call {
     /// The settings of the whole cluster.
     public static var settings: Call<Settings> { .init(ShowSettings()) }
 
-    /// Makes an invitation for `uses` registrations.
+    /// Creates an invite for `uses` registrations.
     public static func createInvite(uses: Int, expiresInSeconds: Int) -> Self where Answer == Invite {
         Self(CreateInvite(uses: uses, expiresInSeconds: expiresInSeconds))
     }

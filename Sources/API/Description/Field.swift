@@ -1,4 +1,4 @@
-/// A property of a model or of an operation, with what its Swift type cannot say: its role, a rule and a note.
+/// A property of a model or of an operation, with its role, its validation rule and a note.
 ///
 /// Use it by one of its short names, such as ``Field``. A property without a rule needs no wrapper.
 @propertyWrapper
@@ -65,7 +65,7 @@ public indirect enum Rule: Sendable {
     case range(ClosedRange<Int>)
     /// A whole number, although its Swift type allows fractions.
     case whole
-    /// A text of so many characters.
+    /// A text whose length in characters is in this range.
     case length(ClosedRange<Int>)
     /// One of these words. For an object of counts, its keys.
     case oneOf([String])
@@ -73,7 +73,7 @@ public indirect enum Rule: Sendable {
     case valid(Term)
     /// A list whose elements follow a rule.
     case each(Rule, atMost: Int = .max)
-    /// A list whose rows the handler reads and judges one by one. On the node the property stays empty.
+    /// A list whose rows the handler reads and validates one by one. On the node the property stays empty.
     case rows
     /// Stands for one field for each setting of a service.
     case serviceSettings

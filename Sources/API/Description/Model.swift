@@ -61,7 +61,7 @@ extension Dictionary: Shaped where Key == String, Value: Shaped {
     package static var shape: Shape { .dictionary }
 }
 
-/// All that is declared about one field.
+/// The description of one field.
 package struct FieldDescription: Sendable {
     package var name: String
     package var shape: Shape

@@ -9,7 +9,7 @@ package protocol APIOperation: Decodable, Sendable {
     static var endpoint: Endpoint<Answer> { get }
 }
 
-/// Where an operation is served, for whom, and how it can end.
+/// An operation's route, its allowed callers and its possible answers.
 package struct Endpoint<Answer: Shaped>: Sendable {
     package let method: Verb
     package let path: String

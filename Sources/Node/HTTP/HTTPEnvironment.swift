@@ -20,7 +20,7 @@ package struct HTTPEnvironment: Sendable {
     package var ownCaller: Caller?
     /// Where the page for volunteers looks accounts up.
     package var bluesky = PlatformAddress.bluesky
-    /// SHA-256 of the authority's certificate (DER): what a join token carries, so that a newcomer knows whom to believe.
+    /// SHA-256 of the authority's certificate (DER). Join tokens carry it, so that a new node can verify the cluster.
     package var authorityFingerprint: @Sendable () -> [UInt8]
     package var metrics: PrometheusRegistry
     package var logger: Logger
@@ -38,7 +38,7 @@ package struct HTTPEnvironment: Sendable {
     package var forwardingRetryTime = Duration.milliseconds(1200)
     /// The source of calls forwarded by other nodes; `nil` without a peer network.
     package var forwardedCalls: ForwardedCalls?
-    /// Detects process pauses. Requests that arrived during a pause are not executed.
+    /// Detects process pauses. Writes that arrived during a pause are not executed.
     package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()

@@ -33,7 +33,7 @@ package struct HTTPLimits: Sendable {
 
     /// Bytes of all request bodies that the node holds at a time: 8 of the largest, or some 5,000 reports.
     package var bodyMemory = 64 * 1024 * 1024
-    /// What one source may hold of it: two of the largest, or a thousand reports from behind one address.
+    /// The quota per source: two of the largest, or a thousand reports from behind one address.
     package var bodyMemoryPerSource = 16 * 1024 * 1024
     /// Bytes of each body that are exempt from these budgets. Registrations and typical reports fit, so other traffic
     /// cannot block them. The connection limit bounds their total.

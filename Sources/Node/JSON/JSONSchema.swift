@@ -80,8 +80,7 @@ package struct JSONFieldError: Error, Equatable, Sendable {
 }
 
 extension JSONSchema {
-    /// Compares a value with the schema, first all types, then everything else: so a wrong type anywhere is reported
-    /// as such, whatever else is wrong with the body.
+    /// Validates a value. All types are checked first, so a wrong type takes precedence over other errors.
     package func check(_ value: JSONValue) throws(JSONFieldError) {
         try checkTypes(value)
         try checkValues(value)

@@ -2,7 +2,7 @@ import API
 import Checks
 import Coordinator
 
-/// From a verdict to the clients behind it, from a client to all that it said, and taking a client's work back.
+/// The origin of a verdict, a client's observations, and reverts.
 extension Endpoints {
     var reverts: [Route] {
         [

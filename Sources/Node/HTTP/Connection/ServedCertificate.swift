@@ -10,7 +10,7 @@ package final class ServedCertificate: Sendable {
     /// Replaces the cluster's certificate for the server names that it covers.
     let publicCertificate: PublicCertificate?
 
-    /// - Throws: what NIOSSL says of certificate or key.
+    /// - Throws: an NIOSSL error for an invalid certificate or key.
     package init(_ configuration: TLSConfiguration, publicCertificate: PublicCertificate? = nil) throws {
         self.publicCertificate = publicCertificate
         context = Mutex(try Self.makeContext(configuration, publicCertificate))

@@ -62,7 +62,7 @@ extension [FieldDescription] {
 extension Rule {
     fileprivate var range: ClosedRange<Int>? { if case .range(let range) = self { range } else { nil } }
 
-    /// What the rule asks of a text.
+    /// The rule's constraint on a string.
     package var text: JSONStringRule? {
         switch self {
         case .length(let range): .length(range)

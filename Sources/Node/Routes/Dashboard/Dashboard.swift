@@ -40,7 +40,7 @@ extension Endpoints {
             method: .get, path: path, summary: summary, access: .operatorUnlessLoopback, query: query + cursors,
             replies: [.text("text/html", "A page")], problems: [.unauthenticated, .forbidden, .notFound]
         ) { call in
-            // A token must be an operator's, also on loopback. After that the node reads in its own name.
+            // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.
             if call.caller != .nobody { _ = try await perform(.authenticate(call.caller, as: .operator)) }
             let caller = environment.ownCaller ?? call.caller
             guard caller != .nobody else { return answer(200, try await pageWithoutToken()) }

@@ -1,7 +1,7 @@
 import API
 import Checks
 
-/// What anyone may know about the work: totals, their history, and the names that volunteers chose.
+/// The public progress figures: totals, their history, and the names that volunteers chose.
 ///
 /// It contains no user and no client id.
 struct PublicFigures: Sendable {

@@ -69,7 +69,7 @@ extension Endpoints {
             .with("Referrer-Policy", "no-referrer")
     }
 
-    /// Reads the figures with the node's own authority. Any replica may answer, so the leaders have no extra work.
+    /// Reads the figures as `Caller.node`. Any replica may answer, so the leaders have no extra work.
     private func publicFigures() async throws -> PublicFigures {
         let caller = environment.ownCaller ?? .nobody
         var response = try await readStale(.readRegistry(caller))
