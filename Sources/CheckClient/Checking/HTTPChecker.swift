@@ -22,13 +22,8 @@ package struct HTTPChecker: Checker {
         }
         self.url = url
         self.seconds = seconds
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout = .init(connect: .milliseconds(Int64(Limits.connectSeconds * 1000)))
-        configuration.proxy = try proxies.proxy(to: url)?.configuration
-        // The volunteer retries and reports the failure itself.
-        configuration.connectionPool.retryConnectionEstablishment = false
-        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        http = HTTPClient(
+            eventLoopGroupProvider: .singleton, configuration: .singleAttempt(proxy: try proxies.proxy(to: url)))
     }
 
     package func close() async {

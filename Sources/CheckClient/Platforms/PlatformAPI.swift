@@ -126,13 +126,9 @@ package struct PlatformConnection: PlatformAPI {
         else { throw .badInput("the platform's address '\(base)' is not a URL; write https://HOST") }
         self.base = base
         self.seconds = seconds
-        var configuration = HTTPClient.Configuration()
-        // A redirect could take the token to another host.
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout = .init(connect: .milliseconds(Int64(seconds * 1000 / 3)))
-        configuration.proxy = try proxies.proxy(to: base)?.configuration
-        configuration.connectionPool.retryConnectionEstablishment = false
-        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        http = HTTPClient(
+            eventLoopGroupProvider: .singleton,
+            configuration: .singleAttempt(proxy: try proxies.proxy(to: base), connectSeconds: seconds / 3))
     }
 
     package func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse {

@@ -116,12 +116,10 @@ package struct AuthorityUpdate: Sendable {
     ) async throws -> Authority {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.certificateVerification = .none
-        var configuration = HTTPClient.Configuration(tlsConfiguration: tls, redirectConfiguration: .disallow)
+        var configuration = HTTPClient.Configuration.singleAttempt(proxy: try proxies.proxy(to: node.description))
+        configuration.tlsConfiguration = tls
         configuration.httpVersion = .http1Only
-        configuration.proxy = try proxies.proxy(to: node.description)?.configuration
-        configuration.connectionPool.retryConnectionEstablishment = false
         if let alias { configuration.dnsOverride = [alias.name: alias.host] }
-        configuration.timeout = .init(connect: .milliseconds(Int64(Limits.connectSeconds * 1000)))
         configuration.http1_1ConnectionDebugInitializer = { channel in
             channel.eventLoop.submit {
                 guard let key else { return }

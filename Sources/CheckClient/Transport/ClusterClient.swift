@@ -60,21 +60,16 @@ public final class ClusterClient: Sendable {
         connections: Int = 8, proxies: ProxySettings
     ) throws(ClientError) {
         guard !nodes.isEmpty else { throw .badInput("no URL of a node is given; write --url https://HOST:PORT") }
-        var configuration = HTTPClient.Configuration()
+        var configuration = HTTPClient.Configuration.singleAttempt()
         configuration.tlsConfiguration = try trust.configuration(for: nodes)
         var aliases: [NodeAddress: NodeAlias] = [:]
         if case .pinned = trust {
             for (number, node) in nodes.enumerated() { aliases[node] = NodeAlias(node, number: number) }
         }
         for alias in aliases.values { configuration.dnsOverride[alias.name] = alias.host }
-        configuration.redirectConfiguration = .disallow
         configuration.httpVersion = .http1Only
-        configuration.timeout = .init(
-            connect: .milliseconds(Int64(Limits.connectSeconds * 1000)),
-            // Ends a stream whose server has disappeared.
-            read: .seconds(Int64(Limits.streamSeconds)))
-        // FailOver handles retries, because it can also try other nodes.
-        configuration.connectionPool.retryConnectionEstablishment = false
+        // Ends a stream whose server has disappeared.
+        configuration.timeout.read = .seconds(Int64(Limits.streamSeconds))
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = connections
         var servers: [ProxyServer?] = []
         for node in nodes { servers.append(try proxies.proxy(to: node.description)) }

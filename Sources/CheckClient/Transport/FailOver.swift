@@ -120,10 +120,11 @@ package struct AttemptError: Error {
     package init(_ response: HTTPClientResponse, _ bytes: [UInt8]) {
         let status = Int(response.status.code)
         let header = response.headers.first(name: "retry-after").flatMap(Double.init)
-        let problem = try? JSONCoding.decode(Problem.self, from: bytes)
+        var problem = try? JSONCoding.decode(Problem.self, from: bytes)
+        if problem?.retryAfterSeconds == nil { problem?.retryAfterSeconds = header }
         let error: ClientError =
             if let problem, problem.status == status {
-                .refused(problem.retrying(after: header))
+                .refused(problem)
             } else {
                 .malformedAnswer("status \(status) without a problem document")
             }
@@ -161,16 +162,6 @@ extension NodeAddress {
     /// The URL with `http` and `https` swapped.
     package var inOtherScheme: String {
         description.hasPrefix("https://") ? "http" + description.dropFirst(5) : "https" + description.dropFirst(4)
-    }
-}
-
-extension Problem {
-    /// Uses the `Retry-After` header if the problem document has no delay.
-    fileprivate func retrying(after header: Double?) -> Problem {
-        guard retryAfterSeconds == nil, let header else { return self }
-        return Problem(
-            slug: slug, status: status, title: title, detail: detail, field: field, retryAfterSeconds: header,
-            outcome: outcome)
     }
 }
 

@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Foundation
+import NIOCore
 
 /// A proxy between this machine and a node.
 package struct ProxyServer: Hashable, Sendable, CustomStringConvertible {
@@ -141,5 +142,17 @@ private struct ProxyException: Sendable {
             if inet_pton(family, host, &address) == 1 { return address }
         }
         return nil
+    }
+}
+
+extension HTTPClient.Configuration {
+    /// Makes one attempt at one host: the caller decides about retries, and a redirect could take a token elsewhere.
+    static func singleAttempt(proxy: ProxyServer? = nil, connectSeconds: Double = Limits.connectSeconds) -> Self {
+        var configuration = Self()
+        configuration.redirectConfiguration = .disallow
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.timeout.connect = .milliseconds(Int64(connectSeconds * 1000))
+        configuration.proxy = proxy?.configuration
+        return configuration
     }
 }

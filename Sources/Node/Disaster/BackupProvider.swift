@@ -123,5 +123,7 @@ final class BackupSnapshot: Sendable {
         sha256 = hash.finalize().hex
     }
 
-    func read(at offset: Int) async throws -> ByteBuffer { try await file.read(Self.pieceBytes, at: offset) }
+    func read(at offset: Int) async throws -> ByteBuffer {
+        try await file.read(Self.pieceBytes, at: min(offset, bytes))
+    }
 }
