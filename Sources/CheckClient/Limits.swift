@@ -1,122 +1,122 @@
 /// The limits of this library, with the reasons for their values.
 package enum Limits {
     /// The longest answer that is read whole. A page of 1000 records with history stays below a tenth of it.
-    package static let answerBytes = 16 << 20
+    static let answerBytes = 16 << 20
     /// How long one attempt at a call may take: the node's own 10 s, plus the round trip.
-    package static let attemptSeconds = 15.0
+    static let attemptSeconds = 15.0
     /// How long one streamed call may take: ten million rows at a tenth of the import's goal are 17 minutes.
-    package static let streamSeconds = 3600.0
+    static let streamSeconds = 3600.0
     /// The connect timeout. A node on the same continent needs less than a second.
-    package static let connectSeconds = 5.0
+    static let connectSeconds = 5.0
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
-    package static let authorityCheckSeconds = 3600.0
+    static let authorityCheckSeconds = 3600.0
     /// How soon it checks after a refused certificate. The removal of a compromised node leaves no day of grace.
-    package static let authorityRetrySeconds = 5.0
+    static let authorityRetrySeconds = 5.0
     /// The first retry delay after all nodes have failed.
-    package static let firstPauseSeconds = 0.25
+    static let firstPauseSeconds = 0.25
     /// The longest retry delay without a `Retry-After`.
-    package static let longestPauseSeconds = 15.0
+    static let longestPauseSeconds = 15.0
     /// The longest pause that a node may ask for: a day.
-    package static let longestRetryAfterSeconds = 86400.0
+    static let longestRetryAfterSeconds = 86400.0
     /// The default time for which a call is retried before it fails.
     package static let patienceSeconds = 10.0
     /// Page size; the API's maximum.
-    package static let pageItems = 1000
+    static let pageItems = 1000
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
     /// An invite link: five addresses with the longest host names need less than half of it.
-    package static let inviteLinkBytes = 4096
+    static let inviteLinkBytes = 4096
     /// Bytes of one piece of a streamed body.
     package static let pieceBytes = 64 << 10
 
     /// Look-ups in a window: the platform's limit.
-    package static let lookupsPerWindow = 180
+    static let lookupsPerWindow = 180
     /// The platform's window.
     package static let windowSeconds = 900.0
     /// A run waits at most this fraction (1/15, a minute) of a window to include more users.
-    package static let shortWaitsPerWindow = 15.0
+    static let shortWaitsPerWindow = 15.0
     /// Users in a checker's first run, and in the run after a failure. Three failed runs then use only a twelfth of the
     /// platform's limit.
-    package static let usersOfFirstRun = 5
+    static let usersOfFirstRun = 5
     /// Users per run until the checker has returned a full window of results. This bounds the cost of a failure.
-    package static let usersOfEarlyRun = 20
+    static let usersOfEarlyRun = 20
     /// The next lease is requested when this many users remain, so that it arrives before the checker runs out.
-    package static let usersBeforeNextLease = 60
+    static let usersBeforeNextLease = 60
     /// A report is sent once this many rows are waiting: a third of a default bucket.
-    package static let rowsPerReport = 60
+    static let rowsPerReport = 60
     /// Maximum rows per report, to stay within the body limit of one megabyte. A bucket may be larger.
-    package static let largestReport = 1000
+    static let largestReport = 1000
     /// Maximum time that a result waits to be reported. This bounds the work lost in a crash.
-    package static let reportAgeSeconds = 5.0
+    static let reportAgeSeconds = 5.0
     /// How long a lease request may wait at the node: short, since a clean stop waits for its answer.
-    package static let leaseWaitSeconds = 3
+    static let leaseWaitSeconds = 3
     /// Maximum workers per volunteer; well above the default cap of 10 leases per client.
     package static let workers = 100
     /// Consecutive checker failures after which the lease is given back.
     package static let checkerFailures = 3
     /// The first back-off for a checker that keeps failing. It doubles with each further failure.
-    package static let firstRestSeconds = 15.0
+    static let firstRestSeconds = 15.0
     /// The longest back-off: one platform window, after which most rate limits reset.
-    package static let longestRestSeconds = 900.0
+    static let longestRestSeconds = 900.0
     /// Minimum timeout for a checker that has produced results before, even if leases are shorter.
-    package static let shortestSilenceSeconds = 60.0
+    static let shortestSilenceSeconds = 60.0
     /// How long a checker may take to end after its last result.
-    package static let checkerExitSeconds = 30.0
+    static let checkerExitSeconds = 30.0
     /// Output lines allowed beyond two per user. This permits some remarks but stops endless output.
     package static let checkerLinesBeyond = 100
     /// Maximum checker remarks shown per lease, and rejected rows shown per report.
-    package static let shownRemarks = 3
+    static let shownRemarks = 3
     /// Shorter waits are not announced.
-    package static let shownWaitSeconds = 10.0
+    static let shownWaitSeconds = 10.0
     /// How long a clean stop tries to deliver before it leaves the rest to expire.
-    package static let stopSeconds = 15.0
+    static let stopSeconds = 15.0
     /// A second stop signal within this time is treated as a duplicate of the first.
-    package static let secondStopSeconds = 1.0
+    static let secondStopSeconds = 1.0
     /// How long a refused client waits before it asks whether it may work again.
-    package static let quarantinePauseSeconds = 60.0
+    static let quarantinePauseSeconds = 60.0
     /// The longest line a checker may write: a result with its note is far below.
     package static let checkerLineBytes = 64 << 10
     /// Maximum size of a profile file.
-    package static let profileBytes = 64 << 10
+    static let profileBytes = 64 << 10
     /// A volunteer's saved work: a few hundred moments, a few leases, and ``paidResults`` of 150 bytes each.
-    package static let savedWorkBytes = 4 << 20
+    static let savedWorkBytes = 4 << 20
     /// Processes on one machine that share a profile and keep saved work of their own.
-    package static let processesOfProfile = 16
+    static let processesOfProfile = 16
     /// Allowed multiples of the platform's rate limit. High values suit the demo checker, which needs no time.
     package static let speeds = 0.001...1_000_000
 
     /// The longest line that a checker of lists may write: about a million users. Longer lists need several lines.
     package static let listLineBytes = 64 << 20
     /// A checker's output is not read while this many listed users wait for the cluster.
-    package static let unreportedListedUsers = 20_000
+    static let unreportedListedUsers = 20_000
     /// Empty pages in a row after which a list is given up. Bluesky sends one if it hides all accounts of a page.
-    package static let emptyPages = 100
+    static let emptyPages = 100
 
     /// How long a platform may take to answer. Generous, since an abandoned look-up may still be charged.
-    package static let platformAnswerSeconds = 30.0
+    static let platformAnswerSeconds = 30.0
     /// The pause at a rate limit whose headers give no time in the future.
-    package static let unstatedRateLimitSeconds = 10.0
+    static let unstatedRateLimitSeconds = 10.0
     /// The longest pause at a rate limit: a little more than the longest window, in case a header is wrong.
-    package static let longestRateLimitSeconds = 1000.0
+    static let longestRateLimitSeconds = 1000.0
     /// Failed requests in a row that end the volunteer, if they may have been charged or the platform has never
     /// answered. They take half a minute.
-    package static let platformFailuresBeforeExit = 6
+    static let platformFailuresBeforeExit = 6
     /// Failed requests in a row before the leases go back. They take two minutes.
-    package static let platformFailuresBeforeRelease = 8
+    static let platformFailuresBeforeRelease = 8
     /// Look-ups at a platform pause while this many results wait for the cluster: two requests to X.
-    package static let unreportedResults = 200
+    static let unreportedResults = 200
     /// Paid results that are kept until the cluster confirms them: those of several lost leases.
     package static let paidResults = 1000
     /// How long such a result may replace a look-up: the longest life of a lease by default.
-    package static let paidResultSeconds = 7200.0
+    static let paidResultSeconds = 7200.0
     /// The end of ``stopSeconds`` that is kept for reporting. Until then a paid request may still finish.
-    package static let lastReportSeconds = 5.0
+    static let lastReportSeconds = 5.0
     /// How often a volunteer looks for new services.
-    package static let serviceListingSeconds = 60.0
+    static let serviceListingSeconds = 60.0
     /// The longest account id that the interface takes.
-    package static let accountIDBytes = 128
+    static let accountIDBytes = 128
     /// A token file: three tokens of some hundred bytes at most.
-    package static let tokenFileBytes = 16 << 10
+    static let tokenFileBytes = 16 << 10
     /// How long a login waits for the browser: enough to find a password and a second factor.
     package static let loginSeconds = 600.0
 }

@@ -10,7 +10,7 @@ package final class ChildProcess: Sendable {
         case file(String)
         case descriptor(Int32)
 
-        package static let nowhere = file("/dev/null")
+        static let nowhere = file("/dev/null")
         static let standardOutput = descriptor(STDOUT_FILENO)
         static let standardError = descriptor(STDERR_FILENO)
     }

@@ -9,11 +9,11 @@ import NIOSSL
 package struct PlatformTerms: Hashable, Sendable {
     /// The `platform` of the services that its checker can serve.
     package let name: String
-    package let builtInService: String
-    package let usersPerRequest: Int
+    let builtInService: String
+    let usersPerRequest: Int
     /// Users on one page of a list.
-    package let usersPerPage: Int
-    package let requestsPerWindow: Int
+    let usersPerPage: Int
+    let requestsPerWindow: Int
     package let windowSeconds: Int
     /// US cents for each user that is read, also in a list.
     package let centsPerUser: Int

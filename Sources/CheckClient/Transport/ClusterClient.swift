@@ -94,10 +94,10 @@ public final class ClusterClient: Sendable {
     }
 
     /// The TLS configuration that each request must use instead of the initial one, if any.
-    package var tlsConfiguration: TLSConfiguration? { changedTrust.withLock { $0 } }
+    var tlsConfiguration: TLSConfiguration? { changedTrust.withLock { $0 } }
 
     /// How `node`, one of ``nodes``, is reached.
-    package func route(to node: NodeAddress) -> NodeRoute { routes[nodes.firstIndex(of: node) ?? 0] }
+    func route(to node: NodeAddress) -> NodeRoute { routes[nodes.firstIndex(of: node) ?? 0] }
 
     /// Closes the connections. Calls under way end with an error.
     public func close() async {
@@ -121,9 +121,9 @@ public final class ClusterClient: Sendable {
 }
 
 /// The connections to a node, and the proxy on the way, if there is one.
-package struct NodeRoute: Sendable {
-    package let http: HTTPClient
-    package let proxy: ProxyServer?
+struct NodeRoute: Sendable {
+    let http: HTTPClient
+    let proxy: ProxyServer?
 }
 
 /// The id and secret of a client or an operator.

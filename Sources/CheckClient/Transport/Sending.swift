@@ -6,10 +6,10 @@ import NIOHTTP1
 import Synchronization
 
 /// An answer with the node's time.
-package struct Reply<Answer: Sendable>: Sendable {
-    package let answer: Answer
+struct Reply<Answer: Sendable>: Sendable {
+    let answer: Answer
     /// The `Date` header, if present. It has whole seconds, so half a second is added.
-    package let nodeTime: Date?
+    let nodeTime: Date?
 }
 
 extension ClusterClient {
@@ -21,7 +21,7 @@ extension ClusterClient {
         try await exchange(call).answer
     }
 
-    package func exchange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Reply<Answer> {
+    func exchange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Reply<Answer> {
         var call = call
         if call.takesIdempotencyKey, call.idempotencyKey == nil {
             call.idempotencyKey = UUID().uuidString
@@ -175,7 +175,7 @@ public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
     /// Comma-separated values with a header.
     case csv
 
-    package var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
+    var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
 }
 
 extension ClusterClient {

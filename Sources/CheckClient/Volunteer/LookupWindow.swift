@@ -59,7 +59,7 @@ package struct LookupWindow: Sendable {
     }
 
     /// Look-ups that still count, oldest first.
-    package func recent(now: Double) -> [SavedWork.Lookups] {
+    func recent(now: Double) -> [SavedWork.Lookups] {
         var recent: [SavedWork.Lookups] = []
         for moment in moments[oldest...] + moments[..<oldest] where moment + seconds > now {
             if let last = recent.last, last.at == moment {

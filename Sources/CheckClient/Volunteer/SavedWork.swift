@@ -26,7 +26,7 @@ package struct SavedWork: Codable, Hashable, Sendable {
     /// The look-ups of the last window, oldest first.
     package var lookups: [Lookups]
     /// Those that count toward the limit per day.
-    package var dailyLookups: [Lookups]?
+    var dailyLookups: [Lookups]?
     /// Results that the cluster has not confirmed.
     package var paidResults: [PaidResult]?
     /// Lists that are being read from a platform, by lease.

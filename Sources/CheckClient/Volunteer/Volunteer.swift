@@ -106,7 +106,7 @@ package struct Volunteer: Sendable {
     package internal(set) var totals = VolunteerTotals()
 
     /// The size of the results that the cluster has not confirmed, counted in users.
-    package var backlog: Int { leases.reduce(0) { $0 + $1.backlog } }
+    var backlog: Int { leases.reduce(0) { $0 + $1.backlog } }
 
     package init(_ configuration: VolunteerConfiguration) {
         precondition((1...Limits.workers).contains(configuration.workers), "the command line checks the workers")

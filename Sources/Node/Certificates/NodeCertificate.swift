@@ -12,8 +12,8 @@ package struct NodeCertificate: Sendable {
     package var chain: [Certificate]
 
     /// Lifetime of a certificate. It is renewed after `renewalDays`, long before it expires.
-    package static let lifetimeDays = 90
-    package static let renewalDays = 60
+    static let lifetimeDays = 90
+    static let renewalDays = 60
 
     package init(certificate: Certificate, key: PrivateKey, chain: [Certificate] = []) {
         self.certificate = certificate
@@ -33,7 +33,7 @@ package struct NodeCertificate: Sendable {
     package static func newKey() throws -> PrivateKey { try PrivateKey.make() }
 
     /// Whether the key matches the certificate.
-    package var isWhole: Bool { key.publicKey == certificate.publicKey }
+    var isWhole: Bool { key.publicKey == certificate.publicKey }
 
     /// Whether the certificate is past two thirds of its lifetime, is not valid yet, or lacks one of `hosts`.
     package func needsRenewal(hosts: [String], now: Date) -> Bool {

@@ -15,7 +15,7 @@ package struct HTTPEnvironment: Sendable {
     /// Storage counters since the process started.
     package var store: @Sendable () -> StoreFigures
     /// The caller assumed for requests without a token.
-    package var anonymous = Caller.nobody
+    var anonymous = Caller.nobody
     /// The caller that the dashboard and metrics use for loopback requests, if any.
     package var ownCaller: Caller?
     /// Where the page for volunteers looks accounts up.

@@ -15,7 +15,7 @@ package struct HTTPLimits: Sendable {
     package var linger: TimeAmount = .seconds(2)
     /// Timeout for the peer's TLS `close_notify`. It is short because many clients never send one, and a stopping node
     /// waits for every idle connection.
-    package static let tlsShutdownTimeout = TimeAmount.seconds(2)
+    static let tlsShutdownTimeout = TimeAmount.seconds(2)
     /// Maximum number of connections: 64 MiB at about 16 KiB each. Beyond it, the longest idle connection is closed.
     package var connections = 4096
     /// Connections per source: a quarter, so that one address leaves room for others. A university or a local proxy may
@@ -39,12 +39,12 @@ package struct HTTPLimits: Sendable {
     /// cannot block them. The connection limit bounds their total.
     package static let uncountedBody = 16 * 1024
     /// The budget charged for a row stream of any length: one batch being read and one being stored.
-    package static let streamMemory = 2 * 1024 * 1024
+    static let streamMemory = 2 * 1024 * 1024
 
     /// Request line and fields together. A token is at most 150 bytes; 16 KiB leave room for proxies' fields.
     package static let headBytes = 16 * 1024
-    package static let headFieldBytes = 8 * 1024
-    package static let headFields = 100
+    static let headFieldBytes = 8 * 1024
+    static let headFields = 100
 
     /// Maximum size of a body with a few fields.
     package static let smallBody = 64 * 1024
@@ -56,7 +56,7 @@ package struct HTTPLimits: Sendable {
     /// Maximum rows of `POST /v1/users`, and names of `POST /v1/marks` and `/rechecks` (see the Interface article).
     package static let usersPerRequest = 18_000
     /// Rows of one report: no bucket is larger in practice, and more would not fit the body.
-    package static let rowsPerReport = 18_000
+    static let rowsPerReport = 18_000
     /// Maximum size of a text field that declares no rule, in characters.
     static let textWithoutRule = 200
     /// Rows per stored batch of a stream. It is half the limit of a JSON body, so that reading one batch while storing
@@ -64,13 +64,13 @@ package struct HTTPLimits: Sendable {
     package static let importBatch = 9_000
     /// Bytes of an import decoded at a time. A row has at least two bytes. So these rows, a partial batch and
     /// ``ImportLimits/recordLines`` buffered lines stay within ``usersPerRequest``.
-    package static let importPiece = 8192
+    static let importPiece = 8192
     /// Rows of an export read at a time; the maximum page size of a listing.
     package static let exportPage = 1000
     /// Nodes that a GraphML export remembers as declared: 32 MiB for names of X.
     static let exportedNodes = 1_500_000
     /// Maximum number of invalid rows listed in a response.
-    package static let invalidRowsShown = 100
+    static let invalidRowsShown = 100
 
     package init() {}
 }

@@ -7,7 +7,7 @@ package struct TraceContext: Equatable, Sendable {
     package let traceparent: String
 
     /// 32 lower-case hexadecimal digits, not all zero.
-    package var traceID: String { String(traceparent.dropFirst(3).prefix(32)) }
+    var traceID: String { String(traceparent.dropFirst(3).prefix(32)) }
 
     /// Later versions may be longer than the 55 characters of today's.
     private static let longestField = 256

@@ -90,13 +90,13 @@ package enum ImportLimits {
     /// Maximum size of a record: 256 columns of 255 characters, or one quoted text of 64 KiB.
     package static let lineBytes = 65_536
     /// Maximum lines per record. Beyond it, the opening quote is treated as unclosed.
-    package static let recordLines = 1000
+    static let recordLines = 1000
     /// Number of lines searched for a CSV header, which may follow title rows.
     static let openingLines = 5
     /// Bytes used to detect the encoding; enough for a header with a few Latin names.
     static let beginningBytes = 256
     /// Maximum length of an invalid value in the response.
-    package static let shownCharacters = 64
+    static let shownCharacters = 64
 
     /// A refused value as an answer shows it. A valid name stays whole, so that the caller can find its user.
     static func shown(_ value: String) -> String {

@@ -53,11 +53,11 @@ package enum JSONKind: UInt8, Sendable {
 }
 
 /// Limits of the parser.
-package enum JSONLimits {
+enum JSONLimits {
     /// Maximum nesting depth, as documented in the API.
-    package static let depth = 32
+    static let depth = 32
     /// Offsets are 32 bits wide; bodies are limited far below by ``HTTPLimits``.
-    package static let bytes = Int(UInt32.max)
+    static let bytes = Int(UInt32.max)
     /// Members of an object up to which keys are compared pairwise rather than through a set.
     static let pairwiseKeys = 16
 }
@@ -231,7 +231,7 @@ package struct JSONNumber: Equatable, Sendable {
     package var double: Double? { Double(text).flatMap { $0.isFinite ? $0 : nil } }
 
     /// One spelling for each value: `1`, `1.0`, `10e-1` are the same number in a parsed body.
-    package var canonicalText: String {
+    var canonicalText: String {
         let normal = normalized
         return normal.digits == "0" ? "0" : normal.sign + normal.digits + "e" + String(normal.exponent)
     }

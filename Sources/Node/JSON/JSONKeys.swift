@@ -109,5 +109,5 @@ enum JSONText {
 extension StringProtocol {
     /// Whether both strings have the same bytes. `==` sorts combining marks, which takes quadratic time for long runs
     /// of them. Compare untrusted text with this method, or first check that it is short or ASCII.
-    package func isExactly(_ other: some StringProtocol) -> Bool { utf8.elementsEqual(other.utf8) }
+    func isExactly(_ other: some StringProtocol) -> Bool { utf8.elementsEqual(other.utf8) }
 }

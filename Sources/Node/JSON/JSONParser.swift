@@ -347,7 +347,7 @@ package struct JSONPath: Equatable, Sendable, CustomStringConvertible {
 
     package var isEmpty: Bool { components.isEmpty }
 
-    package mutating func prepend(_ component: Component) {
+    mutating func prepend(_ component: Component) {
         components.append(component)
     }
 

@@ -27,9 +27,9 @@ package struct JSONProperty: Sendable {
 /// A constraint on a string value.
 package struct JSONStringRule: Sendable {
     /// The constraint in words, for error messages: "1 to 15 of A-Z a-z 0-9 _".
-    package var meaning: String
+    var meaning: String
     /// For the OpenAPI document.
-    package var pattern: String?
+    var pattern: String?
     package var choices: [String] = []
     package var accepts: @Sendable (String) -> Bool
 

@@ -92,7 +92,7 @@ package struct JSONWriter: Sendable {
     }
 
     /// Ends a line of NDJSON.
-    package mutating func endLine() {
+    mutating func endLine() {
         bytes.append(UInt8(ascii: "\n"))
         needsComma = false
     }

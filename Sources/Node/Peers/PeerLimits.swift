@@ -6,9 +6,9 @@ package struct PeerLimits: Sendable {
     /// registry; 8 MiB leaves room and takes a gigabit link less than a tenth of a second.
     package static let frameBytes = 8 << 20
     /// Maximum frames queued for one peer: one second of traffic from a busy node.
-    package static let queuedFrames = 16_384
+    static let queuedFrames = 16_384
     /// Maximum bytes queued for one peer: two of the largest frames.
-    package static let queuedBytes = 16 << 20
+    static let queuedBytes = 16 << 20
     /// Bytes handed to the connection at once: one write, a few TLS records.
     static let batchBytes = 256 << 10
     /// High-water mark of a link's write buffer. Above it frames stay queued; writing resumes below half of it.
@@ -33,7 +33,7 @@ package struct PeerLimits: Sendable {
     static let portAttempts = 16
 
     /// Maximum size of a join request.
-    package static let joinRequestBytes = 64 << 10
+    static let joinRequestBytes = 64 << 10
     /// Length of a host name. DNS and gossip have the same limit.
     static let hostBytes = 1...253
     /// The member weights that the hash ring accepts.
@@ -50,7 +50,7 @@ package struct PeerLimits: Sendable {
     static let joinSources = 1024
 
     /// Maximum size of a file's header.
-    package static let fileHeaderBytes = 64 << 10
+    static let fileHeaderBytes = 64 << 10
     /// Bytes of a file in one frame.
     static let fileChunkBytes = 256 << 10
     /// The largest file: a thousand times the shard of a usual cluster.
@@ -58,7 +58,7 @@ package struct PeerLimits: Sendable {
     /// Concurrent file transfers in each direction. It is low to leave disk bandwidth for clients.
     static let filesAtOnce = 1
     /// Rate limit of a file transfer: half of a gigabit link, which leaves the rest for normal traffic.
-    package static let fileBytesPerSecond = 64 << 20
+    static let fileBytesPerSecond = 64 << 20
 
     /// Keep-alive interval.
     package var ping = TimeAmount.milliseconds(500)
@@ -66,13 +66,13 @@ package struct PeerLimits: Sendable {
     /// new leaders by then.
     package var silence = TimeAmount.seconds(2)
     /// Timeout from the start of a dial to the peer's welcome frame.
-    package var dialing = TimeAmount.seconds(3)
+    var dialing = TimeAmount.seconds(3)
     /// Timeout for an incoming connection to authenticate, or to send its join request.
     package var introduction = TimeAmount.seconds(10)
     /// Timeout for the answer to a join request; long enough for several elections.
     package var joinAnswer = TimeAmount.seconds(30)
     /// Timeout for a file transfer without progress. The final sync of a large file can take this long.
-    package var fileStall = TimeAmount.seconds(60)
+    var fileStall = TimeAmount.seconds(60)
 
     /// Slots for unauthenticated connections; reduced if the open file limit is low.
     package var unidentified = unidentifiedConnections

@@ -147,7 +147,7 @@ package struct StoreFigures: Sendable {
     package var statements: Int64 = 0
     /// Rows written, changed and deleted.
     package var rows: Int64 = 0
-    package var bytesWritten: Int64 = 0
+    var bytesWritten: Int64 = 0
     package var fsyncs: Int64 = 0
     /// Results stored by this node's shards; the divisor of the per-user figures.
     package var results: Int64 = 0

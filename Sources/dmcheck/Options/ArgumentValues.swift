@@ -59,7 +59,7 @@ package struct LengthOfTime: ExpressibleByArgument, Hashable, Sendable {
 }
 
 extension LengthOfTime {
-    package static let hour = LengthOfTime(seconds: 3600)
+    static let hour = LengthOfTime(seconds: 3600)
     package static let day = LengthOfTime(seconds: 86400)
 
     private init(seconds: Int) { self.seconds = seconds }

@@ -7,16 +7,16 @@ import Node
 /// ``Swift/StringProtocol/shown(keepingLines:)``.
 package enum Terminal {
     /// Whether standard error is a terminal.
-    package static var showsProgress: Bool { isatty(STDERR_FILENO) == 1 }
+    static var showsProgress: Bool { isatty(STDERR_FILENO) == 1 }
 
     /// Writes a line to standard output, or several.
     package static func output(_ line: String) { put(line + "\n") }
 
     /// Writes text to standard output.
-    package static func put(_ text: String) { output(Array(text.shown(keepingLines: true).utf8)) }
+    static func put(_ text: String) { output(Array(text.shown(keepingLines: true).utf8)) }
 
     /// Writes export data: unchanged to a file or pipe, escaped to a terminal.
-    package static func export(_ piece: [UInt8]) {
+    static func export(_ piece: [UInt8]) {
         if isatty(STDOUT_FILENO) == 1 { put(String(decoding: piece, as: UTF8.self)) } else { output(piece) }
     }
 
@@ -26,7 +26,7 @@ package enum Terminal {
     }
 
     /// Writes all bytes, however many calls that takes. Returns the system's error number, if there is one.
-    package static func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Int32? {
+    static func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Int32? {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
@@ -44,7 +44,7 @@ package enum Terminal {
     }
 
     /// Exits after a failed write to standard output: silently for a closed pipe, as usual, otherwise with the reason.
-    package static func leave(after fault: Int32) -> Never {
+    static func leave(after fault: Int32) -> Never {
         if fault == EPIPE {
             signal(SIGPIPE, SIG_DFL)
             raise(SIGPIPE)
@@ -56,7 +56,7 @@ package enum Terminal {
     }
 
     /// Writes a line to standard error.
-    package static func printError(_ line: String) {
+    static func printError(_ line: String) {
         // A failure to write to standard error cannot be reported.
         _ = writeAll(Array((line.shown(keepingLines: true) + "\n").utf8), to: STDERR_FILENO)
     }
@@ -68,7 +68,7 @@ package enum Terminal {
     }
 
     /// Clears the progress line.
-    package static func endProgress() {
+    static func endProgress() {
         guard showsProgress else { return }
         _ = writeAll(Array("\r\u{1B}[K".utf8), to: STDERR_FILENO)
     }

@@ -10,10 +10,10 @@ package struct StartSettings: Hashable, Sendable {
     package var data: String
     package var name: String
     package var http: String
-    package var httpCertificate: String?
-    package var httpKey: String?
+    var httpCertificate: String?
+    var httpKey: String?
     package var peer: String
-    package var advertise: String
+    var advertise: String
     package var zone: String
     package var weight: Int
     package var shards: Int
@@ -28,9 +28,9 @@ package struct StartSettings: Hashable, Sendable {
     package var trustedProxies: [String]
     package var protectPages: Bool
 
-    package static let weights = 1...1000
-    package static let shardCounts = 1...1024
-    package static let replicaCounts = 1...7
+    static let weights = 1...1000
+    static let shardCounts = 1...1024
+    static let replicaCounts = 1...7
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey",

@@ -74,7 +74,7 @@ package final class PeerPresence: Sendable {
 
     /// Sets the callback to run once when the peer closes its side or the node shuts down. Runs it immediately if that
     /// has already happened. Replaces the previous callback.
-    package func whenGone(_ body: (@Sendable () -> Void)?) {
+    func whenGone(_ body: (@Sendable () -> Void)?) {
         waits(body != nil)
         let isGone = state.withLock { state in
             state.whenGone = state.isGone ? nil : body
@@ -83,7 +83,7 @@ package final class PeerPresence: Sendable {
         if isGone { body?() }
     }
 
-    package var isGone: Bool { state.withLock { $0.isGone } }
+    var isGone: Bool { state.withLock { $0.isGone } }
 
     func end() {
         let body = state.withLock { state in

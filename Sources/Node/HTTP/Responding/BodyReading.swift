@@ -115,7 +115,7 @@ extension Route.Body {
 }
 
 /// The request content types that the server distinguishes.
-package enum MediaType: Equatable, Sendable {
+enum MediaType: Equatable, Sendable {
     case json, ndjson, csv
     /// None was sent.
     case absent
@@ -123,7 +123,7 @@ package enum MediaType: Equatable, Sendable {
 
     /// Parses `type/subtype; parameter=value`. JSON in a charset other than UTF-8 gives `.other`. The charset of CSV
     /// and NDJSON is ignored and detected from the data, because senders rarely know it.
-    package init(_ field: String?) {
+    init(_ field: String?) {
         guard let field else {
             self = .absent
             return

@@ -58,7 +58,7 @@ package struct HTTPPeer: Sendable {
     /// The key for per-source limits.
     package let source: Source
     /// Whether the connection is local. A direct request on it needs no token for the dashboard and the metrics.
-    package var isLoopback: Bool
+    var isLoopback: Bool
     /// Whether a call with a wrong token came over the same connection before.
     var hasSentWrongToken = false
 

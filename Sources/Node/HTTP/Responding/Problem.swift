@@ -14,9 +14,9 @@ package struct Problem: Error, Equatable, Sendable {
     /// Why the node is not ready, one sentence each; for `503` of `/readyz`.
     package var reasons: [String] = []
     /// The methods that the path supports; for `405`.
-    package var allow: [String] = []
+    var allow: [String] = []
     /// Whether the connection ends with this answer.
-    package var closesConnection = false
+    var closesConnection = false
 
     package var status: Int { slug.status }
 }
@@ -45,7 +45,7 @@ extension Problem {
 
     /// The complete HTTP response as bytes. It is used when no request could be parsed, because the HTTP pipeline does
     /// not allow a response without a request.
-    package func wireBytes(node: String, trace: TraceContext) -> [UInt8] {
+    func wireBytes(node: String, trace: TraceContext) -> [UInt8] {
         let body = json
         var head = "HTTP/1.1 \(status) \(HTTPResponseStatus(statusCode: status).reasonPhrase)\r\n"
         for field in closing().headerFields { head += "\(field.name): \(field.value)\r\n" }

@@ -17,7 +17,7 @@ package struct Route: Sendable {
 
     package var method: HTTPRequest.Method
     package var path: RoutePath
-    package var summary: String
+    var summary: String
     package var access: Audience
     package var query: [QueryParameter] = []
     package var body: Body = .none
@@ -27,7 +27,7 @@ package struct Route: Sendable {
     /// Possible problems, besides those common to all routes of this kind.
     package var problems: [ProblemKind] = []
     /// The coordinator request that authenticates the caller of a malformed call and records the fault.
-    package var whenMalformed: (@Sendable (Caller) -> Request)?
+    var whenMalformed: (@Sendable (Caller) -> Request)?
     package var owner = RouteOwner.anyNode
     package var patience = Patience.usual
     package var perform: @Sendable (Call) async throws -> Answer

@@ -104,7 +104,7 @@ extension Rule.Term {
 }
 
 extension JSONStringRule {
-    package static let serviceName = JSONStringRule("the name of a service", pattern: "^[a-z][a-z0-9-]{0,31}$") {
+    static let serviceName = JSONStringRule("the name of a service", pattern: "^[a-z][a-z0-9-]{0,31}$") {
         ServiceName($0) != nil
     }
     package static let screenName = JSONStringRule(
