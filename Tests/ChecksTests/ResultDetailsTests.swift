@@ -55,4 +55,12 @@ struct ResultDetailsTests {
         #expect(row.encoded() == [1, 1, UInt8(ascii: "a")])
         #expect(MemoryLayout<ReportedResult>.stride <= 64)
     }
+
+    @Test("a row with a field is not proposed while a node cannot read it")
+    func version() {
+        var row = ReportedResult(screenName: name("a"), verdict: .dm, details: ResultDetails(note: "hello"))
+        #expect([row].needs.version == 1)
+        row.details["posts"] = .number(1)
+        #expect([row].needs.version == StateVersion.resultFields)
+    }
 }

@@ -14,6 +14,8 @@ package enum StateVersion {
     package static let relationsAndTrust: UInt32 = 3
     /// From this version on, a task waits while its user is leased as a known answer.
     package static let exclusiveKnownAnswers: UInt32 = 4
+    /// Added the named fields of ``ResultDetails``.
+    package static let resultFields: UInt32 = 4
 }
 
 /// What a node must ensure before it sends a caller's command or query to a shard.
@@ -38,6 +40,7 @@ package struct Needs: Sendable {
 
 extension [ReportedResult] {
     package var needs: Needs {
+        if contains(where: { $0.details.fields != nil }) { return Needs(version: StateVersion.resultFields) }
         if contains(where: { $0.list != nil }) { return Needs(version: StateVersion.relationsAndTrust) }
         return .bluesky(if: contains { $0.screenName.platform == .bluesky })
     }
