@@ -2,6 +2,8 @@ import Foundation
 import Node
 import Testing
 
+import struct API.Backup
+
 @Suite("A backup is restored as a new cluster", .timeLimit(.minutes(2)))
 struct RestoreTests {
     @Test("users, verdicts, clients and live leases are restored; authority, token and cluster are new")

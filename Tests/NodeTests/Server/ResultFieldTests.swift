@@ -1,6 +1,7 @@
 import API
 import Checks
 import Node
+import Synchronization
 import Testing
 
 @Suite("Further fields of a result", .timeLimit(.minutes(1)))
