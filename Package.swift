@@ -255,7 +255,7 @@ let package = Package(
         .target(
             name: "FuzzedDecoders",
             dependencies: [
-                "Checks", "Coding", "Coordinator", "Cryptography", "Membership", "Node", "Wire",
+                "API", "Checks", "Coding", "Coordinator", "Cryptography", "Membership", "Node", "Wire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),

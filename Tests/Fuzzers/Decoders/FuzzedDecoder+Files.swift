@@ -3,6 +3,8 @@ import Coordinator
 import Foundation
 import Node
 
+import struct API.Backup
+
 /// Decoders of files that an operator supplies.
 extension FuzzedDecoder {
     /// A backup, as a file.
