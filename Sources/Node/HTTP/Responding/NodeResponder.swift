@@ -28,9 +28,10 @@ final class NodeResponder: ForwardedCallResponding {
         let begun = ContinuousClock.now
         let peer = connections.peer(of: request.head, on: channel)
         var exchange = Exchange(request, from: peer, isForwarded: false, environment)
-        defer { gatekeeper.releaseBody(of: exchange) }
         var answer: Answer
         do {
+            // Before the answer is written, so that the caller's next request finds the room.
+            defer { gatekeeper.releaseBody(of: exchange) }
             let (route, call) = try await gatekeeper.admit(&exchange)
             let owner = route.owner.resolve(call)
             if exchange.isOperatorsUpload { connections.set(ObjectIdentifier(channel), isIdle: false) }
