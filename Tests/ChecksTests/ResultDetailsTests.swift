@@ -63,4 +63,10 @@ struct ResultDetailsTests {
         row.details["posts"] = .number(1)
         #expect([row].needs.version == StateVersion.resultFields)
     }
+
+    @Test("every kind of value is read back, except a number that JSON cannot show")
+    func values() throws {
+        for value in DetailCase.allSamples { #expect(try EventRecord.Value(encoded: value.encoded()) == value) }
+        #expect(throws: CodingError.self) { try EventRecord.Value(encoded: EventRecord.Value.real(.nan).encoded()) }
+    }
 }

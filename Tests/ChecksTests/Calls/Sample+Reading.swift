@@ -46,7 +46,10 @@ extension Sample {
         EventRecord(at: moment, kind: ""),
         EventRecord(
             at: moments[1], kind: "reported", service: service, client: client, lease: lease,
-            details: DetailCase.allSamples.map { EventRecord.Detail(name: "näme", value: $0) }),
+            // The bytes of this event were recorded before `real` existed.
+            details: [DetailCase.text, .number, .flag].flatMap(\.samples).map {
+                EventRecord.Detail(name: "näme", value: $0)
+            }),
     ]
 
     static let counts: ShardCounts = {
@@ -102,13 +105,14 @@ extension Sample {
 }
 
 enum DetailCase: CallCase {
-    case text, number, flag
+    case text, number, flag, real
 
     init(_ value: EventRecord.Value) {
         switch value {
         case .text: self = .text
         case .number: self = .number
         case .flag: self = .flag
+        case .real: self = .real
         }
     }
 
@@ -117,6 +121,7 @@ enum DetailCase: CallCase {
         case .text: [.text(""), .text("é")]
         case .number: [.number(Int.min), .number(Int.max)]
         case .flag: [.flag(true), .flag(false)]
+        case .real: [.real(-0.5), .real(.greatestFiniteMagnitude)]
         }
     }
 }
