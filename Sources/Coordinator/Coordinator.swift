@@ -121,6 +121,8 @@ struct NodeContext: Sendable {
     func leads(_ shard: ShardID) -> Bool { node.leads(shard) }
     func home(of client: ClientID) -> ShardID { node.home(of: client) }
     func shard(of user: ScreenName) -> ShardID { node.shard(of: user) }
+    /// Whether the node is shutting down and refuses new requests.
+    var isDraining: Bool { node.requests.ending == .draining }
     var random: Entropy {
         get { node.agenda.entropy }
         set { node.agenda.entropy = newValue }
@@ -243,9 +245,6 @@ struct NodeContext: Sendable {
 struct LeasingContext: Sendable {
     fileprivate var node: NodeState
     private var current: OperationID { node.agenda.current }
-
-    /// Whether new requests are refused.
-    var isDraining: Bool { node.requests.ending == .draining }
 
     /// Whether a lease request may run now. Otherwise it receives ``Event/ready`` after the others with its key.
     mutating func enterQueue(of client: ClientID, key: String?) -> Bool {

@@ -9,72 +9,69 @@ struct JobCall: Operation {
         case recheckOlder(than: Timestamp)
     }
 
-    private enum Step {
-        static let countBefore = 0
-        static let job = 1
-        static let countAfter = 2
-    }
+    enum Phase: Sendable { case countingBefore, starting, waiting, countingAfter }
 
     let kind: Kind
     let marking: Marking
     var outstanding = 0
-    var isStarted = false
-    var isCounted = false
+    var phase = Phase.countingBefore
     var before = ShardCounts()
     var after = ShardCounts()
 
-    var delivery: DeliveryOutcome { isStarted ? .unknown : .notApplied }
+    var delivery: DeliveryOutcome { phase == .countingBefore ? .notApplied : .unknown }
 
     mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: askAll(Step.countBefore, in: &node)
-        case .answer(let step, .success(.counts(let counts))):
-            if step == Step.countBefore { before.add(counts) } else { after.add(counts) }
+        switch (phase, event) {
+        case (_, .begin): askAll(in: &node)
+        case (.countingBefore, .answer(_, .success(.counts(let counts)))):
+            before.add(counts)
             outstanding -= 1
-            guard outstanding == 0 else { return .running }
-            if step == Step.countAfter { return finish(in: &node) }
-            startJobs(in: &node)
-        case .outcome(_, .success(.jobStarted)), .outcome(_, .success(.done)):
+            if outstanding == 0 { startJobs(in: &node) }
+        case (.countingBefore, .abandoned): throw .timeout(.notApplied)
+        case (.starting, .outcome(_, .success(.jobStarted))), (.starting, .outcome(_, .success(.done))):
             outstanding -= 1
             if outstanding == 0 { awaitJobs(in: &node) }
-        case .ready where !isCounted:
+        case (.waiting, .ready):
             outstanding -= 1
             if outstanding == 0 { return count(in: &node) }
-        case .due:
-            if !isCounted { return count(in: &node) }
-        case .abandoned where !isStarted: throw .timeout(.notApplied)
+        case (.waiting, .due), (.waiting, .shuttingDown): return count(in: &node)
+        case (.countingAfter, .answer(_, .success(.counts(let counts)))):
+            after.add(counts)
+            outstanding -= 1
+            if outstanding == 0 { return finish(in: &node) }
         default: try event.refuseIfReply(outcome: delivery)
         }
         return .running
     }
 
-    private mutating func askAll(_ step: Int, in node: inout NodeContext) {
+    private mutating func askAll(in node: inout NodeContext) {
         outstanding = node.shards.count
-        for shard in node.shards { node.ask(.counts(marking.service), of: shard, step: step) }
+        for shard in node.shards { node.ask(.counts(marking.service), of: shard) }
     }
 
     private mutating func startJobs(in node: inout NodeContext) {
-        isStarted = true
+        phase = .starting
         outstanding = node.shards.count
         for shard in node.shards {
             switch kind {
-            case .markUnmarked: node.propose(.markUnmarked(marking), to: shard, step: Step.job)
+            case .markUnmarked: node.propose(.markUnmarked(marking), to: shard, step: 0)
             case .recheckOlder(let moment):
-                node.propose(.recheckOlder(than: moment, marking), to: shard, step: Step.job)
+                node.propose(.recheckOlder(than: moment, marking), to: shard, step: 0)
             }
         }
     }
 
     private mutating func awaitJobs(in node: inout NodeContext) {
+        phase = .waiting
         node.wake(after: Limits.jobWait)
-        outstanding += node.awaitJobs()
-        if outstanding == 0 { node.wakeNow() }
+        outstanding = node.awaitJobs()
+        if outstanding == 0 || node.isDraining { node.wakeNow() }
     }
 
     private mutating func count(in node: inout NodeContext) -> Progress {
-        isCounted = true
+        phase = .countingAfter
         if case .markUnmarked = kind { return finish(in: &node) }
-        askAll(Step.countAfter, in: &node)
+        askAll(in: &node)
         return .running
     }
 

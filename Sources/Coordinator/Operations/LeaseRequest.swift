@@ -91,7 +91,7 @@ struct LeaseRequest: Operation {
             return attempt(in: &node)
         case .ready: return becameReady(in: &node)
         case .drained: return attempt(in: &node)
-        case .due: return becameDue(in: &node)
+        case .due, .shuttingDown: return becameDue(in: &node)
         case .ending: return becameEnding(in: &node)
         case .abandoned:
             isAbandoned = true
@@ -127,7 +127,7 @@ struct LeaseRequest: Operation {
     }
 
     private mutating func becameDue(in node: inout NodeContext) -> Progress {
-        guard case .waiting = phase, node.now.monotonic >= patience || node.leasing.isDraining else { return .running }
+        guard case .waiting = phase, node.now.monotonic >= patience || node.isDraining else { return .running }
         return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node)
     }
 
@@ -461,7 +461,7 @@ struct LeaseRequest: Operation {
         if !taken.isEmpty { return handOut(in: &node) }
         if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
         let wantsWork = reserved?.retryAfterSeconds == nil && !isCapReached && !isOverBudget
-        guard wantsWork, !node.leasing.isDraining, node.now.monotonic < patience,
+        guard wantsWork, !node.isDraining, node.now.monotonic < patience,
             node.leasing.wait(for: order.service, triedIn: tried)
         else { return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node) }
         giveRoomBack(in: &node)

@@ -64,6 +64,8 @@ enum Event: Sendable {
     case ending
     /// The operation's timer fired.
     case due
+    /// The node is shutting down. A request stops any optional wait, and finishes its other steps as usual.
+    case shuttingDown
     /// The caller no longer waits. It may have retried at another node or made the opposite call. The operation
     /// finishes what it has started and starts nothing new.
     case abandoned
@@ -83,7 +85,7 @@ extension Event {
             throw Loss(reason: loss.reason, outcome: outcome ?? loss.outcome).refusal
         case .outcome(_, .success), .answer(_, .success), .registry(_, .success), .room, .report, .silent, .drained:
             throw .unexpectedReply
-        case .begin, .ready, .ending, .due, .abandoned: break
+        case .begin, .ready, .ending, .due, .shuttingDown, .abandoned: break
         }
     }
 }

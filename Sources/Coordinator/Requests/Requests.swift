@@ -45,7 +45,7 @@ struct Requests: Sendable {
     fileprivate mutating func drain(in agenda: inout Agenda) {
         ending = .draining
         if running.isEmpty { agenda.emit(.drained) }
-        for operation in running.values.sorted() { agenda.send(.due, to: operation) }
+        for operation in running.values.sorted() { agenda.send(.shuttingDown, to: operation) }
     }
 
     // MARK: Stale reads

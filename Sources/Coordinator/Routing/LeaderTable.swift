@@ -88,7 +88,7 @@ struct LeaderWait: Duty {
             switch event {
             case .begin, .ready: .success(.done)
             case .abandoned: .failure(.timeout(.notApplied))
-            case .due: .failure(Loss.noLeader.refusal)
+            case .due, .shuttingDown: .failure(Loss.noLeader.refusal)
             case .outcome, .answer, .registry, .room, .report, .silent, .drained, .ending: .failure(.unexpectedReply)
             }
         node.requests.reply(answer, from: id, in: &node.agenda)

@@ -96,7 +96,7 @@ struct ServedCall: Duty {
         case .drained: answer(.drained, in: &node)
         case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)), .registry(_, .failure(let loss)):
             if loss == .noLeader { elsewhere(in: &node) } else { answer(.lost(loss), in: &node) }
-        case .room, .report, .silent, .ready, .ending, .due, .abandoned: return .running
+        case .room, .report, .silent, .ready, .ending, .due, .shuttingDown, .abandoned: return .running
         }
         return .finished
     }
