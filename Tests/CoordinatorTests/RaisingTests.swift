@@ -107,4 +107,26 @@ struct RaisingTests {
         #expect(numbers == [3, 4])
         #expect(registry.secrets.sealingKey?.number == 4)
     }
+
+    @Test("a result with a named field reaches no shard until every program can read it")
+    func resultFields() throws {
+        var design = ClusterDesign()
+        design.stateVersion = 3
+        let script = Script()
+        script.onCommand = { command, _ in if case .report = command { .reported(ReportReceipt()) } else { nil } }
+        let node = try LoneNode(seed: 1, shards: 1, store: script, design: design)
+        try node.runUntilReady()
+        var row = ReportedResult(screenName: try #require(ScreenName("ann")), verdict: .dm, details: .init(note: "hi"))
+        func isAccepted() throws -> Bool {
+            let caller = Caller.client(ClientID(rawValue: 1), .simulated(2))
+            let lease = LeaseID(shard: ShardID(index: 0), secret: 1)
+            return try node.answer(to: .report(caller, lease, rows: [row], release: false))?.receipt != nil
+        }
+        #expect(try isAccepted())
+        row.details["language"] = .text("en")
+        #expect(try !isAccepted() && script.exchange.count == 1)
+        node.upgrade()
+        try node.run(for: .seconds(10))
+        #expect(try isAccepted())
+    }
 }
