@@ -9,9 +9,8 @@ struct DigestTests {
         return Checker.invariants(of: history)
     }
 
-    @Test("replicas with different digests")
+    @Test("replicas that differ")
     func different() {
-        #expect(invariants([.init(node: "n1", digest: "aa"), .init(node: "n2", digest: "ab")]) == [.i8])
         #expect(
             invariants([.init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "ab", index: 7)]) == [.i8])
         #expect(
@@ -21,14 +20,18 @@ struct DigestTests {
     @Test("replicas that do not reach the same index")
     func apart() {
         #expect(
+            invariants([.init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "aa", index: 8)]) == [.i8])
+        #expect(
             invariants([.init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "ab", index: 8)]) == [.i8])
     }
 
     @Test("a replica without a digest although the others agree, and too few replicas")
     func silent() {
-        let two: [FinalState.Replica] = [.init(node: "n1", digest: "aa"), .init(node: "n2", digest: "aa")]
+        let two: [FinalState.Replica] = [
+            .init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "aa", index: 7),
+        ]
         #expect(invariants(two) == [])
-        #expect(invariants(two + [.init(node: "n3", digest: nil)]) == [.i8])
+        #expect(invariants(two + [.init(node: "n3", digest: nil, index: 7)]) == [.i8])
         #expect(invariants(Array(two.prefix(1))) == [.i8])
     }
 
@@ -52,5 +55,16 @@ struct DigestTests {
         #expect(!final.isDigested)
         final.shards["2"]?[1] = .init(node: "n2", digest: nil, index: 9)
         #expect(!final.isDigested)
+    }
+
+    @Test("a shard is polled until its replicas are at one index")
+    func polling() {
+        var final = FinalState()
+        let states = [7, 8, 9].map { (index: UInt64) in
+            final.note(
+                [.init(node: "n1", digest: "aa", index: 8), .init(node: "n2", digest: "aa", index: index)], of: "1")
+            return final.isDigested
+        }
+        #expect(states == [false, true, true])
     }
 }

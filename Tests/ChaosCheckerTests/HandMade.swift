@@ -25,7 +25,9 @@ extension History {
                 assigned: 1, done: 1, released: 0, held: 0, results: 2, state: "active")
         }
         history.final.hasEnded = true
-        history.final.shards["1"] = [.init(node: "n1", digest: "aa"), .init(node: "n2", digest: "aa")]
+        history.final.shards["1"] = [
+            .init(node: "n1", digest: "aa", index: 7), .init(node: "n2", digest: "aa", index: 7),
+        ]
         return history
     }
 

@@ -90,16 +90,11 @@ struct FinalStateReader {
         var final = FinalState()
         repeat {
             let reply = await operate.ask(.GET, "/v1/cluster?digest=true", patience: 30)
-            if let view = reply?.decoded(ClusterView.self) {
-                final.shards = Dictionary(
-                    view.shards.map { shard in
-                        let replicas = shard.replicas.map {
-                            FinalState.Replica(node: $0.node, digest: $0.digest)
-                        }
-                        return (shard.id, replicas)
-                    }, uniquingKeysWith: { _, last in last })
-                if final.isDigested { break }
+            for shard in reply?.decoded(ClusterView.self)?.shards ?? [] {
+                final.note(
+                    shard.replicas.map { .init(node: $0.node, digest: $0.digest, index: $0.applied) }, of: shard.id)
             }
+            if final.isDigested { break }
             // A replica may still be catching up.
             try? await Task.sleep(for: .seconds(1))
         } while ContinuousClock.now < deadline

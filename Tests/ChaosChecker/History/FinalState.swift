@@ -56,10 +56,10 @@ package struct FinalState: Codable, Sendable {
     package struct Replica: Codable, Sendable {
         package var node: String
         package var digest: String?
-        /// The applied index of the digest; `nil` if the node does not report it.
+        /// The last entry that it has applied; `nil` in runs that older programs saved.
         package var index: UInt64?
 
-        package init(node: String, digest: String?, index: UInt64? = nil) {
+        package init(node: String, digest: String?, index: UInt64) {
             self.node = node
             self.digest = digest
             self.index = index
@@ -93,11 +93,15 @@ package struct FinalState: Codable, Sendable {
         crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
     }
 
-    /// Whether every replica has reported its digest, and those of each shard at the same index.
-    package var isDigested: Bool {
-        !shards.isEmpty
-            && shards.values.allSatisfy { replicas in
-                replicas.allSatisfy { $0.digest != nil } && Set(replicas.map(\.index)).count == 1
-            }
+    /// Whether every replica of every shard has said what it holds, those of one shard at one index.
+    package var isDigested: Bool { !shards.isEmpty && shards.values.allSatisfy(Self.isDigested) }
+
+    /// Keeps the first complete answer of each shard, so that all shards need not be at rest in the same moment.
+    package mutating func note(_ replicas: [Replica], of shard: String) {
+        if !Self.isDigested(shards[shard] ?? []) { shards[shard] = replicas }
+    }
+
+    private static func isDigested(_ replicas: [Replica]) -> Bool {
+        replicas.allSatisfy { $0.digest != nil } && Set(replicas.map(\.index)).count == 1
     }
 }

@@ -24,9 +24,9 @@ enum Digests {
     }
 
     private static func difference(between replicas: [FinalState.Replica]) -> String? {
-        let indices = Dictionary(grouping: replicas, by: \.index)
-        let differ = indices.values.contains { Set($0.map(\.digest)).count > 1 }
-        // In an idle cluster all replicas have applied everything. Older nodes do not report their index.
+        // A node shows only digests that were taken at the same entry, so they are always comparable.
+        let differ = Set(replicas.map(\.digest)).count > 1
+        // At rest, every replica has applied the whole log.
         let isApart = Set(replicas.compactMap(\.index)).count > 1
         guard differ || isApart else { return nil }
         let shown = replicas.map { "\($0.node) \($0.digest?.prefix(12) ?? "-")\($0.index.map { " at \($0)" } ?? "")" }
