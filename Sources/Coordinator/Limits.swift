@@ -182,6 +182,13 @@ package enum Limits {
     /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any
     /// request that waited for it has timed out by then.
     static let stalledChecks = 12
+    /// After this many intervals, a replica declines leadership.
+    static let busyChecks = 9
+    /// Replaces `stalledChecks` while a snapshot is taken: ten minutes. A change of leader discards the snapshot, so
+    /// with a short limit a large shard would never be copied.
+    static let snapshotChecks = 667
+    /// Committed entries that a stalled follower keeps in memory for its applier. It then accepts no more.
+    static let stalledEntries: UInt64 = 20_000
     /// How far a clock may be from its peers' median, in milliseconds.
     static let clockSkew: Int64 = 500
     /// The largest difference between two clocks that are both within `clockSkew`.

@@ -68,19 +68,62 @@ struct HangingDiskTests {
         #expect(!cluster.nodes.flatMap(\.alarms).contains(.diskStalled(.shard(shard))))
     }
 
-    @Test("a single node raises the alarm once and keeps leading")
-    func alone() throws {
+    @Test("a single node raises the alarm once and keeps leading", arguments: [SimulatedNode.Files.log, .shards])
+    func alone(files: SimulatedNode.Files) throws {
         var design = ClusterDesign()
         design.operators = [("root", .simulated(0))]
         let cluster = try SimulatedCluster(seed: 4, design: design, store: MachineShards())
         let node = cluster.nodes[0]
         try cluster.run(for: .seconds(5))
-        node.hanging = .log
+        node.hanging = files
         let writer = Writer(entry: node)
         cluster.add(writer)
         try cluster.run(for: .seconds(35))
         #expect(node.serves(shard) && node.alarms.count { $0 == .diskStalled(.shard(shard)) } == 1)
         node.hanging = nil
         #expect(try cluster.run(within: .seconds(2)) { !writer.acknowledged.isEmpty })
+    }
+
+    /// Adds a user of the shard, and returns whether that was confirmed.
+    private func writes(_ three: ThreeNodes, at node: SimulatedNode) throws -> Bool {
+        let request = Request.addUsers(ThreeNodes.caller, [try three.user(in: shard, at: node)], mark: nil)
+        return (try? three.answer(to: request, at: node).get()) != nil
+    }
+
+    /// Gives each applier of these nodes a job that has not ended after 20 seconds.
+    private func occupy(_ nodes: [SimulatedNode], of three: ThreeNodes) throws {
+        for node in nodes { node.hanging = .shards }
+        _ = three.cluster.submit(.cluster(ThreeNodes.caller, digest: true), at: nodes[0])
+        try three.cluster.run(for: .seconds(20))
+    }
+
+    @Test("a long job on all nodes changes no leader")
+    func allBusy() throws {
+        let three = try ThreeNodes(seed: 5)
+        let leader = try three.leader(of: shard)
+        let terms = try three.view(at: leader).shards.map(\.term)
+        try occupy(three.cluster.nodes, of: three)
+        #expect(try three.view(at: leader).shards.map(\.term) == terms)
+        for node in three.cluster.nodes { node.hanging = nil }
+        #expect(try writes(three, at: leader))
+    }
+
+    @Test("during a long job on two nodes, the third serves every shard", arguments: 0..<3)
+    func majorityBusy(free: Int) throws {
+        let three = try ThreeNodes(seed: 6)
+        let node = three.cluster.nodes[free]
+        try occupy(three.cluster.nodes.filter { $0 !== node }, of: three)
+        #expect(ShardID.all(count: 4).allSatisfy(node.serves))
+        #expect(try writes(three, at: node))
+    }
+
+    @Test("a node with a long job completes the quorum when another node is down")
+    func busyAndDown() throws {
+        let three = try ThreeNodes(seed: 7)
+        let leader = try three.leader(of: shard)
+        try occupy([leader], of: three)
+        try three.leader(of: shard).crash()
+        try three.cluster.run(for: .seconds(5))
+        #expect(try writes(three, at: leader))
     }
 }

@@ -230,7 +230,7 @@ package enum Alarm: Hashable, Sendable {
     case storeFault(ShardID)
     /// This node's clock skew is too large. It gives up leadership until the clock is corrected.
     case clockSkewed(milliseconds: Int)
-    /// The disk does not answer. This node's replica of the group is out of service until it does.
+    /// The disk does not answer. Another replica leads the group meanwhile, if one can.
     case diskStalled(GroupKey)
     /// A member has been dead for so long that its replicas are being replaced.
     case memberLost(NodeID)

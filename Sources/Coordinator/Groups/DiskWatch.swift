@@ -1,10 +1,11 @@
 import Consensus
 import HashRing
 
-/// Detects that a replica's disk hangs without an error.
+/// Detects that a replica's disk hangs without an error. Heartbeats need no disk, so such a leader would keep its group
+/// and answer nothing.
 ///
-/// Heartbeats need no disk, so such a leader would keep its group and answer nothing. A stalled replica therefore ignores
-/// Raft messages and does not campaign. To its group it has crashed: it loses the leadership and is not offered it again.
+/// A long job looks the same, and all replicas may run it at once. So a stall only moves the leadership to a replica that
+/// is not stalled. If there is none, the leader stays. A stalled follower still counts for the quorum.
 struct DiskWatch: Sendable {
     /// The number of checks in a row at which the same job was the oldest of its queue. Checks are counted instead of
     /// seconds, so that a paused process does not blame its disk.
@@ -21,15 +22,23 @@ struct DiskWatch: Sendable {
     private var write = Wait<PersistTicket>()
     private var entry = Wait<LogIndex>()
     private var query = Wait<QueryID>()
+    /// Counts the offers of leadership, so that the voters get them in turn.
+    fileprivate var offers = 0
+    private(set) var isStalled = false
 
-    var isStalled: Bool { max(write.checks, entry.checks, query.checks) >= Limits.stalledChecks }
+    /// Whether the replica declines leadership. This begins before a stall, because nodes check at different moments.
+    var isBusy: Bool { max(write.checks, entry.checks, query.checks) >= Limits.busyChecks }
 
     /// Takes the oldest unfinished job of each kind. Returns whether a stall begins.
-    fileprivate mutating func check(write: PersistTicket?, entry: LogIndex?, query: QueryID?) -> Bool {
+    fileprivate mutating func check(write: PersistTicket?, entry: LogIndex?, query: QueryID?, isTakingSnapshot: Bool)
+        -> Bool
+    {
         let wasStalled = isStalled
         self.write.note(oldest: write)
         self.entry.note(oldest: entry)
         self.query.note(oldest: query)
+        let limit = isTakingSnapshot ? Limits.snapshotChecks : Limits.stalledChecks
+        isStalled = self.write.checks >= Limits.stalledChecks || max(self.entry.checks, self.query.checks) >= limit
         return isStalled && !wasStalled
     }
 }
@@ -37,14 +46,48 @@ struct DiskWatch: Sendable {
 extension NodeState {
     /// Runs once in each ``Limits/announcementInterval``.
     mutating func watchDisk() {
-        let (write, queries) = (agenda.oldestWrite, agenda.oldestQueries)
+        // Shards share threads, so the snapshot of one can hold up any other.
+        let (write, queries, isTaking) = (agenda.oldestWrite, agenda.oldestQueries, snapshots.isTaking)
         for position in groups.indices {
-            guard let applied = groups[position].raft?.status.applied else { continue }
+            guard let status = groups[position].raft?.status else { continue }
             let key = groups[position].key
-            let entry = applied < groups[position].handedOut ? applied.next : nil
-            if groups[position].disk.check(write: write, entry: entry, query: queries[key]) {
+            let entry = status.applied < groups[position].handedOut ? status.applied.next : nil
+            if groups[position].disk.check(write: write, entry: entry, query: queries[key], isTakingSnapshot: isTaking)
+            {
                 agenda.raise(.diskStalled(key))
             }
+            if groups[position].disk.isStalled, status.transferee == nil { offerLeadership(at: position) }
         }
+    }
+
+    private mutating func offerLeadership(at position: Int) {
+        let voters = possibleSuccessors(at: position)
+        guard !voters.isEmpty else { return }
+        groups[position].disk.offers += 1
+        let successor = voters[groups[position].disk.offers % voters.count]
+        groups[position].transferLeadership(to: successor.id, in: &agenda)
+    }
+
+    /// Whether the replica ignores a message because of its disk.
+    func isTooBusy(for message: Consensus.Message.Body, at position: Int) -> Bool {
+        guard groups[position].disk.isBusy else { return false }
+        return switch message {
+        case .campaignNow: true
+        case .append, .heartbeat: groups[position].disk.isStalled && hidesFromLeader(at: position)
+        case .preVoteRequest, .preVote, .voteRequest, .vote, .appendAccepted, .appendRejected, .heartbeatAnswer,
+            .superseded, .snapshot:
+            false
+        }
+    }
+
+    /// Whether a stalled follower stops answering its leader.
+    private func hidesFromLeader(at position: Int) -> Bool {
+        guard let status = groups[position].raft?.status, status.role != .leader else { return false }
+        if status.commit.rawValue > status.applied.rawValue + Limits.stalledEntries { return true }
+        // The preferred leader would be offered the leadership again and again, and each offer holds up writes. It hides
+        // if the others form a quorum. A group has only one preferred leader.
+        let key = groups[position].key
+        return ring.target(of: key).leader == identity.node
+            && status.configuration.hasQuorum { registry.node(of: $0, in: key).map(peers.isConnected) ?? false }
     }
 }

@@ -91,29 +91,39 @@ extension NodeState {
         for position in groups.indices where groups[position].leads {
             guard let successor = successor(at: position) else { continue }
             waits = true
-            try? groups[position].raft?.transferLeadership(to: successor, now: agenda.now.monotonic)
-            groups[position].touch(in: &agenda)
+            groups[position].transferLeadership(to: successor, in: &agenda)
         }
         return waits
     }
 
-    /// The most up-to-date reachable voter with a correct clock. At shutdown a voter with a skewed clock is the
-    /// fallback, because it would not campaign by itself.
+    /// The most up-to-date possible successor, if possible one with a correct clock.
     private func successor(at position: Int) -> ReplicaID? {
-        guard let raft = groups[position].raft else { return nil }
-        let status = raft.status
-        func isSkewed(_ follower: FollowerStatus) -> Bool {
-            registry.node(of: follower.id, in: groups[position].key).map(agenda.clocks.isSkewed) ?? false
-        }
+        func rank(_ follower: FollowerStatus) -> Int { hasSkewedClock(follower, at: position) ? 0 : 1 }
+        return possibleSuccessors(at: position).max { (rank($0), $0.match, $1.id) < (rank($1), $1.match, $0.id) }?.id
+    }
+
+    /// The reachable voters with a correct clock; none unless this node leads. At shutdown a voter with a skewed clock
+    /// counts too, because it would not campaign by itself.
+    func possibleSuccessors(at position: Int) -> [FollowerStatus] {
+        guard let status = groups[position].raft?.status else { return [] }
         return status.followers
-            .filter { $0.id != raft.id && $0.isActive && status.configuration.voters.contains($0.id) }
+            .filter { $0.isActive && status.configuration.voters.contains($0.id) }
             .filter { registry.node(of: $0.id, in: groups[position].key).map(peers.isConnected) ?? false }
-            .filter { requests.ending != .none || !isSkewed($0) }
-            .max { (isSkewed($0) ? 0 : 1, $0.match, $1.id) < (isSkewed($1) ? 0 : 1, $1.match, $0.id) }?.id
+            .filter { requests.ending != .none || !hasSkewedClock($0, at: position) }
+    }
+
+    private func hasSkewedClock(_ follower: FollowerStatus, at position: Int) -> Bool {
+        registry.node(of: follower.id, in: groups[position].key).map(agenda.clocks.isSkewed) ?? false
     }
 }
 
 extension HostedGroup {
+    /// Starts a transfer, unless Raft refuses it. The caller tries again later.
+    mutating func transferLeadership(to successor: ReplicaID, in agenda: inout Agenda) {
+        try? raft?.transferLeadership(to: successor, now: agenda.now.monotonic)
+        touch(in: &agenda)
+    }
+
     /// Schedules a campaign. Voters use different delays to avoid a split vote.
     mutating func planSuccession(in agenda: inout Agenda) {
         guard let raft, !raft.isLeader else { return }

@@ -21,6 +21,9 @@ struct Snapshots: Sendable {
     private var waiting: [Transfer] = []
     private var lastID: UInt64 = 0
 
+    /// Whether an applier is copying a shard's file.
+    var isTaking: Bool { current != nil && current?.index == nil }
+
     fileprivate mutating func add(position: Int, replica: ReplicaID, node: NodeID) {
         let isKnown = ([current].compactMap(\.self) + waiting).contains {
             $0.position == position && $0.replica == replica

@@ -97,8 +97,7 @@ extension NodeState {
         case .change(let steps): change(ConfigurationChange(steps), at: position)
         case .transfer(let replica):
             groups[position].rebalancing.lastTransfer = now.monotonic
-            try? groups[position].raft?.transferLeadership(to: replica, now: agenda.now.monotonic)
-            groups[position].touch(in: &agenda)
+            groups[position].transferLeadership(to: replica, in: &agenda)
         case .wait, .rest: break
         }
     }

@@ -155,7 +155,7 @@ extension NodeState {
         guard let position = position(of: key) else { return }
         groups[position].isWatched = false
         guard let node = router.leader(of: position), node != identity.node, !groups[position].leads else { return }
-        // A stalled replica does not listen, so its silence says nothing about the leader.
+        // A stalled replica may not listen, so its silence says nothing about the leader.
         if groups[position].isSilent(at: now.monotonic), !groups[position].disk.isStalled {
             router.forget(node, of: position)
             for call in router.takeForGroups(at: node) { lose(call) }

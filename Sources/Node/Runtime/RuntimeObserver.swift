@@ -113,7 +113,7 @@ package final class RuntimeObserver: Sendable {
                 metadata: ["aheadMilliseconds": "\(milliseconds)"])
         case .diskStalled(let group):
             logger.error(
-                "the disk does not answer: this replica is out of service until it does",
+                "the disk does not answer: another replica leads meanwhile, if one can",
                 metadata: ["group": "\(group)"])
         case .memberLost(let node):
             logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])
