@@ -106,7 +106,7 @@ extension Request {
         case .progress(let revert):
             let revert = valid(RevertID(revert))
             self = .query(caller, .audit(.revert(revert)), of: .revert(revert))
-        case .reverts(let client): self = .reverts(caller, id(client), PageRequest())
+        case .reverts(let client): self = .list(caller, PagedQuery.reverts(of: id(client)).plan, PageRequest())
         case .counts(let service): self = .counts(caller, service.name)
         case .user(let user): self = .user(caller, name(user), asOf: nil)
         case .relations(let user, let direction, let cursor, let limit):
@@ -142,7 +142,9 @@ extension CrawlAnswer {
             self = .receipt(accepted: receipt.accepted, replayed: receipt.replayed, discarded: receipt.discarded)
         case .success(.outcome(.revert(let revert))), .success(.found(.audit(.revert(let revert)))):
             self = .revert(id: "\(revert.order.id)", isDone: revert.isDone)
-        case .success(.reverts(let page)): self = .reverts(count: page.items.count)
+        case .success(.page(let parts, _)):
+            let counts = parts.map { if case .audit(.reverts(let part)) = $0 { part.items.count } else { 0 } }
+            self = .reverts(count: counts.reduce(0, +))
         case .success(.counts(let counts)): self = .waiting(counts.pending + counts.bucketed + counts.leased)
         case .success(.user(let user)): self = .user(Account(user))
         case .success(.relations(let page)):

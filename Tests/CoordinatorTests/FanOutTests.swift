@@ -6,6 +6,8 @@ import Testing
 
 @Suite("Requests that concern many shards")
 struct FanOutTests {
+    private let allUsers = PagedQuery.users(UserFilter(service: .dmcheck))
+
     private func users(_ count: Int) -> [UserReference] {
         (0..<count).compactMap { ScreenName("user\($0)").map { UserReference(screenName: $0) } }
     }
@@ -82,13 +84,8 @@ struct FanOutTests {
         var pages = 0
         repeat {
             let page = PageRequest(cursor: cursor, limit: 3)
-            guard
-                case .success(.users(let listing)) = try test.answer(
-                    to: .users(test.operatorCaller, UserFilter(service: .dmcheck), page))
-            else {
-                Issue.record("no page")
-                return
-            }
+            let response = try test.answer(to: .list(test.operatorCaller, allUsers.plan, page)).get()
+            let listing = try #require(response.items(of: allUsers))
             #expect(listing.items.count <= 3)
             names += listing.items.map(\.user.screenName.folded)
             cursor = listing.next
@@ -103,7 +100,7 @@ struct FanOutTests {
     func badCursor(cursor: [UInt8]) throws {
         let test = try TestNode()
         let page = PageRequest(cursor: cursor, limit: 3)
-        let answer = try test.answer(to: .users(test.operatorCaller, UserFilter(service: .dmcheck), page))
+        let answer = try test.answer(to: .list(test.operatorCaller, allUsers.plan, page))
         guard case .failure(.invalidRequest(let field, _)) = answer else {
             Issue.record("\(answer)")
             return
@@ -127,5 +124,28 @@ struct FanOutTests {
         }
         #expect(counts.done == 8)
         #expect(counts.byVerdict == [VerdictCount(verdict: .dm, count: 8)])
+    }
+
+    @Test("a cursor is refused if its shard could not continue from it")
+    func badShardCursor() throws {
+        let test = try TestNode(shards: 1)
+        func asksShard(_ kind: ListingPlan.Kind, _ after: [UInt8], _ request: (PageRequest) -> Request) throws -> Bool {
+            let answer = try test.answer(to: request(PageRequest(cursor: [1, kind.rawValue, 0, 1, 1] + after)))
+            return answer.refusal != .invalidRequest(field: "cursor", detail: "not a cursor of this listing")
+        }
+        let listings: [(ListingPlan, valid: [UInt8])] = [
+            (allUsers.plan, [2]), (PagedQuery.clients.plan, [2]), (PagedQuery.reverts(of: test.client).plan, [2]),
+            (PagedQuery.observations(ClientWork(client: test.client)).plan, [2, 0]),
+        ]
+        for (plan, valid) in listings {
+            let asked = try [valid, valid + [0], [0x80], []].map {
+                try asksShard(plan.kind, $0) { .list(.node, plan, $0) }
+            }
+            #expect(asked == [true, false, false, false])
+        }
+        let asked = try [[1, 0, 0, 0], [1]].map {
+            try asksShard(.edges, $0) { .exportRelations(.node, RelationFilter(), $0) }
+        }
+        #expect(asked == [true, false])
     }
 }

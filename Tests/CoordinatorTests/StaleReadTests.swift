@@ -12,7 +12,8 @@ struct StaleReadTests {
         let reads: [Request] = [
             .counts(test.operatorCaller, .dmcheck), .statistics(test.operatorCaller),
             .readRegistry(test.operatorCaller),
-            .readRegistry(test.operatorCaller), .clients(test.operatorCaller, PageRequest()), .leases(test.caller),
+            .readRegistry(test.operatorCaller), .list(test.operatorCaller, PagedQuery.clients.plan, PageRequest()),
+            .leases(test.caller),
             .authenticate(test.operatorCaller, as: .operator), .cluster(test.operatorCaller, digest: true),
         ]
         for read in reads {

@@ -56,7 +56,7 @@ struct ListHistory {
 /// Answers one ``RelationQuery``. The work is bounded, so a page can be short.
 struct RelationReader {
     /// The next relation to read. It contains no name.
-    private struct Cursor: PackedRecord {
+    struct Cursor: PackedRecord {
         var owner = OwnerID(rawValue: 0)
         var chunk = 0
         /// The position of the name in its chunk.

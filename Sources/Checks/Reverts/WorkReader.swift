@@ -109,7 +109,7 @@ struct WorkReader {
         return Listing(items: items, next: (next ?? last.map { Cursor(after: $0) })?.encoded())
     }
 
-    private struct Cursor: PackedRecord {
+    struct Cursor: PackedRecord {
         /// A lease's number.
         var after: Int64
         /// The first position to show in the lease after it.

@@ -40,28 +40,23 @@ package enum Request: Sendable {
     case query(Caller, Query, of: Owner)
     /// Answered with ``Response/foundInAll(_:)``.
     case queryOfAll(Caller, Query)
+    /// One page of a listing. Read the answer with ``Response/items(of:)``.
+    indirect case list(Caller, ListingPlan, PageRequest)
     /// Answered with the changed service, the changed settings, or ``Response/done``.
     indirect case changeRegistry(Caller, RegistryCommand)
     /// Answered with ``Response/registry(_:)``.
     case readRegistry(Caller)
 
     // Operators: several steps
-    case clients(Caller, PageRequest)
-    case activity(Caller, ClientID, from: Timestamp?, to: Timestamp?, PageRequest)
     case reset(Caller, ClientID)
-
-    case reverts(Caller, ClientID, PageRequest)
     /// What a revert would take back.
     case countWork(Caller, ClientWork)
-    case observations(Caller, ClientWork, PageRequest)
 
     /// At most ``Limits/usersPerRequest`` rows; a longer import comes as several.
     case addUsers(Caller, [UserReference], mark: Marking?, replacingAccounts: Bool = false)
     /// Stores known answers, which must suit the service. Answered with ``Response/added(_:)``.
     case addKnown(Caller, [KnownAnswer], ServiceName)
-    case users(Caller, UserFilter, PageRequest)
     case user(Caller, ScreenName, asOf: Timestamp?)
-    case userEvents(Caller, ScreenName, PageRequest)
     /// With `block`, imports refuse the name from now on.
     case deleteUser(Caller, ScreenName, block: Bool = false)
     case relations(Caller, ScreenName, RelationDirection?, RelationFilter, PageRequest)
@@ -71,7 +66,6 @@ package enum Request: Sendable {
     case recheck(Caller, [ScreenName], Marking)
     case recheckOlder(Caller, thanSeconds: Int, Marking)
     case counts(Caller, ServiceName)
-    case export(Caller, ServiceName, PageRequest)
 
     case createInvite(Caller, uses: Int, expiresInSeconds: Int)
     case operators(Caller)

@@ -15,6 +15,8 @@ package enum Response: Sendable {
     case found(QueryResult)
     /// In the order of the shards.
     case foundInAll([QueryResult])
+    /// The shards' parts of one page, and the cursor of the next page.
+    case page([QueryResult], next: [UInt8]?)
     /// Without the cluster's keys.
     indirect case registry(Registry)
 
@@ -25,19 +27,13 @@ package enum Response: Sendable {
     case renewed(deadline: Timestamp)
     case reported(ReportReceipt)
     case client(ClientRecord)
-    case clients(Listing<ClientRecord>)
-    case events(Listing<EventRecord>)
-    case reverts(Listing<RevertRecord>)
     case workCounts(WorkCounts)
-    case observations(Listing<ObservationItem>)
     case added(UserTally)
-    case users(Listing<UserListItem>)
     case user(UserRecord)
     case relations(Listing<Relation>)
     case marked(MarkTally)
     case rechecked(RecheckTally)
     case counts(ShardCounts)
-    case export(Listing<ExportRow>)
     case service(Service, created: Bool)
     case settings(ClusterSettings)
     case invite(String, expiresAt: Timestamp)
@@ -50,6 +46,12 @@ package enum Response: Sendable {
     case statistics(ClusterStatistics)
     /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
     case readiness([String])
+
+    /// The answer to ``Request/list(_:_:_:)``; `nil` for any other response.
+    package func items<Item>(of query: PagedQuery<Item>) -> Listing<Item>? {
+        guard case .page(let parts, let next) = self else { return nil }
+        return Listing(items: parts.compactMap(query.part).flatMap(\.items), next: next)
+    }
 }
 
 /// An operator as the API shows it.

@@ -1,118 +1,100 @@
 import Checks
+import Coding
 import HashRing
 
 /// One page of a listing: over all shards in their order, or of one shard.
-struct ListingCall<Item: Hashable & Sendable>: Operation {
-    let kind: ListingCursor.Kind
+struct ListingCall: Operation {
+    let listing: ListingPlan
     let page: PageRequest
-    /// The one shard that is listed; `nil`: all.
-    var shard: ShardID?
-    /// A client that must exist. Only its home shard knows that.
-    var client: ClientID?
-    let response: @Sendable (Listing<Item>) -> Response
-    let query: @Sendable (Page) -> Query
-    /// A shard's part of the page; `nil` if the result has another type.
-    let part: @Sendable (QueryResult) -> Listing<Item>?
-    var cursor: ListingCursor?
-    var items: [Item] = []
-    var queries = 0
+    /// The shards that are left to read, and the cursor within the first of them.
+    var shards: ArraySlice<ShardID> = []
+    var after: [UInt8]?
+    var parts: [QueryResult] = []
+    var items = 0
 
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         switch event {
-        case .begin: try begin(in: &node)
-        case .drained, .answer(_, .success(.client)): askNext(in: &node)
+        case .begin: return try begin(in: &node)
+        case .drained, .answer(_, .success(.client)): return askNext(in: &node)
         case .answer(_, .success(let result)):
-            guard let part = part(result) else { fallthrough }
-            return take(part, in: &node)
+            guard let (count, next) = listing.extent(result) else { fallthrough }
+            parts.append(result)
+            items += count
+            after = next
+            if next == nil { shards.removeFirst() }
+            return askNext(in: &node)
         default: try event.refuseIfReply()
         }
         return .running
     }
 
-    private mutating func begin(in node: inout NodeContext) throws(Refusal) {
-        if let bytes = page.cursor {
-            cursor = ListingCursor(bytes, of: kind, shards: node.shards.count)
-            guard let cursor, shard == nil || shard == cursor.shard else { throw .invalidCursor }
-        } else {
-            cursor = ListingCursor(shard: shard ?? node.shards[0], after: nil)
-            // An export reports the bound of its first page for all pages. Later reads are at least as fresh.
-            if kind == .export { node.noteStaleness(of: node.shards.map(GroupKey.shard)) }
+    private mutating func begin(in node: inout NodeContext) throws(Refusal) -> Progress {
+        switch listing.scope {
+        case .allShards, .work: shards = node.shards[...]
+        case .home(let client): shards = [node.home(of: client)]
+        case .shard(let name): shards = [node.shard(of: name)]
         }
-        if let shard, needs.pendingEvents {
+        if let bytes = page.cursor {
+            guard let cursor = ListingCursor(bytes, isValid: listing.isCursor), cursor.kind == listing.kind,
+                let start = shards.firstIndex(of: cursor.shard)
+            else { throw .invalidCursor }
+            (shards, after) = (shards[start...], cursor.after)
+        } else if listing.kind == .export {
+            // An export reports the bound of its first page for all pages. Later reads are at least as fresh.
+            node.noteStaleness(of: node.shards.map(GroupKey.shard))
+        }
+        if listing.needs.pendingEvents, let shard = shards.first {
             node.drain(toward: shard)
-        } else if let client, page.cursor == nil {
+        } else if case .work(let client) = listing.scope, page.cursor == nil {
             node.ask(.client(client), of: node.home(of: client))
         } else {
-            askNext(in: &node)
+            return askNext(in: &node)
         }
+        return .running
     }
 
-    var needs: Needs { query(Page(limit: page.limit)).needs }
-
-    private mutating func askNext(in node: inout NodeContext) {
-        guard let cursor else { return }
-        queries += 1
-        node.ask(query(Page(after: cursor.after, limit: page.limit - items.count)), of: cursor.shard)
-    }
-
-    private mutating func take(_ part: Listing<Item>, in node: inout NodeContext) -> Progress {
-        items += part.items
-        if let next = part.next {
-            cursor?.after = next
-        } else if shard == nil, let index = cursor?.shard.index, index + 1 < node.shards.count {
-            cursor = ListingCursor(shard: node.shards[index + 1], after: nil)
-        } else {
-            cursor = nil
+    private func askNext(in node: inout NodeContext) -> Progress {
+        guard let shard = shards.first, items < page.limit, parts.count < Limits.queriesPerPage else {
+            let next = shards.first.map { ListingCursor(kind: listing.kind, shard: $0, after: after).encoded() }
+            return node.finish(.page(parts, next: next))
         }
-        guard cursor != nil, items.count < page.limit, queries < Limits.queriesPerPage else {
-            return node.finish(response(Listing(items: items, next: cursor?.bytes(of: kind))))
-        }
-        askNext(in: &node)
+        node.ask(listing.query(Page(after: after, limit: page.limit - items)), of: shard)
         return .running
     }
 }
 
 /// The position of a listing across shards. Callers treat it as opaque. It includes a version and the kind of listing.
-struct ListingCursor: Hashable, Sendable {
-    enum Kind: UInt8, Sendable {
-        case clients = 1, users, export, activity, events
-        case relationsOut = 60, relationsIn, edges
-        case reverts = 80, observations
-    }
-
-    var shard: ShardID
+private struct ListingCursor {
+    let kind: ListingPlan.Kind
+    let shard: ShardID
     /// The shard's own cursor; `nil`: from its beginning.
-    var after: [UInt8]?
+    let after: [UInt8]?
+}
 
+extension ListingCursor: FixedLayout {
     private static let version: UInt8 = 1
     /// The maximum length in bytes. Real cursors are far shorter.
     private static let longest = 1024
 
-    init(shard: ShardID, after: [UInt8]?) {
-        self.shard = shard
-        self.after = after
-    }
-
-    /// Returns `nil` if the bytes are not a cursor of this kind of listing.
-    init?(_ bytes: [UInt8], of kind: Kind, shards: Int) {
-        guard (5...Self.longest).contains(bytes.count), bytes[0] == Self.version, bytes[1] == kind.rawValue,
-            let shard = ShardID(rawValue: UInt16(bytes[2]) << 8 | UInt16(bytes[3])), shard.index < shards
+    /// Decodes a caller's bytes. `isValid` checks the shard's own cursor.
+    init?(_ bytes: [UInt8], isValid: ([UInt8]) -> Bool) {
+        guard bytes.count <= Self.longest, let cursor = try? Self(encoded: bytes), cursor.after.map(isValid) ?? true
         else { return nil }
-        self.shard = shard
-        switch bytes[4] {
-        case 0 where bytes.count == 5: after = nil
-        case 1: after = Array(bytes[5...])
-        default: return nil
-        }
+        self = cursor
     }
 
-    func bytes(of kind: Kind) -> [UInt8] {
-        let head = [
-            Self.version, kind.rawValue, UInt8(shard.rawValue >> 8), UInt8(shard.rawValue & 255), after == nil ? 0 : 1,
-        ]
-        return head + (after ?? [])
+    func write(to writer: inout ByteWriter) {
+        writer.put(Self.version, kind.rawValue, shard, after != nil)
+        writer.raw(after ?? [])
+    }
+
+    init(from reader: inout ByteReader) throws(CodingError) {
+        guard try reader.byte() == Self.version else { throw .malformed("version") }
+        kind = try ListingPlan.Kind(rawValue: reader.byte()).orMalformed()
+        shard = try reader.take()
+        after = try reader.take(Bool.self) ? reader.rest() : nil
     }
 }
 
@@ -124,7 +106,7 @@ struct RelationListing: Operation {
         case user(ScreenName, RelationDirection?)
     }
 
-    private typealias Stage = (kind: ListingCursor.Kind, scope: RelationQuery.Scope, shard: ShardID)
+    private typealias Stage = (kind: ListingPlan.Kind, scope: RelationQuery.Scope, shard: ShardID)
 
     let subject: Subject
     let filter: RelationFilter
@@ -149,9 +131,7 @@ struct RelationListing: Operation {
         switch event {
         case .begin:
             stages = allStages(in: node)[...]
-            if let bytes = page.cursor, !resume(at: bytes, shards: node.shards.count) {
-                throw .invalidCursor
-            }
+            if let bytes = page.cursor { try resume(at: bytes) }
             if case .everyone = subject { node.noteStaleness(of: node.shards.map(GroupKey.shard)) }
             return try askNext(in: &node)
         case .answer(_, .success(.relations(let part))):
@@ -171,15 +151,11 @@ struct RelationListing: Operation {
         return own + node.shards.map { (.relationsIn, .to(name), $0) }
     }
 
-    private mutating func resume(at bytes: [UInt8], shards: Int) -> Bool {
-        while let stage = stages.first {
-            if let cursor = ListingCursor(bytes, of: stage.kind, shards: shards), cursor.shard == stage.shard {
-                after = cursor.after
-                return true
-            }
-            stages.removeFirst()
-        }
-        return false
+    private mutating func resume(at bytes: [UInt8]) throws(Refusal) {
+        guard let cursor = ListingCursor(bytes, isValid: RelationQuery.isCursor),
+            let start = stages.firstIndex(where: { $0.kind == cursor.kind && $0.shard == cursor.shard })
+        else { throw .invalidCursor }
+        (stages, after) = (stages[start...], cursor.after)
     }
 
     /// Whether the remaining stages only serve to tell an unknown name from one that is known from lists alone.
@@ -196,7 +172,7 @@ struct RelationListing: Operation {
             return .running
         }
         guard isKnown else { throw Refusal(.unknownUser) }
-        let next = stages.first.map { ListingCursor(shard: $0.shard, after: after).bytes(of: $0.kind) }
+        let next = stages.first.map { ListingCursor(kind: $0.kind, shard: $0.shard, after: after).encoded() }
         return node.finish(.relations(Listing(items: found, next: next)))
     }
 }

@@ -132,45 +132,8 @@ extension NodeState {
             return Plan(caller, UserDeletion(name: name, blocks: block), first.needs)
 
         // Listings
-        case .clients(let caller, let page):
-            let listing = ListingCall(
-                kind: .clients, page: page, response: Response.clients, query: { .clients($0) },
-                part: { if case .clients(let part) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
-        case .activity(let caller, let client, let from, let to, let page):
-            let listing = ListingCall(
-                kind: .activity, page: page, shard: home(of: client), response: Response.events,
-                query: { .activity(client, from: from, to: to, $0) },
-                part: { if case .activity(let part) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
-        case .reverts(let caller, let client, let page):
-            let listing = ListingCall(
-                kind: .reverts, page: page, shard: home(of: client), response: Response.reverts,
-                query: { .audit(.reverts(client, $0)) },
-                part: { if case .audit(.reverts(let part)) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
-        case .observations(let caller, let work, let page):
-            let listing = ListingCall(
-                kind: .observations, page: page, client: work.client, response: Response.observations,
-                query: { .audit(.observations(work, $0)) },
-                part: { if case .audit(.observations(let part)) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
-        case .users(let caller, let filter, let page):
-            let listing = ListingCall(
-                kind: .users, page: page, response: Response.users, query: { .users(filter, $0) },
-                part: { if case .users(let part) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
-        case .export(let caller, let service, let page):
-            let listing = ListingCall(
-                kind: .export, page: page, response: Response.export, query: { .export(service, $0) },
-                part: { if case .export(let part) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
-        case .userEvents(let caller, let name, let page):
-            let listing = ListingCall(
-                kind: .events, page: page, shard: shard(of: name), response: Response.events,
-                query: { .events(name, $0) },
-                part: { if case .events(let part) = $0 { part } else { nil } })
-            return Plan(caller, listing, listing.needs)
+        case .list(let caller, let listing, let page):
+            return Plan(caller, ListingCall(listing: listing, page: page), listing.needs)
         case .relations(let caller, let name, let direction, let filter, let page):
             let listing = RelationListing(subject: .user(name, direction), filter: filter, page: page)
             return Plan(caller, listing, Needs(version: StateVersion.relationsAndTrust, service: filter.service))

@@ -17,14 +17,14 @@ extension Endpoints {
                 return Done()
             },
             Route(ListClients.self) { _, call in
-                let response = try await perform(.clients(call.caller, call.page))
-                guard case .clients(let page) = response else { throw UnexpectedResponse(response: response) }
+                let page = try await list(.clients, call.page, for: call.caller)
                 return Page(page) { Client($0, isOwn: false) }
             },
             Route(ListClientActivity.self) { operation, call in
                 let (from, to) = (Timestamp(field: operation.from), Timestamp(field: operation.to))
-                return try await events(
-                    .activity(call.caller, ClientID(path: operation.id), from: from, to: to, call.page))
+                let id = try ClientID(path: operation.id)
+                let page = try await list(.activity(of: id, from: from, to: to), call.page, for: call.caller)
+                return Page(page, API.Event.init)
             },
             Route(QuarantineClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) {

@@ -36,6 +36,12 @@ package struct Endpoints: Sendable {
         return read
     }
 
+    func list<Item>(_ query: PagedQuery<Item>, _ page: PageRequest, for caller: Caller) async throws -> Listing<Item> {
+        let response = try await perform(.list(caller, query.plan, page))
+        guard let items = response.items(of: query) else { throw UnexpectedResponse(response: response) }
+        return items
+    }
+
     func registry(for caller: Caller) async throws -> Registry {
         let response = try await perform(.readRegistry(caller))
         guard case .registry(let registry) = response else { throw UnexpectedResponse(response: response) }

@@ -27,9 +27,7 @@ extension Endpoints {
             throw MalformedCall(.invalidRequest("asOf belongs to an export of relations.", field: "asOf"))
         }
         return try await stream(format) { page in
-            let response = try await perform(.export(call.caller, ServiceName(field: operation.service), page))
-            guard case .export(let users) = response else { throw UnexpectedResponse(response: response) }
-            return users
+            try await list(.export(ServiceName(field: operation.service)), page, for: call.caller)
         }
     }
 

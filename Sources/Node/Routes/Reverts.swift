@@ -8,8 +8,7 @@ extension Endpoints {
         [
             Route(custom: RevertClient.self, handler: revertClient),
             Route(ListReverts.self) { operation, call in
-                let response = try await perform(.reverts(call.caller, ClientID(path: operation.id), call.page))
-                guard case .reverts(let page) = response else { throw UnexpectedResponse(response: response) }
+                let page = try await list(.reverts(of: ClientID(path: operation.id)), call.page, for: call.caller)
                 return Page(page, Revert.init)
             },
             Route(ShowRevert.self) { operation, call in
@@ -25,8 +24,7 @@ extension Endpoints {
                 let work = ClientWork(
                     client: try ClientID(path: operation.id), from: Timestamp(field: operation.from),
                     to: Timestamp(field: operation.to), lease: operation.lease.flatMap { LeaseID($0) })
-                let response = try await perform(.observations(call.caller, work, call.page))
-                guard case .observations(let page) = response else { throw UnexpectedResponse(response: response) }
+                let page = try await list(.observations(work), call.page, for: call.caller)
                 return Page(page, Detailed.init)
             },
         ]

@@ -23,8 +23,7 @@ extension Endpoints {
         var compared: [ClientRecord] = []
         var page = PageRequest(limit: PublicFigures.clientsPerPage)
         for _ in 0..<PublicFigures.maximumClientPages {
-            let response = try await perform(.clients(caller, page))
-            guard case .clients(let listing) = response else { throw UnexpectedResponse(response: response) }
+            let listing = try await list(.clients, page, for: caller)
             compared += listing.items.filter { $0.reliability != nil }
             page.cursor = listing.next
             if page.cursor == nil { break }

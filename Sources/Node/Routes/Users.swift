@@ -12,8 +12,7 @@ extension Endpoints {
                     state: operation.state.flatMap { TaskState(rawValue: $0) },
                     lane: operation.priority.flatMap { Lane(name: $0) }, prefix: operation.prefix?.lowercased(),
                     possiblyRenamed: operation.possiblyRenamed)
-                let response = try await perform(.users(call.caller, filter, call.page))
-                guard case .users(let page) = response else { throw UnexpectedResponse(response: response) }
+                let page = try await list(.users(filter), call.page, for: call.caller)
                 return Page(page, UserRow.init)
             },
             Route(ShowUser.self) { operation, call in
@@ -23,7 +22,9 @@ extension Endpoints {
                 return API.UserRecord(record)
             },
             Route(ListUserEvents.self) { operation, call in
-                try await events(.userEvents(call.caller, ScreenName(path: operation.screenName), call.page))
+                let name = try ScreenName(path: operation.screenName)
+                let page = try await list(.events(of: name), call.page, for: call.caller)
+                return Page(page, API.Event.init)
             },
             Route(ListRelations.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
@@ -49,12 +50,6 @@ extension Endpoints {
         let response = try await perform(request)
         guard case .relations(let page) = response else { throw UnexpectedResponse(response: response) }
         return page
-    }
-
-    func events(_ request: Request) async throws -> API.Page<API.Event> {
-        let response = try await perform(request)
-        guard case .events(let page) = response else { throw UnexpectedResponse(response: response) }
-        return Page(page, API.Event.init)
     }
 }
 

@@ -20,7 +20,7 @@ struct CallTests {
             }
             #expect(names == ["dmcheck", "other", "third"])
             _ = try await server.send("GET", "/v1/clients?cursor=AQID&limit=7", token: token)
-            guard case .clients(_, let page) = server.coordinator.requests.last else {
+            guard case .list(_, _, let page) = server.coordinator.requests.last else {
                 Issue.record("no listing was asked for")
                 return
             }

@@ -29,7 +29,9 @@ struct PublicPagesTests {
 
         private func response(to request: Request) -> Response {
             if case .readRegistry = request { return .registry(Registry(services: StandInCoordinator.services)) }
-            if case .clients = request { return .clients(Listing(items: clients, next: hasEndlessClients ? [1] : nil)) }
+            if case .list = request {
+                return .page([.clients(Listing(items: clients, next: nil))], next: hasEndlessClients ? [1] : nil)
+            }
             var counts = ShardCounts()
             (counts.done, counts.pending, counts.leased) = (done.value, 300, 100)
             var totals = ShardStatistics()

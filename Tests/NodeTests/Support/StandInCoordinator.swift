@@ -109,13 +109,9 @@ final class StandInCoordinator: RequestPerforming {
             return .success(.outcome(.revert(StandInRecords.revert)))
         case .command: return .success(.outcome(.done))
         case .query(_, .audit(.revert), _): return .success(.found(.audit(.revert(StandInRecords.revert))))
-        case .reverts: return .success(.reverts(Listing(items: [StandInRecords.revert], next: nil)))
+        case .list(_, let listing, let page): return .success(self.page(page, of: listing.kind))
         case .countWork: return .success(.workCounts(WorkCounts()))
-        case .observations:
-            return .success(.observations(Listing(items: StandInRecords.origin(details).observations, next: nil)))
         case .query(_, .audit(.origin), _): return .success(.found(.audit(.origin(StandInRecords.origin(details)))))
-        case .clients: return .success(.clients(Listing(items: StandInRecords.clients, next: [1, 2, 3])))
-        case .activity, .userEvents: return .success(.events(Listing(items: [StandInRecords.event], next: nil)))
         case .addUsers(_, let users, let mark, _):
             let isTaken = batchesLeft.withLock { left in
                 left -= 1
@@ -129,7 +125,6 @@ final class StandInCoordinator: RequestPerforming {
             tally.added -= tally.accountMismatches.count
             return .success(.added(tally))
         case .addKnown: return .success(.added(UserTally()))
-        case .users: return .success(.users(Listing(items: StandInRecords.listed, next: nil)))
         case .user(_, let name, _):
             let record = name.folded == "known" ? StandInRecords.user(name, details) : nil
             return record.map { .success(.user($0)) } ?? .failure(.notFound("No such user."))
@@ -142,7 +137,6 @@ final class StandInCoordinator: RequestPerforming {
                 return .success(.statistics(ClusterStatistics(totals: ShardStatistics(), at: now)))
             }
             return .success(.counts(StandInRecords.counts))
-        case .export(_, _, let page): return .success(.export(StandInRecords.exportPage(page, details)))
         case .readRegistry: return .success(.registry(Registry(services: Self.services)))
         case .changeRegistry(_, .putService), .changeRegistry(_, .setServiceState):
             return .success(.service(Self.services[0], created: false))
@@ -157,6 +151,23 @@ final class StandInCoordinator: RequestPerforming {
                     OperatorRecord(name: "root", createdAt: now, lastUsedAt: now, node: "n1"),
                 ]))
         default: return .success(.done)
+        }
+    }
+
+    private func page(_ page: PageRequest, of kind: ListingPlan.Kind) -> Response {
+        func all<Item>(_ items: [Item]) -> Listing<Item> { Listing(items: items, next: nil) }
+        return switch kind {
+        case .clients: .page([.clients(all(StandInRecords.clients))], next: [1, 2, 3])
+        case .users: .page([.users(all(StandInRecords.listed))], next: nil)
+        case .export:
+            .page(
+                [.export(StandInRecords.exportPage(page, details))], next: StandInRecords.exportPage(page, details).next
+            )
+        case .activity: .page([.activity(all([StandInRecords.event]))], next: nil)
+        case .events: .page([.events(all([StandInRecords.event]))], next: nil)
+        case .reverts: .page([.audit(.reverts(all([StandInRecords.revert])))], next: nil)
+        case .observations: .page([.audit(.observations(all(StandInRecords.origin(details).observations)))], next: nil)
+        default: .page([], next: nil)
         }
     }
 

@@ -12,11 +12,7 @@ struct ClientPages {
         async let sampling = visit.ifAvailable {
             Self.sampling(try await visit.endpoints.statistics(visit.caller).statistics.totals.trust)
         }
-        let clients = try await visit.paged("All clients", cursor: "clients", table: Self.clients) { page in
-            try await visit.read(.clients(visit.caller, page)) {
-                if case .clients(let clients) = $0 { clients } else { nil }
-            }
-        }
+        let clients = try await visit.paged("All clients", .clients, cursor: "clients", table: Self.clients)
         return try await DashboardPage(
             title: "Clients", sections: [.section("Suspicious groups", groups), sampling, clients])
     }
@@ -25,19 +21,10 @@ struct ClientPages {
         let client = try await visit.read(.client(visit.caller, id)) {
             if case .client(let client) = $0 { client } else { nil }
         }
-        async let reverts = visit.paged("Reverts", cursor: "reverts", table: Self.reverts) { page in
-            try await visit.read(.reverts(visit.caller, id, page)) {
-                if case .reverts(let reverts) = $0 { reverts } else { nil }
-            }
-        }
-        async let results = visit.paged("Results", cursor: "results", table: Self.results) { page in
-            try await visit.read(.observations(visit.caller, ClientWork(client: id), page)) {
-                if case .observations(let items) = $0 { items } else { nil }
-            }
-        }
-        async let activity = visit.events("Activity", cursor: "activity") {
-            .activity(visit.caller, id, from: nil, to: nil, $0)
-        }
+        async let reverts = visit.paged("Reverts", .reverts(of: id), cursor: "reverts", table: Self.reverts)
+        async let results = visit.paged(
+            "Results", .observations(ClientWork(client: id)), cursor: "results", table: Self.results)
+        async let activity = visit.paged("Activity", .activity(of: id), cursor: "activity", table: HTML.events)
         let trusted = client.reliability?.trustedFor.map { HTML.pill("trusted: \($0.text)", "good") } ?? []
         return try await DashboardPage(
             title: client.screenName, labels: [Self.state(client.state)] + trusted,

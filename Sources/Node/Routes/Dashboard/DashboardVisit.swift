@@ -52,9 +52,11 @@ struct DashboardVisit: Sendable {
         return "<section id=\"\(cursor)\"><h2>\(title)</h2>\(content)</section>"
     }
 
-    func events(_ title: String, cursor: String, _ request: (PageRequest) -> Request) async throws -> HTML {
-        try await paged(title, cursor: cursor, table: HTML.events) { page in
-            try await read(request(page)) { if case .events(let events) = $0 { events } else { nil } }
+    func paged<Item>(
+        _ title: String, _ listing: PagedQuery<Item>, cursor: String, query: String = "", table: ([Item]) -> HTML
+    ) async throws -> HTML {
+        try await paged(title, cursor: cursor, query: query, table: table) {
+            try await endpoints.list(listing, $0, for: caller)
         }
     }
 }

@@ -23,13 +23,8 @@ struct UserPages {
         }
         let filter = UserFilter(service: service, prefix: prefix.isEmpty ? nil : prefix)
         let found = try await visit.paged(
-            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)", cursor: "users",
-            query: "q=\(prefix)&service=\(service.text)&", table: Self.users
-        ) { page in
-            try await visit.read(.users(visit.caller, filter, page)) {
-                if case .users(let users) = $0 { users } else { nil }
-            }
-        }
+            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)", .users(filter), cursor: "users",
+            query: "q=\(prefix)&service=\(service.text)&", table: Self.users)
         // The exact name may be on a later page, or appear only in other users' lists.
         let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.link($0))</p>" } ?? ""
         return DashboardPage(
@@ -49,7 +44,7 @@ struct UserPages {
         async let reports = visit.ifAvailable { try await observations(of: record) }
         async let outgoing = relations(of: name, .out)
         async let incoming = relations(of: name, .in)
-        async let events = visit.events("Events", cursor: "events") { .userEvents(visit.caller, name, $0) }
+        async let events = visit.paged("Events", .events(of: name), cursor: "events", table: HTML.events)
         return try await DashboardPage(
             title: name.folded, labels: record.possiblyRenamed ? [.pill("possibly renamed", "busy")] : [],
             sections: [

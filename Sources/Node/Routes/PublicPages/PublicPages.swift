@@ -81,8 +81,9 @@ extension Endpoints {
         var cursor: [UInt8]?
         repeat {
             response = try await readStale(
-                .clients(caller, PageRequest(cursor: cursor, limit: PublicFigures.clientsPerPage)))
-            guard case .clients(let page) = response else { throw UnexpectedResponse(response: response) }
+                .list(caller, PagedQuery.clients.plan, PageRequest(cursor: cursor, limit: PublicFigures.clientsPerPage))
+            )
+            guard let page = response.items(of: .clients) else { throw UnexpectedResponse(response: response) }
             figures.add(page)
             cursor = page.next
         } while cursor != nil && figures.clientPages < PublicFigures.maximumClientPages
