@@ -157,6 +157,17 @@ struct NodeContext: Sendable {
         return busy.count
     }
 
+    /// Returns whether the shard lacks a reachable leader. The operation then receives ``Event/ready`` when it has one.
+    mutating func awaitLeader(of shard: ShardID) -> Bool {
+        if node.reaches(shard.index + 1) { return false }
+        node.requests.awaitingLeader[shard.index + 1].insert(current)
+        return true
+    }
+
+    mutating func stopAwaitingLeader(of shard: ShardID) {
+        node.requests.awaitingLeader[shard.index + 1].remove(current)
+    }
+
     // MARK: Commands and queries
 
     /// Proposes `command` to `shard`. The operation receives the outcome under `step`, if it names one.
@@ -170,9 +181,9 @@ struct NodeContext: Sendable {
         node.ask(query, of: shard, ticket: node.agenda.ticket(step))
     }
 
-    /// Proposes `command` to the registry.
-    mutating func propose(_ command: RegistryCommand) {
-        node.propose(command, ticket: node.agenda.ticket())
+    /// Proposes `command` to the registry. The operation receives the outcome, unless `step` is `nil`.
+    mutating func propose(_ command: RegistryCommand, step: Int? = 0) {
+        node.propose(command, ticket: step.map { Ticket(operation: current, step: $0) })
     }
 
     /// Waits until `registry` includes everything committed so far. A stale read uses the local copy without waiting.
@@ -223,17 +234,36 @@ struct NodeContext: Sendable {
         }
     }
 
+    // MARK: Duties
+
+    func leads(_ group: GroupKey, in term: Term) -> Bool {
+        node.groups[group.position].leaderState.leadership?.term == term
+    }
+    mutating func note(_ result: DutyResult) { node.handleResult(result) }
+    mutating func raise(_ alarm: Alarm) { node.agenda.raise(alarm) }
+    /// The operation receives ``Event/ready`` once there is a registry.
+    mutating func awaitFounding() { node.registryReplica.awaitFounding(current) }
+    func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? { node.outboxes.undelivered(on: pair) }
+    func cachedEvents(on pair: OutboxPair) -> [OutboxEvent] { node.outboxes.cachedEvents(on: pair) }
+    mutating func send(_ tallies: [SourceTally], to shard: ShardID) { node.send(tallies, to: shard) }
+
+    // Calls of other nodes: see `ServedCall`.
+    mutating func begin(_ call: CallBody, from peer: NodeID) -> CallAnswer? { node.begin(call, from: peer) }
+    func redirection(of call: CallBody) -> CallAnswer { node.redirection(of: call) }
+    var replicatedVersion: UInt64 { node.registryReplica.state.version }
+    mutating func answer(_ call: CallID, of peer: NodeID, with answer: CallAnswer) {
+        node.peers.post(.answer(call, answer), to: peer)
+    }
+
     // MARK: The cluster
 
-    func leadsRegistry(in term: Term) -> Bool { node.isEstablishedLeader(.registry, term: term) }
-    mutating func raise(_ alarm: Alarm) { node.agenda.raise(alarm) }
     var report: NodeReport { node.report }
     func health(of member: NodeID) -> ClusterView.Health { node.peers.health(of: member) }
     func view(from survey: ReportSurvey, digested: Set<ShardID>) -> ClusterView {
         ClusterView(survey, in: node, digested: digested)
     }
 
-    /// Returns how many peers were asked. The operation receives a report or ``Event/silent(_:)`` for each.
+    /// Returns how many peers were asked. The operation receives a report or ``Event/silent`` for each.
     mutating func askPeersForReports() -> Int {
         let (peers, ticket) = (node.peers.nodes, node.agenda.ticket())
         for peer in peers { node.call(.report, at: peer, ticket: ticket, within: Limits.reportTimeout) }
@@ -304,12 +334,4 @@ struct LeasingContext: Sendable {
     }
 
     mutating func sendSettlements(of home: ShardID) { node.sendSettlements(of: home) }
-}
-
-extension Duty {
-    var delivery: DeliveryOutcome { .unknown }
-
-    mutating func advance(_ event: Event, in context: inout NodeContext) -> Progress {
-        perform(event, in: &context.node)
-    }
 }

@@ -7,7 +7,7 @@ import Membership
 /// The parts of a node, and the inputs and timers that drive them.
 ///
 /// Each part owns its state and knows no other part, except those that are passed to it. A step that involves several
-/// parts is a method of this type, in the file of its subject. Requests see only a ``NodeContext``.
+/// parts is a method of this type, in the file of its subject. Operations see only a ``NodeContext``.
 struct NodeState: Sendable {
     let identity: NodeIdentity
     let rules: any NodeRules
@@ -169,6 +169,24 @@ struct NodeState: Sendable {
         case .proposalOutcome(let key):
             if groups[key.position].leaderState == .following { groups[key.position].loseProposed(in: &agenda) }
         case .handover: goOnHandingOver()
+        }
+    }
+
+    mutating func handleResult(_ result: DutyResult) {
+        switch result {
+        case .registryRecovered: serve(.registry)
+        case .shardRecovered(let shard, let work): resume(work, of: shard)
+        case .jobsStepped(let shard, let hasFailed):
+            duties[shard.index].endStepping(hasFailed: hasFailed, of: groups[shard.index + 1], in: &agenda)
+        case .replicaRegistered(let key):
+            groups[key.position].rebalancing.isAsking = false
+            groups[key.position].scheduleRebalancing(soon: true, in: &agenda)
+        case .operatorUseLost(let secret): requests.operatorUses.forgetReport(of: secret)
+        case .talliesSent(let tallies, areCounted: true): sources.noteCounted(tallies)
+        case .talliesSent(let tallies, areCounted: false): for tally in tallies { note(tally) }
+        case .delivered(let pair, let through): noteDelivered(pair, through: through)
+        case .deliveryEnded(let pair, let hasFailed): outboxes.endDelivery(pair, hasFailed: hasFailed, in: &agenda)
+        case .barrierPassed(let waiter): outboxes.finishDrain(of: waiter, in: &agenda)
         }
     }
 

@@ -83,9 +83,7 @@ extension Registry {
 }
 
 /// Reports this node's changed addresses to the registry.
-struct AddressReport: Operation {
-    let delivery = DeliveryOutcome.unknown
-
+struct AddressReport: Duty {
     func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
         case .begin, .due:
@@ -105,12 +103,12 @@ struct AddressReport: Operation {
 struct MemberRemoval: Duty {
     let member: Registry.Member
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         guard case .begin = event,
             let authority = node.identity.nextAuthority(node.registry.secrets, member.isCompromised, node.now.wall)
         else { return .finished }
-        node.propose(
-            .removeMember(member.node, gossipKey: node.agenda.entropy.key(), authority: authority), ticket: nil)
+        let gossipKey = node.random.key()
+        node.propose(.removeMember(member.node, gossipKey: gossipKey, authority: authority), step: nil)
         return .finished
     }
 }

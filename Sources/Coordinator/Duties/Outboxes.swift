@@ -35,8 +35,6 @@ struct Outboxes: Sendable {
     /// The number of channels, calls and barriers that each draining operation still waits for.
     fileprivate var draining: [OperationID: Int] = [:]
 
-    fileprivate func channel(_ pair: OutboxPair) -> Channel? { channels[pair] }
-
     /// The pairs of one source, in order of their targets.
     private func pairs(of source: ShardID) -> [OutboxPair] {
         sources.filter { $0.value.contains(source) }.keys.sorted().map { OutboxPair(source: source, target: $0) }
@@ -61,7 +59,7 @@ struct Outboxes: Sendable {
         }
     }
 
-    /// Restarts delivery at `first`, because the target lacks events. They are read from the outbox table again.
+    /// Goes back to `first` if the target lacks events. They are read from the outbox table again.
     fileprivate mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
         update(pair) { channel in
             guard first < channel.next else { return }
@@ -114,9 +112,24 @@ struct Outboxes: Sendable {
 
     /// Begins a delivery unless one is under way: at most one batch of a pair is in flight.
     mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
-        guard let channel = channel(pair), !channel.isDelivering, channel.next <= channel.last else { return }
+        guard channels[pair]?.isDelivering == false, undelivered(on: pair) != nil else { return }
         update(pair) { $0.isDelivering = true }
         agenda.start(Delivery(pair: pair))
+    }
+
+    /// The numbers of the events that the target has not confirmed; `nil` if there are none.
+    func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? {
+        channels[pair].flatMap { $0.next <= $0.last ? $0.next...$0.last : nil }
+    }
+
+    /// The events of the next delivery; empty if they must be read from the outbox table.
+    func cachedEvents(on pair: OutboxPair) -> [OutboxEvent] {
+        channels[pair]?.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry ?? []
+    }
+
+    mutating func endDelivery(_ pair: OutboxPair, hasFailed: Bool, in agenda: inout Agenda) {
+        update(pair) { $0.isDelivering = false }
+        if hasFailed { agenda.schedule(.delivery(pair), after: Limits.deliveryRetry) }
     }
 
     mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
@@ -136,9 +149,8 @@ extension NodeState {
     /// A recovering leader records them for later. Its `openWork` result may predate this batch, so they would
     /// otherwise be missed.
     mutating func noteEmitted(_ emitted: [AppliedBatch.EmittedEvent], by source: ShardID) {
-        guard let position = position(of: source) else { return }
+        guard leads(source) else { return }
         for event in emitted {
-            guard groups[position].isEstablishedLeader else { continue }
             let pair = OutboxPair(source: source, target: event.target)
             outboxes.emit(event.event, number: event.number, on: pair)
             guard servesHere(source) else { continue }
@@ -150,8 +162,9 @@ extension NodeState {
         }
     }
 
-    /// Records that the target has applied all events up to `through`.
-    fileprivate mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
+    /// Records that the target has applied all events up to `through`, and no others.
+    mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
+        outboxes.rewind(pair, to: through + 1)
         var drained: [OperationID] = []
         var needsTimer = false
         var isFull = false
@@ -219,9 +232,9 @@ extension NodeState {
         var open = 0
         for source in outboxes.sources[target] ?? [] {
             let pair = OutboxPair(source: source, target: target)
-            guard let channel = outboxes.channel(pair), channel.next <= channel.last else { continue }
+            guard let last = outboxes.undelivered(on: pair)?.upperBound else { continue }
             let operation = agenda.current
-            outboxes.update(pair) { $0.drains.append((channel.last, operation)) }
+            outboxes.update(pair) { $0.drains.append((last, operation)) }
             outboxes.deliver(pair, in: &agenda)
             open += 1
         }
@@ -239,52 +252,39 @@ extension NodeState {
 private struct Delivery: Duty {
     let pair: OutboxPair
 
-    mutating func perform(_ event: Event, in node: inout NodeState) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
         case .begin: return deliverNext(in: &node)
-        case .answer(_, .success(.outbox(let first, let events))): return send(events, from: first, in: &node)
-        case .outcome(_, .success(.inbox(_, let through))):
-            guard let channel = node.outboxes.channel(pair), through >= channel.next else {
-                node.outboxes.rewind(pair, to: through + 1)
-                return rest(in: &node)
-            }
-            node.noteDelivered(pair, through: through)
+        case .answer(_, .success(.outbox(let first, let events))):
+            guard events.isEmpty else { return send(events, from: first, in: &node) }
+            // The outbox is empty, so all events were already acknowledged.
+            if let open = node.undelivered(on: pair) { node.note(.delivered(pair, through: open.upperBound)) }
             return deliverNext(in: &node)
-        case .outcome, .answer: return rest(in: &node)
+        case .outcome(_, .success(.inbox(_, let through))):
+            let hasAdvanced = node.undelivered(on: pair).map { through >= $0.lowerBound } ?? false
+            node.note(.delivered(pair, through: through))
+            return hasAdvanced ? deliverNext(in: &node) : end(hasFailed: true, in: &node)
+        case .outcome, .answer: return end(hasFailed: true, in: &node)
         default: return .running
         }
     }
 
-    /// Schedules a retry after a shard had no leader or the target accepted no event.
-    private func rest(in node: inout NodeState) -> Progress {
-        node.outboxes.update(pair) { $0.isDelivering = false }
-        node.agenda.schedule(.delivery(pair), after: Limits.deliveryRetry)
-        return .finished
-    }
-
-    private mutating func deliverNext(in node: inout NodeState) -> Progress {
-        guard let channel = node.outboxes.channel(pair), channel.next <= channel.last else {
-            node.outboxes.update(pair) { $0.isDelivering = false }
-            return .finished
-        }
-        if channel.kept.isEmpty {
-            node.ask(
-                .outbox(target: pair.target, after: channel.next - 1, limit: Limits.eventsPerDelivery), of: pair.source,
-                ticket: node.agenda.ticket())
-            return .running
-        }
-        return send(channel.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry, from: channel.next, in: &node)
-    }
-
-    private mutating func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeState) -> Progress {
-        guard !events.isEmpty else {
-            // The outbox is empty, so all events were already acknowledged.
-            if let last = node.outboxes.channel(pair)?.last { node.noteDelivered(pair, through: last) }
-            return deliverNext(in: &node)
-        }
-        node.propose(
-            .inbox(source: pair.source, first: first, events: events), to: pair.target, ticket: node.agenda.ticket())
+    private func deliverNext(in node: inout NodeContext) -> Progress {
+        guard let next = node.undelivered(on: pair)?.lowerBound else { return end(hasFailed: false, in: &node) }
+        let events = node.cachedEvents(on: pair)
+        guard events.isEmpty else { return send(events, from: next, in: &node) }
+        node.ask(.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery), of: pair.source)
         return .running
+    }
+
+    private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) -> Progress {
+        node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, step: 0)
+        return .running
+    }
+
+    private func end(hasFailed: Bool, in node: inout NodeContext) -> Progress {
+        node.note(.deliveryEnded(pair, hasFailed: hasFailed))
+        return .finished
     }
 }
 
@@ -293,16 +293,11 @@ private struct HomeBarrier: Duty {
     let home: ShardID
     let waiter: OperationID
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        switch event {
-        case .begin:
-            node.propose(.touch([]), to: home, ticket: node.agenda.ticket())
-            return .running
-        case .outcome:
-            // Continue even after a failure. The waiter's next request to the shard will report it.
-            node.outboxes.finishDrain(of: waiter, in: &node.agenda)
-            return .finished
-        default: return .running
-        }
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        if case .begin = event { node.propose(.touch([]), to: home, step: 0) }
+        guard case .outcome = event else { return .running }
+        // Continue even after a failure. The waiter's next request to the shard will report it.
+        node.note(.barrierPassed(waiter: waiter))
+        return .finished
     }
 }

@@ -7,32 +7,32 @@ import HashRing
 struct RegistryRecovery: Duty {
     let term: Term
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        guard node.isEstablishedLeader(.registry, term: term) else { return .finished }
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        guard node.leads(.registry, in: term) else { return .finished }
         switch event {
         case .begin, .due:
             if node.registry.version == 0 {
-                node.propose(.found(.founding(node.identity, at: node.now.wall)), ticket: node.agenda.ticket())
+                node.propose(.found(.founding(node.identity, at: node.now.wall)))
             } else if node.registry.shardCount == 0 {
                 // A data folder from a version without clusters has no layout.
-                node.propose(.layOut(Layout(node.identity)), ticket: node.agenda.ticket())
+                node.propose(.layOut(Layout(node.identity)))
             } else if let moved = node.registry.unreportedMove(of: node.identity) {
-                node.propose(.putMember(moved), ticket: node.agenda.ticket())
+                node.propose(.putMember(moved))
             } else {
                 return serve(in: &node)
             }
             return .running
         case .registry(_, .success): return serve(in: &node)
         case .registry(_, .failure):
-            node.agenda.wake(after: Limits.recoveryRetry)
+            node.wake(after: Limits.recoveryRetry)
             return .running
         default: return .running
         }
     }
 
-    private func serve(in node: inout NodeState) -> Progress {
-        node.serve(.registry)
-        node.agenda.start(WaitWatch(term: term))
+    private func serve(in node: inout NodeContext) -> Progress {
+        node.note(.registryRecovered)
+        node.start(WaitWatch(term: term))
         return .finished
     }
 }
@@ -43,42 +43,29 @@ struct ShardRecovery: Duty {
     let shard: ShardID
     let term: Term
 
-    mutating func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        guard node.isEstablishedLeader(.shard(shard), term: term) else { return .finished }
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        guard node.leads(.shard(shard), in: term) else { return .finished }
         switch event {
         case .begin, .due, .ready:
             guard node.registry.version > 0 else {
-                node.registryReplica.awaitFounding(node.agenda.current)
+                node.awaitFounding()
                 return .running
             }
-            node.propose(.configure(node.registry.domain), to: shard, ticket: node.agenda.ticket())
-        case .outcome(_, .success): node.ask(.openWork, of: shard, ticket: node.agenda.ticket())
+            node.propose(.configure(node.registry.domain), to: shard, step: 0)
+        case .outcome(_, .success): node.ask(.openWork, of: shard)
         case .answer(_, .success(.openWork(let work))):
-            takeUp(work, in: &node)
+            node.note(.shardRecovered(shard, work))
             return .finished
-        case .outcome, .answer: node.agenda.wake(after: Limits.recoveryRetry)
+        case .outcome, .answer: node.wake(after: Limits.recoveryRetry)
         default: break
         }
         return .running
-    }
-
-    private func takeUp(_ work: OpenWork, in node: inout NodeState) {
-        for slot in work.undecided { node.agenda.start(SlotSettlement(client: slot.client, ask: slot.ask)) }
-        for ending in work.ending { node.agenda.start(Unregistration(resuming: ending)) }
-        node.outboxes.resume(work.outbox, of: shard, in: &node.agenda)
-        node.sources.begin(shard, with: work.sources)
-        node.serve(.shard(shard))
-        node.scheduleUpkeep(shard)
-        if let summary = node.groups[shard.index + 1].summary {
-            node.readiness.note(summary.ready, of: shard, in: &node.agenda)
-        }
     }
 }
 
 /// Checks once a minute for tasks that have waited longer than `maxWaitSeconds` (N8), and raises an alarm per service.
 /// Runs on the registry's leader. It only reads, so an idle cluster writes nothing.
-struct WaitWatch: Operation {
-    let delivery = DeliveryOutcome.unknown
+struct WaitWatch: Duty {
     let term: Term
     private var totals = ShardStatistics()
     private var outstanding = 0
@@ -89,7 +76,7 @@ struct WaitWatch: Operation {
         switch event {
         case .begin: node.wake(after: Limits.waitWatch)
         case .due:
-            guard node.leadsRegistry(in: term) else { return .finished }
+            guard node.leads(.registry, in: term) else { return .finished }
             node.wake(after: Limits.waitWatch)
             if outstanding == 0 { look(in: &node) }
         case .answer(_, let result):

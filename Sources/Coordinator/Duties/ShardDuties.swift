@@ -9,7 +9,7 @@ struct ShardDuties: Sendable {
     private var leases = LeaseClock()
     private var expiryTimer = EarliestTimer()
     /// A durable job is being stepped.
-    fileprivate var isStepping = false
+    private var isStepping = false
     private var awaitingJobs: [OperationID] = []
     private var lastPurge: Duration?
     private var purgeTimer = EarliestTimer()
@@ -43,6 +43,13 @@ struct ShardDuties: Sendable {
         if let due = summary.nextPurge { schedulePurge(due: due, in: &agenda) }
     }
 
+    mutating func endStepping(hasFailed: Bool, of group: HostedGroup, in agenda: inout Agenda) {
+        isStepping = false
+        if hasFailed { return agenda.schedule(.job(shard), after: Limits.recoveryRetry) }
+        // A later entry of the same batch may have started a job.
+        if group.isEstablishedLeader { schedule(group.summary, in: &agenda) }
+    }
+
     /// The operation receives ``Event/ready`` when the shard's jobs have ended, here or at another leader.
     mutating func awaitJobs(_ operation: OperationID) { awaitingJobs.append(operation) }
 
@@ -70,22 +77,16 @@ struct ShardDuties: Sendable {
 private struct JobDriving: Duty {
     let shard: ShardID
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         switch event {
         case .begin, .outcome(_, .success(.jobStep(more: true))):
-            node.propose(.jobStep, to: shard, ticket: node.agenda.ticket())
+            node.propose(.jobStep, to: shard, step: 0)
             return .running
-        case .outcome(_, .failure):
-            node.duties[shard.index].isStepping = false
-            node.agenda.schedule(.job(shard), after: Limits.recoveryRetry)
-            return .finished
-        case .outcome:
-            node.duties[shard.index].isStepping = false
-            // A later entry of the same batch may have started a job.
-            if node.leads(shard) { node.scheduleUpkeep(shard) }
-            return .finished
+        case .outcome(_, .failure): node.note(.jobsStepped(shard, hasFailed: true))
+        case .outcome: node.note(.jobsStepped(shard, hasFailed: false))
         default: return .running
         }
+        return .finished
     }
 }
 

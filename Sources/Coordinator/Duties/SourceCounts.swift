@@ -140,7 +140,7 @@ struct SourceCounts: Sendable {
     }
 
     /// Records that a leader has counted these tallies.
-    fileprivate mutating func areCounted(_ tallies: [SourceTally]) {
+    mutating func noteCounted(_ tallies: [SourceTally]) {
         for tally in tallies where tally.shown > 0 {
             let left = (uncounted[tally.source] ?? 0) - tally.shown
             uncounted[tally.source] = left > 0 ? left : nil
@@ -153,19 +153,15 @@ extension NodeState {
 
     /// Reserves up to `users` in a network's budget. The result arrives as ``Event/room(_:)``.
     mutating func askRoom(for users: Int, from source: Source) {
-        let shard = shard(of: source)
-        let tally = SourceTally(source: source, wanted: users)
-        if let room = count([tally], at: shard) {
-            agenda.send(.room(room), to: agenda.current)
-        } else {
-            ask([tally], of: shard)
-        }
+        send([SourceTally(source: source, wanted: users)], to: shard(of: source))
     }
 
-    /// Sends tallies to the shard's leader. The result arrives as ``Event/room(_:)``.
-    fileprivate mutating func ask(_ tallies: [SourceTally], of shard: ShardID) {
-        guard let position = position(of: shard) else { return agenda.send(.room(nil), to: agenda.current) }
-        call(.sources(shard, tallies), position: position, ticket: agenda.ticket())
+    /// Has the shard's leader count the tallies. The result arrives as ``Event/room(_:)``.
+    mutating func send(_ tallies: [SourceTally], to shard: ShardID) {
+        guard let room = count(tallies, at: shard) else {
+            return call(.sources(shard, tallies), ticket: agenda.ticket())
+        }
+        agenda.send(.room(room), to: agenda.current)
     }
 
     /// Reserves room from this node's share while the counting leader is unavailable.
@@ -238,18 +234,10 @@ private struct SourceReport: Duty {
     let shard: ShardID
     let tallies: [SourceTally]
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        switch event {
-        case .begin:
-            guard node.count(tallies, at: shard) == nil else { break }
-            node.ask(tallies, of: shard)
-            return .running
-        case .room(nil):
-            for tally in tallies { node.note(tally) }
-            return .finished
-        default: break
-        }
-        node.sources.areCounted(tallies)
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        if case .begin = event { node.send(tallies, to: shard) }
+        guard case .room(let room) = event else { return .running }
+        node.note(.talliesSent(tallies, areCounted: room != nil))
         return .finished
     }
 }

@@ -33,14 +33,10 @@ extension NodeState {
     }
 
     private mutating func beginLeadership(at position: Int, term: Term) {
+        groups[position].leaderState = .recovering(HostedGroup.Leadership(term: term, since: now.monotonic))
         switch groups[position].key {
-        case .registry:
-            let leadership = HostedGroup.Leadership(term: term, since: now.monotonic)
-            groups[position].leaderState = .recovering(leadership)
-            agenda.start(RegistryRecovery(term: term))
+        case .registry: agenda.start(RegistryRecovery(term: term))
         case .shard(let shard):
-            let leadership = HostedGroup.Leadership(term: term, since: now.monotonic)
-            groups[position].leaderState = .recovering(leadership)
             duties[shard.index].callers = KnownCallers()
             agenda.start(ShardRecovery(shard: shard, term: term))
         }
@@ -68,10 +64,15 @@ extension NodeState {
         sources.end(shard)
     }
 
-    /// Whether this node still leads the group in `term`. Recovery checks this before each step.
-    func isEstablishedLeader(_ key: GroupKey, term: Term) -> Bool {
-        guard let position = position(of: key) else { return false }
-        return groups[position].leaderState.leadership?.term == term
+    /// Takes up the work that the shard's previous leaders left, and starts serving.
+    mutating func resume(_ work: OpenWork, of shard: ShardID) {
+        for slot in work.undecided { agenda.start(SlotSettlement(client: slot.client, ask: slot.ask)) }
+        for ending in work.ending { agenda.start(Unregistration(resuming: ending)) }
+        outboxes.resume(work.outbox, of: shard, in: &agenda)
+        sources.begin(shard, with: work.sources)
+        serve(.shard(shard))
+        scheduleUpkeep(shard)
+        if let summary = groups[shard.index + 1].summary { readiness.note(summary.ready, of: shard, in: &agenda) }
     }
 
     /// Ends recovery and starts serving requests.

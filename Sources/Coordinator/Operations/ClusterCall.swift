@@ -11,8 +11,8 @@ struct ClusterCall: Operation {
     let wantsDigest: Bool
     var outstanding = 0
     var survey = ReportSurvey()
-    /// The leader's digest of each shard whose `digest` command succeeded.
-    var taken: [ShardID: [UInt8]] = [:]
+    /// The shards whose `digest` command succeeded.
+    var taken: Set<ShardID> = []
     var patience = Duration.zero
 
     var delivery: DeliveryOutcome { .notApplied }
@@ -25,7 +25,7 @@ struct ClusterCall: Operation {
             node.noteStaleness(of: [.registry])
             if wantsDigest, !node.readsStale { takeDigests(in: &node) } else { return look(in: &node) }
         case .outcome(let shard, let result):
-            if case .success(.digest(let digest)) = result { taken[node.shards[shard]] = digest }
+            if case .success(.digest) = result { taken.insert(node.shards[shard]) }
             outstanding -= 1
             if outstanding == 0 { return look(in: &node) }
         case .report, .silent:
@@ -43,7 +43,6 @@ struct ClusterCall: Operation {
     }
 
     private mutating func look(in node: inout NodeContext) -> Progress {
-        survey = ReportSurvey()
         survey.begin(in: &node)
         return survey.isFinished ? conclude(in: &node) : .running
     }
@@ -53,7 +52,7 @@ struct ClusterCall: Operation {
             node.wake(after: Limits.digestRetry)
             return .running
         }
-        let digested = !wantsDigest ? [] : node.readsStale ? Set(node.shards) : Set(taken.keys)
+        let digested = !wantsDigest ? [] : node.readsStale ? Set(node.shards) : taken
         return node.finish(.cluster(node.view(from: survey, digested: digested)))
     }
 
@@ -62,7 +61,7 @@ struct ClusterCall: Operation {
         node.shards.allSatisfy { shard in
             let indices = survey.reports.values.flatMap(\.replicas)
                 .filter { $0.group == .shard(shard) }.map { $0.digest?.index }
-            return taken[shard] == nil || (Set(indices).count <= 1 && indices.allSatisfy { $0 != nil })
+            return !taken.contains(shard) || (Set(indices).count <= 1 && indices.allSatisfy { $0 != nil })
         }
     }
 }
@@ -79,9 +78,9 @@ struct ReportSurvey: Sendable {
         outstanding = node.askPeersForReports()
     }
 
-    /// Takes one node's ``Event/report(_:_:from:)`` or ``Event/silent(_:)``.
+    /// Takes one node's ``Event/report(_:from:)`` or ``Event/silent``.
     mutating func take(_ event: Event) {
-        if case .report(_, let report, let node) = event { reports[node] = report }
+        if case .report(let report, let node) = event { reports[node] = report }
         outstanding -= 1
     }
 

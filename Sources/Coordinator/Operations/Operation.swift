@@ -34,10 +34,27 @@ extension Operation {
     var extraTime: Duration { .zero }
 }
 
-/// An operation that belongs to one of the node's parts and answers no request, such as a delivery or a recovery. It
-/// works on the parts directly.
-protocol Duty: Operation {
-    mutating func perform(_ event: Event, in node: inout NodeState) -> Progress
+/// An operation that answers no request, such as a delivery or a recovery.
+protocol Duty: Operation {}
+
+extension Duty {
+    var delivery: DeliveryOutcome { .unknown }
+}
+
+/// What a ``Duty`` reports to the part that started it. It cannot change the part itself.
+enum DutyResult {
+    case registryRecovered
+    case shardRecovered(ShardID, OpenWork)
+    case jobsStepped(ShardID, hasFailed: Bool)
+    /// The registry has answered a rebalancing step, or has failed to.
+    case replicaRegistered(GroupKey)
+    case operatorUseLost(SecretHash)
+    case talliesSent([SourceTally], areCounted: Bool)
+    /// The target has applied the pair's events up to this number.
+    case delivered(OutboxPair, through: UInt64)
+    case deliveryEnded(OutboxPair, hasFailed: Bool)
+    /// A home shard has applied the proposals that this operation waits for.
+    case barrierPassed(waiter: OperationID)
 }
 
 /// Whether an operation expects more events.
@@ -53,9 +70,9 @@ enum Event: Sendable {
     /// How many users the client's network may be shown; `nil` if the leader that counts them is unavailable.
     case room(Int?)
     /// Another node's report.
-    case report(Int, NodeReport, from: NodeID)
+    case report(NodeReport, from: NodeID)
     /// The node that was asked for its report does not answer.
-    case silent(Int)
+    case silent
     /// Pending events for a home shard have been delivered.
     case drained
     /// The awaited condition may hold now, for example new work for a long poll.

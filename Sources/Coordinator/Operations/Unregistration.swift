@@ -139,7 +139,7 @@ struct Unregistration: Operation {
 
 /// Settles a slot whose last ask has an unknown outcome. It fences the lease id at its shard and commits the result
 /// (granted, or never to be granted) at the home shard. A new leader does this for every undecided slot.
-struct SlotSettlement: Operation {
+struct SlotSettlement: Duty {
     let client: ClientID
     let ask: SlotAsk
 
@@ -147,8 +147,6 @@ struct SlotSettlement: Operation {
         static let fence = 0
         static let settle = 1
     }
-
-    var delivery: DeliveryOutcome { .unknown }
 
     func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
         let home = node.home(of: client)

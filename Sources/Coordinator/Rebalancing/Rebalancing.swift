@@ -23,7 +23,7 @@ enum RebalancingStep: Hashable, Sendable {
     case unregister(ReplicaID)
     case transfer(to: ReplicaID)
     /// Wait, for example for a learner to catch up or a node to return.
-    case wait(on: NodeID?)
+    case wait
     case rest
 }
 
@@ -41,13 +41,10 @@ extension NodeState {
     }
 
     /// The next step for a group that this node leads.
-    func nextStep(at position: Int) -> RebalancingStep {
-        guard let status = groups[position].raft?.status, status.isEstablished, registry.shardCount > 0 else {
-            return .wait(on: nil)
-        }
-        guard !status.isChanging, status.transferee == nil, !groups[position].rebalancing.isAsking else {
-            return .wait(on: nil)
-        }
+    private func nextStep(at position: Int) -> RebalancingStep {
+        guard let status = groups[position].raft?.status, status.isEstablished, registry.shardCount > 0,
+            !status.isChanging, status.transferee == nil, !groups[position].rebalancing.isAsking
+        else { return .wait }
         return plan(for: position, status).next
     }
 
@@ -110,26 +107,20 @@ extension NodeState {
 
     private mutating func ask(_ command: RegistryCommand, at position: Int) {
         groups[position].rebalancing.isAsking = true
-        agenda.start(ReplicaRegistration(position: position, command: command))
+        agenda.start(ReplicaRegistration(group: groups[position].key, command: command))
     }
 }
 
 /// Adds or removes one of a group's replicas in the registry.
-struct ReplicaRegistration: Duty {
-    let position: Int
+private struct ReplicaRegistration: Duty {
+    let group: GroupKey
     let command: RegistryCommand
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        switch event {
-        case .begin:
-            node.propose(command, ticket: node.agenda.ticket())
-            return .running
-        case .registry:
-            node.groups[position].rebalancing.isAsking = false
-            node.groups[position].scheduleRebalancing(soon: true, in: &node.agenda)
-            return .finished
-        default: return .running
-        }
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        if case .begin = event { node.propose(command) }
+        guard case .registry = event else { return .running }
+        node.note(.replicaRegistered(group))
+        return .finished
     }
 }
 

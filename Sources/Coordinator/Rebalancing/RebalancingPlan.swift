@@ -88,12 +88,10 @@ struct RebalancingPlan: Sendable {
         let going = configuration.voters.filter { !wanted.contains($0) }
         guard !joining.isEmpty || !going.isEmpty else { return nil }
         let ready = joining.filter { rules.mayPromote(isCaughtUp: follower($0)?.isCaughtUp == true) }
-        guard ready.count == joining.count else {
-            return .wait(on: joining.first { !ready.contains($0) }.flatMap(node(of:)))
-        }
+        guard ready.count == joining.count else { return .wait }
         // A majority of the new voters must be active, or the change would stall the group.
         let well = wanted.count { id in node(of: id) == own || follower(id)?.isActive == true }
-        guard well > wanted.count / 2 else { return .wait(on: nil) }
+        guard well > wanted.count / 2 else { return .wait }
         var steps = joining.map { ConfigurationChange.Step.promote($0) }
         for replica in going {
             let stays = node(of: replica).map { target.learners.contains($0) } ?? false

@@ -208,12 +208,12 @@ extension NodeState {
 private struct OperatorUseReport: Duty {
     let caller: Registry.Operator
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
         if case .begin = event {
-            node.propose(.noteOperatorUse(caller.name), ticket: node.agenda.ticket())
+            node.propose(.noteOperatorUse(caller.name))
             return .running
         }
-        if case .registry(_, .failure) = event { node.requests.operatorUses.forgetReport(of: caller.secret) }
+        if case .registry(_, .failure) = event { node.note(.operatorUseLost(caller.secret)) }
         return .finished
     }
 }

@@ -73,25 +73,22 @@ extension LeaderTable {
 }
 
 /// Answers as soon as a shard has a reachable leader, or refuses after the time of a normal election.
-struct LeaderWait: Duty {
+struct LeaderWait: Operation {
     let shard: ShardID
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        let (id, position) = (node.agenda.current, shard.index + 1)
-        if case .begin = event, !node.reaches(position) {
-            node.requests.awaitingLeader[position].insert(id)
-            node.agenda.wake(after: Limits.leaderWait)
+    var delivery: DeliveryOutcome { .notApplied }
+
+    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
+        if case .begin = event, node.awaitLeader(of: shard) {
+            node.wake(after: Limits.leaderWait)
             return .running
         }
-        node.requests.awaitingLeader[position].remove(id)
-        let answer: Result<Response, Refusal> =
-            switch event {
-            case .begin, .ready: .success(.done)
-            case .abandoned: .failure(.timeout(.notApplied))
-            case .due, .shuttingDown: .failure(Loss.noLeader.refusal)
-            case .outcome, .answer, .registry, .room, .report, .silent, .drained, .ending: .failure(.unexpectedReply)
-            }
-        node.requests.reply(answer, from: id, in: &node.agenda)
-        return .finished
+        node.stopAwaitingLeader(of: shard)
+        switch event {
+        case .begin, .ready: return node.finish(.done)
+        case .abandoned: throw .timeout(.notApplied)
+        case .due, .shuttingDown: throw Loss.noLeader.refusal
+        case .outcome, .answer, .registry, .room, .report, .silent, .drained, .ending: throw .unexpectedReply
+        }
     }
 }

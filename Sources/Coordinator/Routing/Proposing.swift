@@ -6,35 +6,31 @@ import HashRing
 // Commands and queries from operations to shards and the registry. Each result or failure arrives as an event.
 
 extension NodeState {
-    /// Proposes `command` without waiting for its outcome.
-    mutating func propose(_ command: Command, to shard: ShardID) { propose(command, to: shard, ticket: nil) }
-
-    mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket?, admits: Bool = false) {
+    /// Without a ticket, nobody waits for the outcome.
+    mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket? = nil, admits: Bool = false) {
         if let ticket, let outcome = rules.outcome(beforeCommitOf: command) {
             agenda.complete(ticket, outcome: .success(outcome))
             return propose(command, to: shard, ticket: nil, admits: admits)
         }
         guard let position = position(of: shard) else {
-            if let ticket { agenda.complete(ticket, outcome: .failure(.noLeader)) }
-            return
+            return agenda.complete(ticket, outcome: .failure(.noLeader))
         }
         guard groups[position].isEstablishedLeader else {
-            return call(.command(shard, command, admits: admits), position: position, ticket: ticket)
+            return call(.command(shard, command, admits: admits), ticket: ticket)
         }
         groups[position].propose(.shard(command), ticket: ticket, in: &agenda)
     }
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {
         guard let position = position(of: shard) else {
-            agenda.complete(ticket, answer: .failure(.noLeader))
-            return
+            return agenda.complete(ticket, answer: .failure(.noLeader))
         }
         if requests.readsStale(ticket.operation), let age = staleness(of: position) {
             requests.noteStaleness(age, of: ticket.operation)
             return agenda.query(query, to: shard, ticket: ticket)
         }
         guard groups[position].isEstablishedLeader else {
-            return call(.query(shard, query), position: position, ticket: ticket)
+            return call(.query(shard, query), ticket: ticket)
         }
         groups[position].ask(.shard(query), ticket: ticket, in: &agenda)
     }
@@ -45,7 +41,7 @@ extension NodeState {
     }
 
     mutating func refreshRegistry(ticket: Ticket) {
-        guard groups[0].isEstablishedLeader else { return call(.registry(entry: nil), position: 0, ticket: ticket) }
+        guard groups[0].isEstablishedLeader else { return call(.registry(entry: nil), ticket: ticket) }
         groups[0].ask(.registry, ticket: ticket, in: &agenda)
     }
 
@@ -56,7 +52,7 @@ extension NodeState {
         guard !ticket.isForwarded else { return groups[position].fail(proposal.ticket, .noLeader, in: &agenda) }
         switch (proposal.body, groups[position].key) {
         case (.shard(let command), .shard(let shard)):
-            call(.command(shard, command, admits: false), position: position, ticket: ticket)
+            call(.command(shard, command, admits: false), ticket: ticket)
         case (.registry(let command), _): call(command, ticket: ticket)
         case (.shard, .registry): preconditionFailure("a shard's command is not proposed to the registry")
         }
@@ -67,16 +63,16 @@ extension NodeState {
         guard !question.ticket.isForwarded else { return question.fail(.noLeader, in: &agenda) }
         switch (question.body, groups[position].key) {
         case (.shard(let query), .shard(let shard)):
-            call(.query(shard, query), position: position, ticket: question.ticket)
+            call(.query(shard, query), ticket: question.ticket)
         case (.admission(let command), .shard(let shard)):
-            call(.command(shard, command, admits: true), position: position, ticket: question.ticket)
-        case (.registry, _), (_, .registry): call(.registry(entry: nil), position: position, ticket: question.ticket)
+            call(.command(shard, command, admits: true), ticket: question.ticket)
+        case (.registry, _), (_, .registry): call(.registry(entry: nil), ticket: question.ticket)
         }
     }
 
     private mutating func call(_ command: RegistryCommand, ticket: Ticket?) {
         let entry = RegistryEntry(stamp: now.wall, command: command).encoded()
-        call(.registry(entry: entry), position: 0, ticket: ticket)
+        call(.registry(entry: entry), ticket: ticket)
     }
 }
 
@@ -86,87 +82,68 @@ struct ServedCall: Duty {
     let call: CallID
     let body: CallBody
 
-    func perform(_ event: Event, in node: inout NodeState) -> Progress {
-        switch event {
-        case .begin: return begin(in: &node)
-        case .outcome(_, .success(let outcome)): answer(.outcome(outcome), in: &node)
-        case .answer(_, .success(let result)): answer(.found(result), in: &node)
-        case .registry(_, .success(let outcome)):
-            answer(.registry(outcome, version: node.registryReplica.state.version), in: &node)
-        case .drained: answer(.drained, in: &node)
-        case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)), .registry(_, .failure(let loss)):
-            if loss == .noLeader { elsewhere(in: &node) } else { answer(.lost(loss), in: &node) }
-        case .room, .report, .silent, .ready, .ending, .due, .shuttingDown, .abandoned: return .running
-        }
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        let answer: CallAnswer? =
+            switch event {
+            case .begin: node.begin(body, from: peer)
+            case .outcome(_, .success(let outcome)): .outcome(outcome)
+            case .answer(_, .success(let result)): .found(result)
+            case .registry(_, .success(let outcome)): .registry(outcome, version: node.replicatedVersion)
+            case .drained: .drained
+            case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)), .registry(_, .failure(let loss)):
+                loss == .noLeader ? node.redirection(of: body) : .lost(loss)
+            case .room, .report, .silent, .ready, .ending, .due, .shuttingDown, .abandoned: nil
+            }
+        guard let answer else { return .running }
+        node.answer(call, of: peer, with: answer)
         return .finished
     }
+}
 
-    private func begin(in node: inout NodeState) -> Progress {
-        let ticket = Ticket(operation: node.agenda.current, step: 0, isForwarded: true)
-        switch body {
-        case .command(let shard, let command, let admits):
-            guard isLedHere(in: &node) else { return .finished }
-            if admits {
-                node.admit(command, to: shard, ticket: ticket)
-            } else {
-                node.propose(command, to: shard, ticket: ticket)
+extension NodeState {
+    /// Starts a peer's call for the current operation. Returns the answer if it is known at once.
+    mutating func begin(_ call: CallBody, from peer: NodeID) -> CallAnswer? {
+        switch call {
+        case .command, .query, .registry:
+            // At a newly elected leader, the call waits.
+            guard let position = call.group.flatMap(position(of:)),
+                groups[position].isEstablishedLeader || groups[position].leads
+            else { return redirection(of: call) }
+            if case .registry(let entry?) = call,
+                (try? RegistryEntry(encoded: entry))?.command.mayCome(from: peer) != true
+            {
+                return .lost(.fault)
             }
-        case .query(let shard, let query):
-            guard isLedHere(in: &node) else { return .finished }
-            node.ask(query, of: shard, ticket: ticket)
-        case .registry(let entry):
-            guard isLedHere(in: &node) else { return .finished }
-            guard let entry else {
-                node.refreshRegistry(ticket: ticket)
-                break
-            }
-            guard let command = try? RegistryEntry(encoded: entry).command, command.mayCome(from: peer) else {
-                answer(.lost(.fault), in: &node)
-                return .finished
-            }
-            node.propose(command, ticket: ticket)
+            serveHere(call, ticket: Ticket(operation: agenda.current, step: 0, isForwarded: true))
         case .sources(let shard, let tallies):
-            if let room = node.count(tallies, at: shard) {
-                answer(.room(room), in: &node)
-            } else {
-                elsewhere(in: &node)
+            return count(tallies, at: shard).map { .room($0) } ?? redirection(of: call)
+        case .drain(let home): drainHere(toward: home)
+        case .report: return .report(report)
+        }
+        return nil
+    }
+
+    /// The answer of a node that does not lead: a leader hint. A call is never forwarded twice.
+    func redirection(of call: CallBody) -> CallAnswer {
+        let leader = call.group.flatMap(position(of:)).flatMap(router.leader)
+        return .elsewhere(leader == identity.node ? nil : leader)
+    }
+
+    /// Executes a call to a group that this node leads.
+    mutating func serveHere(_ call: CallBody, ticket: Ticket?) {
+        switch (call, ticket) {
+        case (.command(let shard, let command, admits: true), let ticket?): admit(command, to: shard, ticket: ticket)
+        case (.command(let shard, let command, _), _): propose(command, to: shard, ticket: ticket)
+        case (.query(let shard, let query), let ticket?): ask(query, of: shard, ticket: ticket)
+        case (.registry(let entry), let ticket?):
+            guard let command = entry.flatMap({ try? RegistryEntry(encoded: $0).command }) else {
+                return refreshRegistry(ticket: ticket)
             }
-            return .finished
-        case .drain(let home): node.drainHere(toward: home)
-        case .report:
-            answer(.report(node.report), in: &node)
-            return .finished
+            propose(command, ticket: ticket)
+        case (.sources(let shard, let tallies), let ticket?):
+            let room = count(tallies, at: shard)
+            agenda.send(.room(room), to: ticket.operation)
+        case (.drain, _), (.report, _), (_, nil): break
         }
-        return .running
-    }
-
-    /// Whether this node is the leader, including a newly elected one for which the call will wait. Otherwise answers
-    /// with a leader hint.
-    private func isLedHere(in node: inout NodeState) -> Bool {
-        guard let position = position(in: node),
-            node.groups[position].isEstablishedLeader || node.groups[position].leads
-        else {
-            elsewhere(in: &node)
-            return false
-        }
-        return true
-    }
-
-    /// Answers with a leader hint. A call is never forwarded twice.
-    private func elsewhere(in node: inout NodeState) {
-        let leader = position(in: node).flatMap { node.router.leader(of: $0) }
-        answer(.elsewhere(leader == node.identity.node ? nil : leader), in: &node)
-    }
-
-    private func position(in node: NodeState) -> Int? {
-        switch body {
-        case .command(let shard, _, _), .query(let shard, _), .sources(let shard, _): node.position(of: shard)
-        case .registry: 0
-        case .drain, .report: nil
-        }
-    }
-
-    private func answer(_ answer: CallAnswer, in node: inout NodeState) {
-        node.peers.post(.answer(call, answer), to: peer)
     }
 }

@@ -42,14 +42,16 @@ struct Router: Sendable {
         let id: CallID
         /// The recipient of the answer, if any.
         let ticket: Ticket?
-        /// The target group; `nil` for a call to a specific node.
-        let position: Int?
         let body: CallBody
         let deadline: Duration
         /// How often the call was sent.
         var attempts = 0
         /// The node that it was sent to; `nil` while it waits for a leader.
         var node: NodeID?
+
+        var position: Int? { body.group?.position }
+        /// The failure to report if no answer arrives.
+        var loss: Loss { body.isRead ? .noLeader : .deposed }
     }
 
     fileprivate private(set) var open: [CallID: Call] = [:]
@@ -158,7 +160,7 @@ extension NodeState {
         // A stalled replica may not listen, so its silence says nothing about the leader.
         if groups[position].isSilent(at: now.monotonic), !groups[position].disk.isStalled {
             router.forget(node, of: position)
-            for call in router.takeForGroups(at: node) { lose(call) }
+            for call in router.takeForGroups(at: node) { lose(call, call.loss) }
             agenda.emit(.silent(node))
         } else if now.monotonic - groups[position].asked < Limits.callTimeout {
             groups[position].isWatched = true
@@ -169,17 +171,14 @@ extension NodeState {
     // Remote calls. A call makes one hop to the group's leader. A receiver that is not the leader returns a leader hint.
 
     /// Calls the leader of a group. The answer goes to the ticket's operation.
-    mutating func call(_ body: CallBody, position: Int, ticket: Ticket?) {
-        let call = Router.Call(
-            id: router.nextID(), ticket: ticket, position: position, body: body,
-            deadline: now.monotonic + Limits.callTimeout)
-        dispatch(call)
+    mutating func call(_ body: CallBody, ticket: Ticket?) {
+        dispatch(
+            Router.Call(id: router.nextID(), ticket: ticket, body: body, deadline: now.monotonic + Limits.callTimeout))
     }
 
     /// Calls a specific node. The answer goes to the ticket's operation.
     mutating func call(_ body: CallBody, at node: NodeID, ticket: Ticket, within patience: Duration) {
-        var call = Router.Call(
-            id: router.nextID(), ticket: ticket, position: nil, body: body, deadline: now.monotonic + patience)
+        var call = Router.Call(id: router.nextID(), ticket: ticket, body: body, deadline: now.monotonic + patience)
         guard peers.isConnected(node) else { return lose(call, .noLeader) }
         call.node = node
         call.attempts = 1
@@ -196,8 +195,7 @@ extension NodeState {
         }
         var call = call
         switch route(to: position) {
-        case .here:
-            serveHere(call, at: position)
+        case .here: serveHere(call.body, ticket: call.ticket)
         case .elsewhere where call.ticket?.isForwarded == true: lose(call, .noLeader)
         case .elsewhere(let node):
             if call.attempts == 0 { agenda.schedule(.call(call.id), at: call.deadline) }
@@ -210,31 +208,6 @@ extension NodeState {
             call.node = nil
             router.add(call)
             agenda.schedule(.parkedCall(call.id), after: Limits.leaderWait)
-        }
-    }
-
-    /// Executes a call locally because this node has become the leader.
-    private mutating func serveHere(_ call: Router.Call, at position: Int) {
-        switch call.body {
-        case .command(let shard, let command, let admits):
-            if admits, let ticket = call.ticket {
-                admit(command, to: shard, ticket: ticket)
-            } else {
-                propose(command, to: shard, ticket: call.ticket)
-            }
-        case .query(let shard, let query):
-            if let ticket = call.ticket { ask(query, of: shard, ticket: ticket) }
-        case .registry(let entry):
-            guard let ticket = call.ticket else { return }
-            if let command = entry.flatMap({ try? RegistryEntry(encoded: $0).command }) {
-                propose(command, ticket: ticket)
-            } else {
-                refreshRegistry(ticket: ticket)
-            }
-        case .sources(let shard, let tallies):
-            guard let room = count(tallies, at: shard) else { return lose(call, .noLeader) }
-            if let ticket = call.ticket { agenda.send(.room(room), to: ticket.operation) }
-        case .drain, .report: lose(call, .noLeader)
         }
     }
 
@@ -253,19 +226,19 @@ extension NodeState {
             }
             dispatch(call)
         case .lost(let loss): lose(call, loss)
-        case .outcome(let outcome): tell(call.ticket) { .outcome($0, .success(outcome)) }
-        case .found(let result): tell(call.ticket) { .answer($0, .success(result)) }
+        case .outcome(let outcome): agenda.complete(call.ticket, outcome: .success(outcome))
+        case .found(let result): agenda.complete(call.ticket, answer: .success(result))
         case .registry(let outcome, let version):
             registryReplica.deliver(call.ticket, outcome, version: version, held: registry.version, in: &agenda)
-        case .room(let users): tell(call.ticket) { _ in .room(users) }
+        case .room(let users): tell(call.ticket, .room(users))
         case .drained:
             if let ticket = call.ticket { outboxes.finishDrain(of: ticket.operation, in: &agenda) }
-        case .report(let report): tell(call.ticket) { .report($0, report, from: node) }
+        case .report(let report): tell(call.ticket, .report(report, from: node))
         }
     }
 
-    private mutating func tell(_ ticket: Ticket?, _ event: (Int) -> Event) {
-        if let ticket { agenda.send(event(ticket.step), to: ticket.operation) }
+    private mutating func tell(_ ticket: Ticket?, _ event: Event) {
+        if let ticket { agenda.send(event, to: ticket.operation) }
     }
 
     /// Fails a call that has waited too long for a leader.
@@ -310,8 +283,6 @@ extension NodeState {
         if call.body.isRead, call.position != nil { dispatch(call) } else { lose(call, call.loss) }
     }
 
-    private mutating func lose(_ call: Router.Call) { lose(call, call.loss) }
-
     private mutating func lose(_ call: Router.Call, _ loss: Loss) {
         guard let ticket = call.ticket else { return }
         switch call.body {
@@ -320,17 +291,21 @@ extension NodeState {
         case .registry: agenda.complete(ticket, registry: .failure(loss))
         case .sources: agenda.send(.room(nil), to: ticket.operation)
         case .drain: outboxes.finishDrain(of: ticket.operation, in: &agenda)
-        case .report: agenda.send(.silent(ticket.step), to: ticket.operation)
+        case .report: agenda.send(.silent, to: ticket.operation)
         }
     }
 }
 
-extension Router.Call {
-    /// The failure to report if no answer arrives.
-    fileprivate var loss: Loss { body.isRead ? .noLeader : .deposed }
-}
-
 extension CallBody {
+    /// The group whose leader executes the call; `nil` for a call to a specific node.
+    var group: GroupKey? {
+        switch self {
+        case .command(let shard, _, _), .query(let shard, _), .sources(let shard, _): .shard(shard)
+        case .registry: .registry
+        case .drain, .report: nil
+        }
+    }
+
     /// Whether the call is safe to repeat.
     var isRead: Bool {
         switch self {
