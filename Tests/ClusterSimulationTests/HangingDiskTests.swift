@@ -126,4 +126,23 @@ struct HangingDiskTests {
         try three.cluster.run(for: .seconds(5))
         #expect(try writes(three, at: leader))
     }
+
+    @Test("a leader that needs long for a snapshot keeps leading, so that the copy is completed")
+    func longSnapshot() throws {
+        let three = try ThreeNodes(seed: 8)
+        let cluster = three.cluster
+        cluster.add(Writer(entry: cluster.nodes[0], pause: .milliseconds(200)))
+        try cluster.run(for: .seconds(10))
+        var first: (node: SimulatedNode, shard: ShardID)?
+        cluster.onEffect = { effect, node in
+            guard first == nil, case .takeSnapshot(_, let shard) = effect else { return }
+            first = (node, shard)
+            node.hanging = .shards
+        }
+        cluster.add(NodeOperator(caller: ThreeNodes.caller, tasks: [.add], findings: cluster.findings))
+        try #require(try cluster.run(within: .seconds(30)) { first != nil })
+        let (leader, copied) = try #require(first)
+        try cluster.run(for: .seconds(20))
+        #expect(leader.serves(copied) && !leader.alarms.contains(.diskStalled(.shard(copied))))
+    }
 }
