@@ -80,7 +80,7 @@ let package = Package(
         .target(
             name: "Coordinator",
             dependencies: [
-                "Checks", "Coding", "Consensus", "HashRing", "Membership", "ShardStore", "Wire",
+                "Checks", "Coding", "Consensus", "HashRing", "Membership", "Wire",
                 .product(name: "DequeModule", package: "swift-collections"),
             ],
             swiftSettings: strict

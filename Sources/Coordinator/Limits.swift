@@ -27,7 +27,7 @@ package enum Limits {
     package static let requestTimeout = Duration.seconds(10)
 
     /// How much longer the dry run of a revert may take. It reads every observation of the client.
-    package static let workCountPatience = Duration.seconds(50)
+    static let workCountPatience = Duration.seconds(50)
     /// The additional time that a lease request may wait for work, as the interface allows.
     package static let longestWaitSeconds = 30
     /// The retry delay after a refusal because of overload or a missing leader.
@@ -113,9 +113,9 @@ package enum Limits {
     /// Invites that are neither expired nor used up.
     package static let invites = 1000
     /// Uses of one invite. The registry stores the client of each use.
-    package static let usesPerInvite = 10_000
+    static let usesPerInvite = 10_000
     /// How long an invite lasts at most: a year.
-    package static let inviteSeconds = 366 * 86_400
+    static let inviteSeconds = 366 * 86_400
     /// Operators of a cluster: people and programs that run it, each with a token of its own.
     package static let operators = 100
     /// Revoked operators that are remembered, so that an old request queued on a stopped node cannot restore them.

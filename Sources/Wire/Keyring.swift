@@ -22,23 +22,6 @@ package struct Keyring: Sendable {
         primaryNumber = number
     }
 
-    /// Returns a keyring that also accepts `key`.
-    package func installing(_ key: GossipKey) throws(KeyringError) -> Keyring {
-        try Keyring(keys + [key], primary: primaryNumber)
-    }
-
-    /// Returns a keyring with this key as the primary.
-    package func promoting(_ number: UInt32) throws(KeyringError) -> Keyring {
-        try Keyring(keys, primary: number)
-    }
-
-    /// Returns a keyring without this key, which must not be the primary.
-    package func removing(_ number: UInt32) throws(KeyringError) -> Keyring {
-        guard keys.contains(where: { $0.number == number }) else { throw .unknown(number) }
-        guard number != primaryNumber else { throw .isPrimary }
-        return try Keyring(keys.filter { $0.number != number }, primary: primaryNumber)
-    }
-
     func key(_ number: UInt32) -> GossipKey? { keys.first { $0.number == number } }
 }
 
@@ -81,6 +64,4 @@ package enum KeyringError: Error, Hashable, Sendable {
     case repeatedNumber
     /// No key has this number.
     case unknown(UInt32)
-    /// The primary key cannot be removed.
-    case isPrimary
 }

@@ -27,7 +27,6 @@ package struct RequestID: Hashable, Comparable, Sendable {
 /// Identifies a pending query. Assigned by the coordinator.
 package struct QueryID: Hashable, Comparable, Sendable {
     package let rawValue: UInt64
-    package init(rawValue: UInt64) { self.rawValue = rawValue }
     package static func < (lhs: QueryID, rhs: QueryID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
@@ -57,7 +56,6 @@ extension GroupKey: CodedByProxy {
 /// Identifies a persist effect. Tickets increase and become durable in order.
 package struct PersistTicket: Hashable, Comparable, Sendable {
     package let rawValue: UInt64
-    package init(rawValue: UInt64) { self.rawValue = rawValue }
     package static func < (lhs: PersistTicket, rhs: PersistTicket) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
@@ -162,7 +160,7 @@ package struct GroupWrite: Sendable {
     /// Entries at and after it are replaced.
     package var truncateFrom: LogIndex?
     /// Entries to append, without gaps.
-    package var entries: [Entry]
+    package var entries: [Entry] = []
     /// The registry's state after applying up to an index; only group 0 sets it.
     package var registry: RegistryImage?
     /// Creates a replica. Any previous replica of the group is deleted with its log.
@@ -183,17 +181,6 @@ package struct GroupWrite: Sendable {
         /// The received file, which must be moved into place first; `nil` for the registry.
         package var path: String?
     }
-
-    package init(
-        group: GroupKey, hardState: HardState? = nil, truncateFrom: LogIndex? = nil, entries: [Entry] = [],
-        registry: RegistryImage? = nil
-    ) {
-        self.group = group
-        self.hardState = hardState
-        self.truncateFrom = truncateFrom
-        self.entries = entries
-        self.registry = registry
-    }
 }
 
 /// The registry's state, encoded, with the index up to which it is applied.
@@ -213,11 +200,6 @@ package struct CommittedEntry: Sendable {
     /// The term it was proposed in.
     package var term: Term
     package var command: [UInt8]?
-    package init(index: LogIndex, term: Term, command: [UInt8]?) {
-        self.index = index
-        self.term = term
-        self.command = command
-    }
 }
 
 /// Something an operator should see.

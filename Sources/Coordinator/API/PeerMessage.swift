@@ -175,7 +175,6 @@ extension CallAnswer: Coded {
 /// Identifies a snapshot transfer.
 package struct TransferID: Hashable, Comparable, Sendable {
     package let rawValue: UInt64
-    package init(rawValue: UInt64) { self.rawValue = rawValue }
     package static func < (lhs: TransferID, rhs: TransferID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 

@@ -215,7 +215,7 @@ package struct PageRequest: Hashable, Sendable {
 package struct ServiceChange: Hashable, Sendable, NumberedRecord {
     /// Set when the service is created. It cannot be changed later.
     package var schema: Service.Schema?
-    /// Counts when the service is created; must not differ later.
+    /// Set when the service is created. It cannot be changed later.
     package var platform: Platform?
     /// Applied in order.
     package var settings: [Setting]

@@ -81,7 +81,7 @@ struct HostedGroup: Sendable {
         var body: Body
         var ticket: Ticket?
 
-        func encoded(at stamp: Timestamp, using random: inout some RandomNumberGenerator) -> [UInt8]? {
+        func encoded(at stamp: Timestamp, using random: inout some RandomNumberGenerator) -> [UInt8] {
             switch body {
             case .shard(let command):
                 let seed = RandomSeed(
@@ -191,10 +191,7 @@ struct HostedGroup: Sendable {
         else { return [] }
         var rejected: [Proposal] = []
         for proposal in unproposed.takeAll() {
-            guard let bytes = proposal.encoded(at: agenda.now.wall, using: &random) else {
-                fail(proposal.ticket, .fault, in: &agenda)
-                continue
-            }
+            let bytes = proposal.encoded(at: agenda.now.wall, using: &random)
             do throws(ProposalError) {
                 guard let index = try raft?.propose(bytes, now: agenda.now.monotonic) else {
                     throw ProposalError.notLeader(hint: nil)

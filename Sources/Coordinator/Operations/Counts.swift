@@ -39,13 +39,13 @@ struct CountsCall: Operation {
     private mutating func beginNextRound(in node: inout NodeContext) -> Progress {
         (previous, counts) = (counts, ShardCounts())
         if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
-        // Discovery advances commit by commit, so an empty command is the right pause on any disk and network.
+        // Discovery advances commit by commit, so wait for one empty command instead of a fixed time.
         node.propose(.touch([]), to: node.shards[0], step: 0)
         return .running
     }
 
-    /// Shards answer at different moments, so one round can miss a user that discovery moves between two of them. The
-    /// round after one with nothing under way misses no earlier report. Work has ended only if two rounds are equal.
+    /// Shards answer at different moments, so a round can miss a user that discovery is moving between two of them.
+    /// A round is complete if the previous one saw no discovery in progress. "No work is left" needs two equal rounds.
     private func waitsForDiscovery(in node: NodeContext) -> Bool {
         guard counts.discovery != nil, !node.readsStale else { return false }
         let hasWork = counts.pending + counts.bucketed + counts.leased > 0
@@ -56,7 +56,7 @@ struct CountsCall: Operation {
 }
 
 extension ShardCounts {
-    /// Adds another shard's.
+    /// Adds the counts of another shard.
     package mutating func add(_ other: ShardCounts) {
         unmarked += other.unmarked
         pending += other.pending

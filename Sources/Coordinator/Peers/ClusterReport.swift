@@ -35,7 +35,7 @@ extension ClusterView {
 
     /// Whether a group has its target replicas and leader. Any leader is accepted if the preferred one has a skewed
     /// clock.
-    static func isAtTarget(
+    fileprivate static func isAtTarget(
         _ configuration: Configuration, _ key: GroupKey, leader: NodeID?, in node: NodeState
     ) -> Bool {
         let target = node.ring.target(of: key)

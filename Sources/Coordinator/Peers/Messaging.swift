@@ -45,7 +45,7 @@ extension NodeState {
     mutating func connected(to node: NodeID) {
         peers.connect(node)
         peers.tellContacts(to: node, registry: registry)
-        announceAll(to: node)
+        announce(groups.indices.compactMap(lead), to: [node])
         peers.gossipConnected(to: node, registry: registry, in: &agenda)
         for position in groups.indices where sharesLeaderless(position, with: node) {
             groups[position].planSuccession(in: &agenda)
@@ -80,20 +80,16 @@ extension NodeState {
         agenda.schedule(.announcement, after: Limits.announcementInterval)
         watchClock()
         watchDisk()
-        guard !peers.connected.isEmpty else { return }
-        let announcement = Announcement(wall: agenda.clocks.wall, leads: groups.indices.compactMap(lead))
-        for node in peers.nodes { peers.post(.leading(announcement), to: node) }
-    }
-
-    mutating func announceAll(to node: NodeID) {
-        peers.post(.leading(Announcement(wall: agenda.clocks.wall, leads: groups.indices.compactMap(lead))), to: node)
+        announce(groups.indices.compactMap(lead), to: peers.nodes)
     }
 
     /// Announces one group to all peers immediately.
     mutating func announce(_ position: Int) {
-        guard let lead = lead(position), !peers.connected.isEmpty else { return }
-        let announcement = Announcement(wall: agenda.clocks.wall, leads: [lead])
-        for node in peers.nodes { peers.post(.leading(announcement), to: node) }
+        if let lead = lead(position) { announce([lead], to: peers.nodes) }
+    }
+
+    private mutating func announce(_ leads: [Announcement.Lead], to nodes: [NodeID]) {
+        for node in nodes { peers.post(.leading(Announcement(wall: agenda.clocks.wall, leads: leads)), to: node) }
     }
 
     private func lead(_ position: Int) -> Announcement.Lead? {
@@ -104,7 +100,7 @@ extension NodeState {
             jobs: summary?.jobs ?? false, confirmed: isClockSkewed ? nil : groups[position].confirmed)
     }
 
-    mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
+    private mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
         agenda.clocks.note(node, wall: announcement.wall)
         for lead in announcement.leads {
             guard let position = position(of: lead.group) else { continue }

@@ -8,7 +8,7 @@ struct Peers: Sendable {
     private let own: NodeID
     private(set) var gossip: Gossip
     /// The peers with a working link.
-    private(set) var connected: Set<NodeID> = []
+    private var connected: Set<NodeID> = []
     /// The peers that this node dials and accepts.
     private(set) var dialed: [NodeID: KnownPeer] = [:]
     /// Contacts from newer registries, by sender.

@@ -82,11 +82,9 @@ struct GroupTarget: Hashable, Sendable {
     var leader: NodeID?
 
     var nodes: [NodeID] { voters + learners }
-}
 
-extension GroupTarget {
     /// Makes `node` a voter and the preferred leader, at an operator's request.
-    mutating func prefer(_ node: NodeID) {
+    fileprivate mutating func prefer(_ node: NodeID) {
         leader = node
         guard !voters.contains(node) else { return }
         learners.removeAll { $0 == node }

@@ -4,8 +4,8 @@ import Consensus
 import HashRing
 
 extension Registry {
-    /// The registry of a new cluster: one member, the services that check whether users can be messaged, a sample of a
-    /// further service that forms nothing yet, and the operators that the founding minted.
+    /// The registry of a new cluster: one member, the built-in services, a paused sample service, and the first
+    /// operators.
     static func founding(_ identity: NodeIdentity, at moment: Timestamp) -> Registry {
         var registry = Registry()
         registry.cluster = identity.cluster
@@ -93,9 +93,6 @@ extension Registry {
             _ = apply(entry.command, at: entry.stamp)
         }
     }
-
-    /// Which node holds which replica of a group.
-    package func holders(of group: GroupKey) -> [Replica] { Array(replicas(of: group)) }
 }
 
 extension Registry.Member {

@@ -185,11 +185,11 @@ extension Registry {
     }
 
     /// An operator's choice of a shard's leader.
-    package struct Pin: Hashable, Sendable, NumberedRecord {
-        package var shard: ShardID
-        package var node: NodeID
+    struct Pin: Hashable, Sendable, NumberedRecord {
+        var shard: ShardID
+        var node: NodeID
 
-        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             try Self(shard: coder.field(1, \.shard), node: coder.field(3, \.node))
         }
     }
@@ -201,7 +201,7 @@ extension Registry {
     package func member(named name: String) -> Member? { members.first { $0.name == name } }
 
     /// The replicas of one group, in order of ids.
-    func replicas(of group: GroupKey) -> ArraySlice<Replica> {
+    package func replicas(of group: GroupKey) -> ArraySlice<Replica> {
         let start = replicas.partitioningIndex { $0.group >= group }
         let end = replicas[start...].firstIndex { $0.group > group } ?? replicas.endIndex
         return replicas[start..<end]
@@ -241,7 +241,7 @@ extension Registry {
         return .done
     }
 
-    mutating func insertReplica(of group: GroupKey, on node: NodeID) {
+    private mutating func insertReplica(of group: GroupKey, on node: NodeID) {
         let replica = Replica(group: group, id: ReplicaID(nextReplica), node: node)
         nextReplica += 1
         replicas.insert(replica, at: replicas.partitioningIndex { $0.group > group })
@@ -305,7 +305,7 @@ extension Registry.Member {
 extension Array {
     /// The index of the first element that satisfies `belongs`. The array must be partitioned with those elements last.
     /// O(log n).
-    func partitioningIndex(where belongs: (Element) -> Bool) -> Int {
+    fileprivate func partitioningIndex(where belongs: (Element) -> Bool) -> Int {
         var low = startIndex
         var high = endIndex
         while low < high {

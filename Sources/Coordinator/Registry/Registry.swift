@@ -50,7 +50,7 @@ package struct Registry: Hashable, Sendable {
     /// Rises with every change; 0 before the founding.
     package internal(set) var version: UInt64 = 0
     /// The version at which services or settings last changed. Shards are configured with this version.
-    package internal(set) var configurationVersion: UInt64 = 0
+    private(set) var configurationVersion: UInt64 = 0
     /// The cluster's id.
     package internal(set) var cluster = ""
     /// In order of their ids.
@@ -78,7 +78,7 @@ package struct Registry: Hashable, Sendable {
     /// In the order they were made.
     package internal(set) var joinTokens: [JoinToken] = []
     /// The leaders chosen by operators, sorted by shard. A pin is removed when its node is no longer active.
-    package internal(set) var pins: [Pin] = []
+    var pins: [Pin] = []
     package internal(set) var secrets = ClusterSecrets()
     /// The version of commands that may be proposed: every member applies it.
     package internal(set) var stateVersion: UInt32 = 1

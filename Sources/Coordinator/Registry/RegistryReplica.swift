@@ -46,17 +46,14 @@ struct RegistryReplica: Sendable {
 
     /// Persists the whole registry, so that its log up to `index` needs no replay and can be compacted.
     private mutating func keepImage(through index: LogIndex, in agenda: inout Agenda) {
-        let bytes = state.encoded()
-        let write = GroupWrite(
-            group: .registry,
-            registry: RegistryImage(applied: index, bytes: bytes))
+        let write = GroupWrite(group: .registry, registry: RegistryImage(applied: index, bytes: state.encoded()))
         agenda.persist(write, as: .image(index))
     }
 
     /// The operation receives ``Event/ready`` once there is a registry.
     mutating func awaitFounding(_ operation: OperationID) { awaitingFounding.append(operation) }
 
-    mutating func noteFounded(in agenda: inout Agenda) {
+    fileprivate mutating func noteFounded(in agenda: inout Agenda) {
         for operation in awaitingFounding.takeAll() { agenda.send(.ready, to: operation) }
     }
 
@@ -74,7 +71,7 @@ struct RegistryReplica: Sendable {
         }
     }
 
-    mutating func serveAwaitedVersions(upTo version: UInt64, in agenda: inout Agenda) {
+    fileprivate mutating func serveAwaitedVersions(upTo version: UInt64, in agenda: inout Agenda) {
         guard !awaitingVersion.isEmpty else { return }
         for awaited in awaitingVersion where awaited.version <= version {
             agenda.complete(awaited.ticket, registry: .success(awaited.outcome))
@@ -121,8 +118,7 @@ extension NodeState {
         agenda.emit(.compact(.registry, through: through, status.configuration))
     }
 
-    // Updates this node's replicas and links after a change of the registry.
-
+    /// Updates this node's replicas and links after a change of the registry.
     mutating func followRegistry(since before: Registry) {
         peers.noteRegistry(version: registry.version)
         if registry.members != before.members || registry.pins != before.pins
@@ -171,10 +167,7 @@ extension NodeState {
             rules: rules)
         groups[position].handedOut = .zero
         groups[position].generation = generation
-        var write = GroupWrite(group: key)
-        write.create = replica
-        write.generation = generation
-        agenda.persist(write, as: .other)
+        agenda.persist(GroupWrite(group: key, create: replica, generation: generation), as: .other)
         if case .shard(let shard) = key {
             groups[position].summary = nil
             groups[position].open(shard, generation: generation, in: &agenda)
@@ -187,9 +180,7 @@ extension NodeState {
         groups[position].loseAwaited(in: &agenda)
         let key = groups[position].key
         groups[position].removeReplica()
-        var write = GroupWrite(group: key)
-        write.remove = true
-        agenda.persist(write, as: .removal(key))
+        agenda.persist(GroupWrite(group: key, remove: true), as: .removal(key))
     }
 
     /// Deletes the shard's file after the deletion of its log is durable. A log must never exist without its file. If a

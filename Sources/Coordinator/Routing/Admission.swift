@@ -57,7 +57,7 @@ struct KnownCallers: Sendable {
     }
 
     /// Counts the rows of a report that is logged without a preview.
-    mutating func noteWritten(_ command: Command) {
+    fileprivate mutating func noteWritten(_ command: Command) {
         if case .report(let lease, _, _, let rows, _) = command { holders[lease]?.rows += rows.count }
     }
 

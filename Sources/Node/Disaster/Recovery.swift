@@ -90,7 +90,7 @@ package enum Recovery {
     ) throws(RecoveryError) -> [SurvivingReplica] {
         var chosen: [SurvivingReplica] = []
         for replica in replicas {
-            let holders = registry.holders(of: replica.key)
+            let holders = registry.replicas(of: replica.key)
             let survivors = Set(holders.filter { !lost.contains($0.node) }.map(\.id)).union([replica.id])
             switch replica.candidacy(among: survivors) {
             case .leftAlone: continue
@@ -111,7 +111,7 @@ package enum Recovery {
         let empty = Set(replicas.filter(\.isEmpty).map { $0.id })
         let missing = ShardID.all(count: registry.shardCount).filter { shard in
             !held.contains(.shard(shard))
-                && !registry.holders(of: .shard(shard)).contains { !lost.contains($0.node) && !empty.contains($0.id) }
+                && !registry.replicas(of: .shard(shard)).contains { !lost.contains($0.node) && !empty.contains($0.id) }
         }
         guard missing.isEmpty else { throw .nothingLeft(shards: missing.map(\.description)) }
     }

@@ -89,8 +89,8 @@ struct SealTests {
     @Test("a key is known only between its installation and its removal")
     func rotation() throws {
         let old = try Keyring([Self.key(1)], primary: 1)
-        let both = try old.installing(Self.key(2))
-        let new = try both.promoting(2)
+        let both = try Keyring([1, 2].map(Self.key), primary: 1)
+        let new = try Keyring(both.keys, primary: 2)
         var alice = try Self.seal(1, keyring: old)
         var bob = try Self.seal(2, keyring: old)
         let first = try alice.seal([1])
@@ -101,7 +101,7 @@ struct SealTests {
         #expect(try bob.open(second).plain == [2])
         #expect(try bob.open(first).plain == [1], "what was under way still opens")
         #expect(throws: SealError.replayed) { try bob.open(first) }
-        bob.adopt(try new.removing(1))
+        bob.adopt(try Keyring([Self.key(2)], primary: 2))
         alice.adopt(old)
         #expect(throws: SealError.unknownKey) { try bob.open(alice.seal([3])) }
     }
@@ -119,13 +119,10 @@ struct SealTests {
     func keyrings() throws {
         #expect(throws: KeyringError.keyLength(31)) { try GossipKey(number: 1, secret: .init(repeating: 0, count: 31)) }
         #expect(throws: KeyringError.unknown(1)) { try Keyring([], primary: 1) }
-        let one = try Keyring([Self.key(1)], primary: 1)
-        #expect(throws: KeyringError.repeatedNumber) { try one.installing(Self.key(1)) }
-        #expect(throws: KeyringError.isPrimary) { try one.removing(1) }
-        #expect(throws: KeyringError.unknown(2)) { try one.removing(2) }
-        #expect(throws: KeyringError.unknown(2)) { try one.promoting(2) }
-        let three = try one.installing(Self.key(2)).installing(Self.key(3))
-        #expect(throws: KeyringError.tooMany) { try three.installing(Self.key(4)) }
+        #expect(throws: KeyringError.repeatedNumber) { try Keyring([1, 1].map(Self.key), primary: 1) }
+        #expect(throws: KeyringError.unknown(2)) { try Keyring([Self.key(1)], primary: 2) }
+        #expect(throws: KeyringError.tooMany) { try Keyring([1, 2, 3, 4].map(Self.key), primary: 1) }
+        let three = try Keyring([3, 1, 2].map(Self.key), primary: 1)
         #expect("\(three.keys)" == "[key 1, key 2, key 3]", "secrets are not printed")
     }
 
