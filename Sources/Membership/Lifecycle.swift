@@ -35,7 +35,7 @@ extension Membership {
     /// a time until one answers, which causes ``Event/joined``.
     ///
     /// Throws ``MembershipError/seedCount(_:)`` for no seeds or more than ``Limits/seeds``.
-    public mutating func join(through addresses: [PeerAddress], now: Duration) throws(MembershipError) -> [Effect] {
+    package mutating func join(through addresses: [PeerAddress], now: Duration) throws(MembershipError) -> [Effect] {
         guard (1...Limits.seeds).contains(addresses.count) else { throw .seedCount(addresses.count) }
         begin(now)
         seeds = addresses
@@ -71,7 +71,7 @@ extension Membership {
     /// Changes this member's record and gossips it with a new incarnation. A `nil` argument keeps the current value.
     ///
     /// Throws ``MembershipError/applicationLength(_:)``, or ``MembershipError/departed`` after ``leave(now:)``.
-    public mutating func update(
+    package mutating func update(
         address: PeerAddress? = nil, application: [UInt8]? = nil, now: Duration
     ) throws(MembershipError) -> [Effect] {
         guard !phase.isDeparting else { throw .departed }
@@ -85,7 +85,7 @@ extension Membership {
 
     /// Announces that this member leaves. It keeps answering until ``Event/departed``, for at most
     /// `Parameters.leaveTimeout`. A second call changes nothing.
-    public mutating func leave(now: Duration) -> [Effect] {
+    package mutating func leave(now: Duration) -> [Effect] {
         begin(now)
         if !phase.isDeparting {
             phase = .leaving(until: clock + parameters.leaveTimeout)
@@ -110,7 +110,7 @@ extension Membership {
 
 extension Membership {
     /// Removes a member permanently. Messages from it and rumors about it are ignored.
-    public mutating func expel(_ id: MemberID, now: Duration) -> [Effect] {
+    package mutating func expel(_ id: MemberID, now: Duration) -> [Effect] {
         begin(now)
         if id != own.id {
             expelled.insert(id)

@@ -1,16 +1,16 @@
 /// One row of a view.
-public struct Member: Hashable, Sendable {
+package struct Member: Hashable, Sendable {
     /// The member's latest known record.
-    public let record: MemberRecord
+    package let record: MemberRecord
     /// The member's status.
-    public let status: MemberStatus
+    package let status: MemberStatus
     /// The incarnation that `status` refers to; at least the record's.
-    public let incarnation: Incarnation
+    package let incarnation: Incarnation
     /// The member's latest known registry version.
-    public let registryVersion: UInt64
+    package let registryVersion: UInt64
 
     /// Creates a row.
-    public init(record: MemberRecord, status: MemberStatus, incarnation: Incarnation, registryVersion: UInt64) {
+    package init(record: MemberRecord, status: MemberStatus, incarnation: Incarnation, registryVersion: UInt64) {
         self.record = record
         self.status = status
         self.incarnation = incarnation
@@ -19,7 +19,7 @@ public struct Member: Hashable, Sendable {
 }
 
 /// A member's status in a view.
-public enum MemberStatus: UInt8, Hashable, Sendable, CaseIterable {
+package enum MemberStatus: UInt8, Hashable, Sendable, CaseIterable {
     /// The member answers probes.
     case alive
     /// A probe failed. The member can refute until the suspicion times out.
@@ -34,18 +34,18 @@ public enum MemberStatus: UInt8, Hashable, Sendable, CaseIterable {
 }
 
 /// A member's description of itself. Only that member changes it.
-public struct MemberRecord: Hashable, Sendable {
+package struct MemberRecord: Hashable, Sendable {
     /// The member's id.
-    public let id: MemberID
+    package let id: MemberID
     /// The member's current address.
-    public internal(set) var address: PeerAddress
+    package internal(set) var address: PeerAddress
     /// The version of this record.
-    public internal(set) var incarnation: Incarnation
+    package internal(set) var incarnation: Incarnation
     /// Opaque application data, at most ``Limits/applicationBytes``.
-    public internal(set) var application: [UInt8]
+    package internal(set) var application: [UInt8]
 
     /// Throws ``MembershipError/applicationLength(_:)`` when there are more than ``Limits/applicationBytes``.
-    public init(
+    package init(
         id: MemberID, address: PeerAddress, incarnation: Incarnation = .first, application: [UInt8] = []
     ) throws(MembershipError) {
         guard application.count <= Limits.applicationBytes else { throw .applicationLength(application.count) }
@@ -65,32 +65,32 @@ public struct MemberRecord: Hashable, Sendable {
 }
 
 /// A member's id: 128 random bits that survive restarts and address changes.
-public struct MemberID: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct MemberID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The id as a number.
-    public let rawValue: UInt128
+    package let rawValue: UInt128
 
     /// Wraps a number.
-    public init(rawValue: UInt128) { self.rawValue = rawValue }
+    package init(rawValue: UInt128) { self.rawValue = rawValue }
 
     /// Orders by number.
-    public static func < (lhs: MemberID, rhs: MemberID) -> Bool { lhs.rawValue < rhs.rawValue }
+    package static func < (lhs: MemberID, rhs: MemberID) -> Bool { lhs.rawValue < rhs.rawValue }
 
     /// 32 hexadecimal digits.
-    public var description: String {
+    package var description: String {
         let digits = String(rawValue, radix: 16)
         return String(repeating: "0", count: 32 - digits.count) + digits
     }
 }
 
 /// A member's address for datagrams and peer links. The protocol does not interpret it.
-public struct PeerAddress: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct PeerAddress: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// A host name or a numeric address, 1 to ``Limits/hostBytes`` bytes of UTF-8.
-    public let host: String
+    package let host: String
     /// The port, the same number for datagrams and peer links.
-    public let port: UInt16
+    package let port: UInt16
 
     /// Throws ``MembershipError/hostLength(_:)`` when `host` is empty or longer than ``Limits/hostBytes``.
-    public init(host: String, port: UInt16) throws(MembershipError) {
+    package init(host: String, port: UInt16) throws(MembershipError) {
         let length = host.utf8.count
         guard (1...Limits.hostBytes).contains(length) else { throw .hostLength(length) }
         self.host = host
@@ -98,25 +98,25 @@ public struct PeerAddress: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     /// Orders by host, then port.
-    public static func < (lhs: PeerAddress, rhs: PeerAddress) -> Bool {
+    package static func < (lhs: PeerAddress, rhs: PeerAddress) -> Bool {
         lhs.host != rhs.host ? lhs.host < rhs.host : lhs.port < rhs.port
     }
 
     /// `host:port`.
-    public var description: String { "\(host):\(port)" }
+    package var description: String { "\(host):\(port)" }
 }
 
 /// The version of a member's record. Only the member increases it: to refute a rumor, to change its record, or to
 /// rejoin (SWIM, section 4.2).
-public struct Incarnation: Hashable, Comparable, Sendable {
+package struct Incarnation: Hashable, Comparable, Sendable {
     /// The number, at most ``Limits/incarnation``.
-    public let rawValue: UInt64
+    package let rawValue: UInt64
 
     /// The incarnation of a new member.
-    public static let first = Incarnation(unchecked: 0)
+    package static let first = Incarnation(unchecked: 0)
 
     /// Throws ``MembershipError/incarnationOutOfRange(_:)`` above ``Limits/incarnation``.
-    public init(_ rawValue: UInt64) throws(MembershipError) {
+    package init(_ rawValue: UInt64) throws(MembershipError) {
         guard rawValue <= Limits.incarnation else { throw .incarnationOutOfRange(rawValue) }
         self.rawValue = rawValue
     }
@@ -127,5 +127,5 @@ public struct Incarnation: Hashable, Comparable, Sendable {
     var next: Incarnation { Incarnation(unchecked: min(rawValue + 1, Limits.incarnation)) }
 
     /// Orders by number.
-    public static func < (lhs: Incarnation, rhs: Incarnation) -> Bool { lhs.rawValue < rhs.rawValue }
+    package static func < (lhs: Incarnation, rhs: Incarnation) -> Bool { lhs.rawValue < rhs.rawValue }
 }

@@ -11,9 +11,9 @@
 ///
 /// Times are monotonic durations since any origin. The same inputs always give the same outputs (I9). A full state
 /// costs O(n); other inputs cost amortised O(1).
-public struct Membership: Sendable {
+package struct Membership: Sendable {
     /// Work for the caller.
-    public enum Effect: Hashable, Sendable {
+    package enum Effect: Hashable, Sendable {
         /// Seal and send this datagram. It may be lost.
         case send(Datagram, to: PeerAddress)
         /// Send this message over the peer link, and open the link if needed. A failure need not be reported.
@@ -23,7 +23,7 @@ public struct Membership: Sendable {
     }
 
     /// A change in this member's view.
-    public enum Event: Hashable, Sendable {
+    package enum Event: Hashable, Sendable {
         /// A member is new, or came back after it died or left.
         case alive(MemberRecord)
         /// A live member changed its address or application data.
@@ -74,7 +74,7 @@ public struct Membership: Sendable {
     var tally = Tally()
 
     /// The time at which ``tick(now:)`` is next due. Any input may change it.
-    public private(set) var nextDeadline: Duration
+    package private(set) var nextDeadline: Duration
 
     /// Creates a member. The first member of a cluster does not need to join.
     ///
@@ -82,7 +82,7 @@ public struct Membership: Sendable {
     ///   - own: its record. An incarnation kept from an earlier run saves a refutation.
     ///   - known: members from an earlier run, up to the limit of the view. They are alive until a probe fails.
     ///   - seed: the seed of its random choices. It must differ between members.
-    public init(
+    package init(
         own: MemberRecord, known: [MemberRecord] = [], registryVersion: UInt64 = 0, parameters: Parameters = .lan,
         seed: UInt64, now: Duration
     ) {
@@ -103,13 +103,13 @@ public struct Membership: Sendable {
     }
 
     /// Runs the timers that are due, if any.
-    public mutating func tick(now: Duration) -> [Effect] {
+    package mutating func tick(now: Duration) -> [Effect] {
         begin(now)
         return finish()
     }
 
     /// Handles a datagram. Replies go to `address`.
-    public mutating func receive(_ datagram: Datagram, from address: PeerAddress, now: Duration) -> [Effect] {
+    package mutating func receive(_ datagram: Datagram, from address: PeerAddress, now: Duration) -> [Effect] {
         begin(now)
         let expected = datagram.source != own.id && !expelled.contains(datagram.source)
         if phase.isPresent && expected { handleDatagram(datagram, from: address) }
@@ -117,7 +117,7 @@ public struct Membership: Sendable {
     }
 
     /// Handles a push/pull message from a peer link.
-    public mutating func receive(_ message: PushPull, now: Duration) -> [Effect] {
+    package mutating func receive(_ message: PushPull, now: Duration) -> [Effect] {
         begin(now)
         let expected = message.sender.id != own.id && !expelled.contains(message.sender.id)
         if phase.isPresent && expected { handlePushPull(message) }
@@ -241,32 +241,32 @@ extension Membership {
 
 extension Membership {
     /// This member's record.
-    public var own: MemberRecord { roster.entries[Roster.own].record }
+    package var own: MemberRecord { roster.entries[Roster.own].record }
 
     /// All known members in any status, including this one, sorted by id. O(n log n).
-    public var members: [Member] { roster.members }
+    package var members: [Member] { roster.members }
 
     /// One row of ``members``; `nil` when it is not known. O(1).
-    public func member(_ id: MemberID) -> Member? { roster.slot(of: id).map { roster.entries[$0].member } }
+    package func member(_ id: MemberID) -> Member? { roster.slot(of: id).map { roster.entries[$0].member } }
 
     /// The number of alive or suspect members, including this one.
-    public var liveCount: Int { roster.liveCount }
+    package var liveCount: Int { roster.liveCount }
 
     /// A hash of the live members' records.
-    public var digest: ViewDigest { roster.digest }
+    package var digest: ViewDigest { roster.digest }
 
     /// The local health score, from 0 (healthy) to ``Parameters/healthCeiling`` - 1.
-    public var healthScore: Int { health.score }
+    package var healthScore: Int { health.score }
 
     /// The number of rumors that are still being gossiped.
-    public var pendingRumors: Int { rumors.count }
+    package var pendingRumors: Int { rumors.count }
 
     /// Counters since the start, for metrics.
-    public var counters: Tally { tally }
+    package var counters: Tally { tally }
 
     /// This member's registry version. Every datagram carries it, as a hint that a newer registry can be fetched. It is
     /// not a rumor, because one change of the registry would then cause one rumor per member.
-    public var registryVersion: UInt64 {
+    package var registryVersion: UInt64 {
         get { roster.entries[Roster.own].registryVersion }
         set {
             roster.recordRegistryVersion(Roster.own, newValue)
@@ -276,21 +276,21 @@ extension Membership {
 }
 
 /// Counters since the start, for metrics.
-public struct Tally: Hashable, Sendable {
+package struct Tally: Hashable, Sendable {
     /// Probes started, second opinions included.
-    public internal(set) var probes = 0
+    package internal(set) var probes = 0
     /// Probes without an answer.
-    public internal(set) var failedProbes = 0
+    package internal(set) var failedProbes = 0
     /// Pings sent for others.
-    public internal(set) var relayedPings = 0
+    package internal(set) var relayedPings = 0
     /// Suspicions that timed out at this member.
-    public internal(set) var declaredDead = 0
+    package internal(set) var declaredDead = 0
     /// Rumors that this member refuted.
-    public internal(set) var refutations = 0
+    package internal(set) var refutations = 0
     /// Local pauses detected.
-    public internal(set) var stalls = 0
+    package internal(set) var stalls = 0
     /// Full states sent.
-    public internal(set) var statesSent = 0
+    package internal(set) var statesSent = 0
     /// New members ignored because the view was full.
-    public internal(set) var refusedMembers = 0
+    package internal(set) var refusedMembers = 0
 }

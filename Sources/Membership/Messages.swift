@@ -1,18 +1,18 @@
 // MARK: - Datagrams
 
 /// One unreliable message between two members: a header, one ``Message``, and as many rumors as fit.
-public struct Datagram: Hashable, Sendable {
+package struct Datagram: Hashable, Sendable {
     /// The sender.
-    public let source: MemberID
+    package let source: MemberID
     /// The sender's registry version.
-    public let registryVersion: UInt64
+    package let registryVersion: UInt64
     /// The request or reply.
-    public let message: Message
+    package let message: Message
     /// Piggybacked rumors.
-    public let rumors: [Rumor]
+    package let rumors: [Rumor]
 
     /// Validates a decoded datagram. Throws ``MembershipError/datagramSize(_:)`` or an error of ``Rumor/validate()``.
-    public init(source: MemberID, registryVersion: UInt64, message: Message, rumors: [Rumor]) throws(MembershipError) {
+    package init(source: MemberID, registryVersion: UInt64, message: Message, rumors: [Rumor]) throws(MembershipError) {
         self.init(packed: source, registryVersion, message, rumors)
         let size = encodedSize
         guard size <= Limits.plainBytes else { throw .datagramSize(size) }
@@ -29,7 +29,7 @@ public struct Datagram: Hashable, Sendable {
 }
 
 /// The request or reply in a datagram.
-public enum Message: Hashable, Sendable {
+package enum Message: Hashable, Sendable {
     /// A probe. It names `target` because another member may now have its address. `digest` is the sender's.
     case ping(ProbeSequence, target: MemberID, digest: ViewDigest)
     /// Asks the recipient to ping `target` for the sender (SWIM's ping-req).
@@ -43,15 +43,15 @@ public enum Message: Hashable, Sendable {
 }
 
 /// Identifies a probe at its sender. The number wraps around, long after old probes have ended.
-public struct ProbeSequence: RawRepresentable, Hashable, Sendable {
+package struct ProbeSequence: RawRepresentable, Hashable, Sendable {
     /// The number.
-    public let rawValue: UInt32
+    package let rawValue: UInt32
     /// Wraps a number.
-    public init(rawValue: UInt32) { self.rawValue = rawValue }
+    package init(rawValue: UInt32) { self.rawValue = rawValue }
 }
 
 /// An update about one member, spread by gossip.
-public enum Rumor: Hashable, Sendable {
+package enum Rumor: Hashable, Sendable {
     /// The member is alive with this record.
     case alive(MemberRecord)
     /// Probes by these members, 1 to ``Limits/suspecters``, failed while it was at this incarnation.
@@ -62,7 +62,7 @@ public enum Rumor: Hashable, Sendable {
     case left(MemberID, Incarnation)
 
     /// The member that the rumor is about.
-    public var subject: MemberID {
+    package var subject: MemberID {
         switch self {
         case .alive(let record): record.id
         case .suspect(let id, _, _), .dead(let id, _), .left(let id, _): id
@@ -70,7 +70,7 @@ public enum Rumor: Hashable, Sendable {
     }
 
     /// Checks a decoded rumor against ``Limits``.
-    public func validate() throws(MembershipError) {
+    package func validate() throws(MembershipError) {
         guard case .suspect(_, _, let suspecters) = self else { return }
         guard (1...Limits.suspecters).contains(suspecters.count) else { throw .suspecterCount(suspecters.count) }
     }
@@ -83,9 +83,9 @@ public enum Rumor: Hashable, Sendable {
 /// An *offer* carries a digest. The reply is an *agreement* if the digests are equal, and otherwise the full *state*,
 /// which may ask for the other side's state. This is memberlist's push/pull with an extra step, so that equal views
 /// cost only a few bytes.
-public struct PushPull: Hashable, Sendable {
+package struct PushPull: Hashable, Sendable {
     /// The three steps.
-    public enum Content: Hashable, Sendable {
+    package enum Content: Hashable, Sendable {
         /// The sender's digest. A joining sender always gets the state.
         case offer(ViewDigest, joining: Bool)
         /// The digests are equal.
@@ -95,14 +95,14 @@ public struct PushPull: Hashable, Sendable {
     }
 
     /// The sender's record.
-    public let sender: MemberRecord
+    package let sender: MemberRecord
     /// The sender's registry version.
-    public let registryVersion: UInt64
+    package let registryVersion: UInt64
     /// The step of the comparison.
-    public let content: Content
+    package let content: Content
 
     /// Throws ``MembershipError/stateCount(_:)`` for more rows than ``Limits/members``.
-    public init(sender: MemberRecord, registryVersion: UInt64, content: Content) throws(MembershipError) {
+    package init(sender: MemberRecord, registryVersion: UInt64, content: Content) throws(MembershipError) {
         if case .state(let members, _) = content, members.count > Limits.members {
             throw .stateCount(members.count)
         }

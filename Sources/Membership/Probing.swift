@@ -38,7 +38,7 @@ extension Membership {
     }
 
     /// Probes a member now, for example because its connection closed. Does nothing if it is unknown or not live.
-    public mutating func verify(_ id: MemberID, now: Duration) -> [Effect] {
+    package mutating func verify(_ id: MemberID, now: Duration) -> [Effect] {
         begin(now)
         if !phase.isDeparting, let slot = roster.slot(of: id), slot != Roster.own,
             roster.entries[slot].state.isLive

@@ -258,12 +258,12 @@ struct ProbeOrder {
 
 /// The XOR of the hashes of all live members' records, so an update is O(1). It ignores suspicions, which are
 /// temporary, and dead members, which views forget at different times.
-public struct ViewDigest: RawRepresentable, Hashable, Sendable {
+package struct ViewDigest: RawRepresentable, Hashable, Sendable {
     /// The bits.
-    public internal(set) var rawValue: UInt64
+    package internal(set) var rawValue: UInt64
 
     /// Wraps a number.
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
 
     static let empty = ViewDigest(rawValue: 0)
 

@@ -19,7 +19,7 @@ extension Datagram {
     static let headerSize = SizeModel.identifier + SizeModel.integer64
 
     /// An upper bound of the encoded size before sealing; at most ``Limits/plainBytes``.
-    public var encodedSize: Int {
+    package var encodedSize: Int {
         rumors.reduce(Self.headerSize + message.encodedSize) { $0 + $1.encodedSize }
     }
 }
@@ -64,7 +64,7 @@ extension PeerAddress {
 
 extension PushPull {
     /// An upper bound of the encoded size, for accounting. The peer link has its own frame limit.
-    public var encodedSize: Int {
+    package var encodedSize: Int {
         let header = SizeModel.nested + sender.encodedSize + SizeModel.integer64
         switch self.content {
         case .offer: return header + SizeModel.integer64 + SizeModel.tag + 1

@@ -6,13 +6,11 @@ import Membership
 /// Every part is shorter than `SizeModel` assumes. So a datagram that fits ``Limits/plainBytes`` in the model also fits
 /// when it is encoded.
 extension Datagram: FixedLayout {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         writer.put(source, registryVersion, message)
         writer.rows(rumors)
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         guard reader.remaining <= Limits.plainBytes else { throw .refused(.datagramSize(reader.remaining)) }
         self = try validated(
@@ -32,7 +30,6 @@ extension Datagram: FixedLayout {
 extension Message: FixedLayout {
     private enum Tag: UInt8, CaseTag { case ping = 1, pingRequest, ack, nack, gossip }
 
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .ping(let sequence, let target, let digest): writer.put(Tag.ping, sequence, target, digest)
@@ -43,7 +40,6 @@ extension Message: FixedLayout {
         }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .ping: self = try .ping(reader.take(), target: reader.take(), digest: reader.take())
@@ -58,7 +54,6 @@ extension Message: FixedLayout {
 extension Rumor: FixedLayout {
     private enum Tag: UInt8, CaseTag { case alive = 1, suspect, dead, left }
 
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .alive(let record): writer.put(Tag.alive, record)
@@ -70,7 +65,6 @@ extension Rumor: FixedLayout {
         }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .alive: self = try .alive(reader.take())
@@ -85,7 +79,6 @@ extension Rumor: FixedLayout {
 // MARK: Push-pull
 
 extension PushPull: PackedRecord, FixedLayout {
-    @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try validated(
             Self(
@@ -97,7 +90,6 @@ extension PushPull: PackedRecord, FixedLayout {
 extension PushPull.Content: Coded {
     private enum Tag: UInt8, CaseTag { case offer = 1, agreement, state }
 
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .offer(let digest, let joining): writer.put(Tag.offer, digest, joining)
@@ -108,7 +100,6 @@ extension PushPull.Content: Coded {
         }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .offer: self = try .offer(reader.take(), joining: reader.take())
@@ -128,7 +119,6 @@ extension PushPull.Content: Coded {
 // MARK: Members
 
 extension Member: PackedRecord, FixedLayout {
-    @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let status = try coder.next(\.status)
         let incarnation = try coder.next(\.incarnation)
@@ -139,13 +129,11 @@ extension Member: PackedRecord, FixedLayout {
 }
 
 extension MemberRecord: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         writer.put(id, incarnation, address)
         writer.shortList(application)
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         let (id, incarnation) = try (reader.take(MemberID.self), reader.take(Incarnation.self))
         self = try validated(
@@ -155,13 +143,11 @@ extension MemberRecord: Coded {
 
 /// A host has at most 253 bytes, so its length fits in one byte.
 extension PeerAddress: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         writer.put(port, UInt8(host.utf8.count))
         writer.raw(host.utf8)
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         let port = try reader.take(UInt16.self)
         self = try validated(Self(host: reader.text(Int(reader.byte())), port: port))
@@ -169,18 +155,14 @@ extension PeerAddress: Coded {
 }
 
 extension MemberID: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) { writer.bigEndian(rawValue) }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) { try self.init(rawValue: reader.bigEndian()) }
 }
 
 extension Incarnation: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) { writer.put(rawValue) }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) { self = try validated(Self(reader.take())) }
 }
 

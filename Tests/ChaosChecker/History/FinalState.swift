@@ -93,7 +93,7 @@ package struct FinalState: Codable, Sendable {
         crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
     }
 
-    /// Whether every replica of every shard has said what it holds, those of one shard at one index.
+    /// Whether every replica has reported its digest, and those of each shard are at the same index.
     package var isDigested: Bool { !shards.isEmpty && shards.values.allSatisfy(Self.isDigested) }
 
     /// Keeps the first complete answer of each shard, so that all shards need not be at rest in the same moment.
