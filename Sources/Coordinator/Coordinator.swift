@@ -263,11 +263,11 @@ struct NodeContext: Sendable {
         ClusterView(survey, in: node, digested: digested)
     }
 
-    /// Returns how many peers were asked. The operation receives a report or ``Event/silent`` for each.
-    mutating func askPeersForReports() -> Int {
-        let (peers, ticket) = (node.peers.nodes, node.agenda.ticket())
-        for peer in peers { node.call(.report, at: peer, ticket: ticket, within: Limits.reportTimeout) }
-        return peers.count
+    var connectedPeers: [NodeID] { node.peers.nodes }
+
+    /// The operation receives the report or ``Event/silent``.
+    mutating func askForReport(of peer: NodeID) {
+        node.call(.report, at: peer, ticket: node.agenda.ticket(), within: Limits.reportTimeout)
     }
 }
 

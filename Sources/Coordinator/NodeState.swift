@@ -181,6 +181,9 @@ struct NodeState: Sendable {
         case .replicaRegistered(let key):
             groups[key.position].rebalancing.isAsking = false
             groups[key.position].scheduleRebalancing(soon: true, in: &agenda)
+        case .successorReady(let key):
+            groups[key.position].rebalancing.lastTransfer = nil
+            groups[key.position].rebalancing.commitAtTransfer = nil
         case .operatorUseLost(let secret): requests.operatorUses.forgetReport(of: secret)
         case .talliesSent(let tallies, areCounted: true): sources.noteCounted(tallies)
         case .talliesSent(let tallies, areCounted: false): for tally in tallies { note(tally) }

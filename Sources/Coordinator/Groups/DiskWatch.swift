@@ -67,27 +67,13 @@ extension NodeState {
         let successor = voters[groups[position].disk.offers % voters.count]
         groups[position].transferLeadership(to: successor.id, in: &agenda)
     }
+}
 
+extension HostedGroup {
     /// Whether the replica ignores a message because of its disk.
-    func isTooBusy(for message: Consensus.Message.Body, at position: Int) -> Bool {
-        guard groups[position].disk.isBusy else { return false }
-        return switch message {
-        case .campaignNow: true
-        case .append, .heartbeat: groups[position].disk.isStalled && hidesFromLeader(at: position)
-        case .preVoteRequest, .preVote, .voteRequest, .vote, .appendAccepted, .appendRejected, .heartbeatAnswer,
-            .superseded, .snapshot:
-            false
-        }
-    }
-
-    /// Whether a stalled follower stops answering its leader.
-    private func hidesFromLeader(at position: Int) -> Bool {
-        guard let status = groups[position].raft?.status, status.role != .leader else { return false }
-        if status.commit.rawValue > status.applied.rawValue + Limits.stalledEntries { return true }
-        // The preferred leader would be offered the leadership again and again, and each offer holds up writes. It hides
-        // if the others form a quorum. A group has only one preferred leader.
-        let key = groups[position].key
-        return ring.target(of: key).leader == identity.node
-            && status.configuration.hasQuorum { registry.node(of: $0, in: key).map(peers.isConnected) ?? false }
+    func isTooBusy(for message: Consensus.Message.Body) -> Bool {
+        guard disk.isBusy, let raft else { return false }
+        if case .append = message { return raft.commit.rawValue > raft.applied.rawValue + Limits.stalledEntries }
+        return message == .campaignNow
     }
 }

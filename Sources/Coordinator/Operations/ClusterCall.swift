@@ -75,7 +75,8 @@ struct ReportSurvey: Sendable {
 
     mutating func begin(in node: inout NodeContext) {
         reports = [node.identity.node: node.report]
-        outstanding = node.askPeersForReports()
+        outstanding = node.connectedPeers.count
+        for peer in node.connectedPeers { node.askForReport(of: peer) }
     }
 
     /// Takes one node's ``Event/report(_:from:)`` or ``Event/silent``.

@@ -48,6 +48,7 @@ enum DutyResult {
     case jobsStepped(ShardID, hasFailed: Bool)
     /// The registry has answered a rebalancing step, or has failed to.
     case replicaRegistered(GroupKey)
+    case successorReady(GroupKey)
     case operatorUseLost(SecretHash)
     case talliesSent([SourceTally], areCounted: Bool)
     /// The target has applied the pair's events up to this number.

@@ -32,7 +32,8 @@ extension NodeState {
         // A snapshot message is valid only together with its data.
         if case .snapshot = message.message.body { return }
         guard let position = position(of: message.group), let raft = groups[position].raft,
-            raft.id == message.message.to, raft.forgotten == nil, !isTooBusy(for: message.message.body, at: position),
+            raft.id == message.message.to, raft.forgotten == nil,
+            !groups[position].isTooBusy(for: message.message.body),
             peers.speaks(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
         groups[position].raft?.receive(message.message, now: agenda.now.monotonic)

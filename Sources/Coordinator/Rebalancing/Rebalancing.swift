@@ -9,6 +9,9 @@ struct Rebalancing: Sendable {
     var isAsking = false
     /// When leadership was last handed over from here, so that it is not tried again at once.
     var lastTransfer: Duration?
+    /// The commit index at that moment. If this node still leads, the successor may have a stalled disk. Each attempt
+    /// holds up writes, so the next one waits until the successor has applied this index.
+    var commitAtTransfer: LogIndex?
 }
 
 /// One step from a group's configuration toward its target.
@@ -94,6 +97,12 @@ extension NodeState {
         case .change(let steps): change(ConfigurationChange(steps), at: position)
         case .transfer(let replica):
             groups[position].rebalancing.lastTransfer = now.monotonic
+            if let index = groups[position].rebalancing.commitAtTransfer, let node = registry.node(of: replica, in: key)
+            {
+                agenda.start(SuccessorCheck(group: key, successor: node, index: index))
+                return
+            }
+            groups[position].rebalancing.commitAtTransfer = groups[position].raft?.commit
             groups[position].transferLeadership(to: replica, in: &agenda)
         case .wait, .rest: break
         }
@@ -120,6 +129,26 @@ private struct ReplicaRegistration: Duty {
         if case .begin = event { node.propose(command) }
         guard case .registry = event else { return .running }
         node.note(.replicaRegistered(group))
+        return .finished
+    }
+}
+
+/// Asks a group's preferred leader whether it has applied an index.
+private struct SuccessorCheck: Duty {
+    let group: GroupKey
+    let successor: NodeID
+    let index: LogIndex
+
+    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
+        if case .begin = event {
+            node.askForReport(of: successor)
+            return .running
+        }
+        if case .report(let report, _) = event,
+            report.replicas.contains(where: { $0.group == group && $0.applied >= index.rawValue })
+        {
+            node.note(.successorReady(group))
+        }
         return .finished
     }
 }

@@ -149,6 +149,7 @@ extension NodeState {
     mutating func didBecomeLeader(at position: Int, term: Term) {
         _ = router.note(identity.node, term: term.rawValue, of: position)
         abandonCalls(to: position, butNotAt: identity.node)
+        groups[position].rebalancing.commitAtTransfer = nil
         groups[position].scheduleRebalancing(in: &agenda)
     }
 
@@ -157,8 +158,7 @@ extension NodeState {
         guard let position = position(of: key) else { return }
         groups[position].isWatched = false
         guard let node = router.leader(of: position), node != identity.node, !groups[position].leads else { return }
-        // A stalled replica may not listen, so its silence says nothing about the leader.
-        if groups[position].isSilent(at: now.monotonic), !groups[position].disk.isStalled {
+        if groups[position].isSilent(at: now.monotonic) {
             router.forget(node, of: position)
             for call in router.takeForGroups(at: node) { lose(call, call.loss) }
             agenda.emit(.silent(node))
