@@ -131,15 +131,16 @@ struct HangingDiskTests {
     func longSnapshot() throws {
         let three = try ThreeNodes(seed: 8)
         let cluster = three.cluster
-        cluster.add(Writer(entry: cluster.nodes[0], pause: .milliseconds(200)))
-        try cluster.run(for: .seconds(10))
+        cluster.nodes[2].crash()
+        cluster.add(Writer(entry: cluster.nodes[0], pause: .milliseconds(500)))
+        try cluster.run(for: .seconds(15))
         var first: (node: SimulatedNode, shard: ShardID)?
         cluster.onEffect = { effect, node in
             guard first == nil, case .takeSnapshot(_, let shard) = effect else { return }
             first = (node, shard)
             node.hanging = .shards
         }
-        cluster.add(NodeOperator(caller: ThreeNodes.caller, tasks: [.add], findings: cluster.findings))
+        try cluster.nodes[2].boot()
         try #require(try cluster.run(within: .seconds(30)) { first != nil })
         let (leader, copied) = try #require(first)
         try cluster.run(for: .seconds(20))

@@ -116,7 +116,7 @@ extension API.Relation {
 }
 
 extension API.Event {
-    fileprivate init(_ event: EventRecord) {
+    init(_ event: EventRecord) {
         self.init()
         at = event.at.date
         kind = event.kind

@@ -110,7 +110,7 @@ extension HTML {
         }
     }
 
-    fileprivate static func events(_ events: [EventRecord]) -> HTML {
+    static func events(_ events: [EventRecord]) -> HTML {
         table(["time", "event", "service", "client", "lease", "details"], events) { event in
             let client: HTML = event.client.map(link) ?? ""
             return [
