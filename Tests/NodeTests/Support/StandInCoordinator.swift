@@ -156,6 +156,7 @@ final class StandInCoordinator: RequestPerforming {
 
     private func page(_ page: PageRequest, of kind: ListingPlan.Kind) -> Response {
         func all<Item>(_ items: [Item]) -> Listing<Item> { Listing(items: items, next: nil) }
+        let details = details.withLock { $0 }
         return switch kind {
         case .clients: .page([.clients(all(StandInRecords.clients))], next: [1, 2, 3])
         case .users: .page([.users(all(StandInRecords.listed))], next: nil)
