@@ -198,8 +198,9 @@ struct ReportingTests {
             node.clock.advance(by: .seconds(600))
             let dead = try await volunteer.call(.GET, "/v1/leases/\(lease.id)").json
             #expect(dead["state"].string == "dead")
+            // The lease shows as dead by the clock, but it is counted only when the timer's entry has been applied.
+            try await node.settled { try await volunteer.record()["statistics"]["bucketsDead"].int == 1 }
             var statistics = try await volunteer.record()["statistics"]
-            #expect(statistics["bucketsDead"].int == 1)
             #expect(statistics["bucketsHeld"].int == 1)
             // Within the grace period the holder may still deliver.
             #expect(try await volunteer.report(lease.id, of: [lease.names[0]]).json["accepted"].int == 1)
