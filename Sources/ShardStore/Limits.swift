@@ -3,9 +3,8 @@ enum Limits {
     /// The most log rows deleted in one transaction. A write that arrives meanwhile waits only a few milliseconds.
     static let compactionRows = 1000
 
-    /// The size of the write-ahead file at which the writer itself checkpoints. It limits disk use when constant writes
-    /// keep the background checkpoint from finishing.
-    static let writeAheadBytes = 64 << 20
+    /// The pages in the log's write-ahead file (4 MB) that trigger a checkpoint. It takes a few milliseconds.
+    static let pagesPerCheckpoint = 1000
 
     /// The highest log index. Its 47 bits share a signed integer with the 16 bits of the log number.
     static let logIndex: UInt64 = (1 << 47) - 1
@@ -27,11 +26,9 @@ enum Limits {
     /// second.
     static let convertiblePages = 16_384
 
-    /// The size to which the write-ahead file is cut when it restarts. It is too small to trigger a background
-    /// checkpoint.
-    static let keptWriteAheadBytes = 4 << 20
+    /// The size to which the write-ahead file is cut when it restarts. Only large transactions exceed it.
+    static let keptWriteAheadBytes = 8 << 20
 
-    /// How long a write may wait while the background connection truncates the write-ahead file. That normally takes
-    /// microseconds, and at most as long as a commit.
-    static let busyMilliseconds = 5000
+    /// How long the log waits for a lock. Only a tool that inspects the file can hold one.
+    static let busyMilliseconds = 100
 }

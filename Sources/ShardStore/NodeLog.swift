@@ -4,7 +4,7 @@
 /// returns, because the connection uses `synchronous=FULL`. After a failed write the contents of the disk are unknown,
 /// so the process must exit and not retry.
 ///
-/// It belongs to the log writer's thread. The only other user of the file is ``LogCheckpointer``.
+/// It belongs to the log writer's thread.
 public final class NodeLog {
     private let connection: Connection
     /// The work done since the log was opened.
@@ -14,6 +14,9 @@ public final class NodeLog {
     private var mayShrink = true
     /// Whether shrinking has begun. It continues down to the lower mark of ``Limits/freePages``.
     private var isShrinking = false
+    private var pagesSinceCheckpoint = 0
+    /// The number of transactions at the last call of ``checkpointIfIdle()``.
+    private var transactionsSeen: UInt64 = 0
 
     private let path: String?
     private let begin: Statement
@@ -201,12 +204,8 @@ public final class NodeLog {
         try run(begin)
         for write in writes { try store(write) }
         try run(end)
-        figures.transactions += 1
+        try noteCommit()
         figures.rows = connection.rows
-        if let path, WriteAheadFile.bytes(of: path) > Limits.writeAheadBytes {
-            try connection.checkpoint(truncating: true)
-            figures.checkpoints += 1
-        }
     }
 
     private func store(_ write: LogWrite) throws(StoreError) {
@@ -350,7 +349,7 @@ public final class NodeLog {
         delete.bind(2, base.key)
         try run(delete)
         try connection.execute("COMMIT")
-        figures.transactions += 1
+        try noteCommit()
         mayShrink = true
         return base.key < NodeLogSchema.key(log, index)
     }
@@ -378,7 +377,7 @@ public final class NodeLog {
         delete.bind(2, NodeLogSchema.key(log, Limits.logIndex))
         delete.bind(3, Limits.compactionRows)
         try run(delete)
-        if connection.changes > 0 { figures.transactions += 1 }
+        if connection.changes > 0 { try noteCommit() }
         if connection.changes < Limits.compactionRows { numbers.forget(log) }
         mayShrink = true
     }
@@ -397,13 +396,32 @@ public final class NodeLog {
         isShrinking = true
         try connection.execute("PRAGMA incremental_vacuum(\(min(Limits.pagesPerStep, free - Limits.freePages.keep)))")
         figures.statements += 1
-        figures.transactions += 1
+        try noteCommit()
         return true
     }
 
+    // MARK: Checkpoints
+
     /// Empties the write-ahead file into the database and syncs it. Call it between writes or at shutdown.
-    public func checkpoint() throws(StoreError) {
-        try connection.checkpoint(truncating: true)
+    public func checkpoint() throws(StoreError) { try checkpoint(truncating: true) }
+
+    /// Empties the write-ahead file if nothing was written since the last call.
+    public func checkpointIfIdle() throws(StoreError) {
+        defer { transactionsSeen = figures.transactions }
+        if transactionsSeen == figures.transactions, let path, WriteAheadFile.bytes(of: path) > 0 { try checkpoint() }
+    }
+
+    /// Checkpoints early and keeps the write-ahead file. Overwriting it is much cheaper than letting it grow, because
+    /// an fsync then writes no metadata.
+    private func noteCommit() throws(StoreError) {
+        figures.transactions += 1
+        pagesSinceCheckpoint += connection.takePagesWritten()
+        if pagesSinceCheckpoint >= Limits.pagesPerCheckpoint { try checkpoint(truncating: false) }
+    }
+
+    private func checkpoint(truncating: Bool) throws(StoreError) {
+        try connection.checkpoint(truncating: truncating)
+        pagesSinceCheckpoint = 0
         figures.checkpoints += 1
     }
 
@@ -442,7 +460,7 @@ public struct LogFigures: Hashable, Sendable {
     public var records: UInt64 = 0
     /// Bytes of payload appended.
     public var payloadBytes: UInt64 = 0
-    /// Checkpoints run by the writer itself. Each costs two more fsyncs.
+    /// Checkpoints run. Each costs two more fsyncs.
     public var checkpoints: UInt64 = 0
 
     /// Creates counters that are all zero.

@@ -67,6 +67,13 @@ package final class Connection {
     /// Rows written, changed and deleted since the file was opened (N7).
     package var rows: UInt64 { UInt64(clamping: sqlite3_total_changes64(handle)) }
 
+    /// Returns the number of pages written since the last call.
+    func takePagesWritten() -> Int {
+        var (pages, unused): (Int32, Int32) = (0, 0)
+        sqlite3_db_status(handle, SQLITE_DBSTATUS_CACHE_WRITE, &pages, &unused, 1)
+        return Int(pages)
+    }
+
     /// Whether a transaction is open.
     var inTransaction: Bool { sqlite3_get_autocommit(handle) == 0 }
 

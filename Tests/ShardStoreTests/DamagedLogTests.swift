@@ -74,7 +74,9 @@ struct DamagedLogTests {
             try log.write([LogWrite(group: Self.group, records: records(index...index, bytes: 300))])
         }
         // After a full checkpoint, the next write overwrites the file from its start.
-        #expect(try LogCheckpointer(path: path).run())
+        let second = try Connection(path: path)
+        #expect(try second.text("PRAGMA journal_mode") == "wal")
+        #expect(try second.checkpoint(truncating: false))
         for index in Self.writes - 4...Self.writes {
             try log.write([LogWrite(group: Self.group, records: records(index...index, bytes: 300))])
         }

@@ -136,17 +136,18 @@ struct NodeLogTests {
         }
     }
 
-    @Test("a background checkpoint runs concurrently with the writer")
-    func checkpointsBeside() throws {
+    @Test("constant writes reuse the write-ahead file")
+    func reusesWriteAheadFile() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let path = folder + "/node.db"
         let log = try founded(path)
-        try log.write([LogWrite(group: group, records: records(1...100))])
-        let checkpointer = try LogCheckpointer(path: path)
-        #expect(try checkpointer.run())
-        try log.write([LogWrite(group: group, records: records(101...200))])
-        #expect(try checkpointer.run())
-        #expect(try log.records(of: group, from: 1).count == 200)
+        let payload = [UInt8](repeating: 7, count: 256 << 10)
+        for index in UInt64(1)...64 {
+            let record = LogRecord(index: index, term: 1, kind: 1, payload: payload)
+            try log.write([LogWrite(group: group, records: [record])])
+            #expect((1..<5 << 20).contains(WriteAheadFile.bytes(of: path)))
+        }
+        #expect(try log.records(of: group, from: 1, limit: .max).count == 64)
     }
 }

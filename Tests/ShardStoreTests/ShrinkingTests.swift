@@ -21,8 +21,7 @@ struct ShrinkingTests {
         let folder = try ScratchFolder("shrinking")
         let path = folder.file("node.db")
         let log = try used(path)
-        let checkpointer = try LogCheckpointer(path: path)
-        _ = try checkpointer.run()
+        try log.checkpoint()
         #expect(try folder.size("node.db") > 16 << 20)
         var next: UInt64 = 4097
         var steps = 0
@@ -30,10 +29,10 @@ struct ShrinkingTests {
             try log.write([LogWrite(group: group, records: records(next...next, bytes: 100))])
             next += 1
             steps += 1
-            #expect(WriteAheadFile.bytes(of: path) < 64 << 20)
+            #expect(WriteAheadFile.bytes(of: path) < 8 << 20)
         }
         #expect(steps > 16 << 20 / (64 * 4096) / 2, "many small steps, not one long one")
-        #expect(try checkpointer.truncate())
+        try log.checkpoint()
         #expect(WriteAheadFile.bytes(of: path) == 0)
         #expect(try folder.size("node.db") < 2 << 20)
         #expect(try log.records(of: group, from: 1).count == 6 + steps)
@@ -56,20 +55,18 @@ struct ShrinkingTests {
         #expect(try Connection(path: path).text("PRAGMA integrity_check") == "ok")
     }
 
-    @Test("an idle log's write-ahead file is emptied in the background, and a busy log is recognised")
+    @Test("the write-ahead file is emptied only when the log is idle")
     func idles() throws {
         let folder = try ScratchFolder("idle")
         let path = folder.file("node.db")
         let log = try foundedLog(path)
-        let checkpointer = try LogCheckpointer(path: path)
-        _ = try checkpointer.sawWrites()
-        #expect(try !checkpointer.sawWrites())
         try log.write([LogWrite(group: group, records: records(1...100))])
-        #expect(try checkpointer.sawWrites())
-        #expect(try !checkpointer.sawWrites())
+        try log.checkpointIfIdle()
         #expect(WriteAheadFile.bytes(of: path) > 0)
-        #expect(try checkpointer.truncate())
+        try log.checkpointIfIdle()
         #expect(WriteAheadFile.bytes(of: path) == 0)
+        try log.checkpointIfIdle()
+        #expect(log.figures.checkpoints == 1, "an empty file needs no checkpoint")
         try log.write([LogWrite(group: group, records: records(101...200))])
         #expect(try log.records(of: group, from: 1).count == 200)
     }

@@ -1,4 +1,5 @@
 import Coordinator
+import NIOPosix
 import Synchronization
 
 /// Handles calls forwarded by other nodes.
@@ -160,7 +161,7 @@ package final class ForwardedCalls: Sendable {
         }
         guard let responder else { return answer(.elsewhere) }
         old?.cancel()
-        let task = Task {
+        let task = Task(executorPreference: EventLoopTasks(NodeThreads.network.next())) {
             let answered = await responder.answer(call)
             answer(answered)
             self.forget(key, turn)

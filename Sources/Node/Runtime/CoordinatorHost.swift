@@ -4,6 +4,7 @@ import Consensus
 import Coordinator
 import HashRing
 import Logging
+import NIOCore
 import ShardStore
 import Synchronization
 
@@ -21,6 +22,7 @@ package actor CoordinatorHost: RequestPerforming {
 
     /// The HTTP layer reads it on any thread.
     nonisolated let leaders = Mutex(LeaderTable())
+    private nonisolated let loop = NodeThreads.coordinator
     private nonisolated let mailbox = Mailbox<Message>()
     private nonisolated let requests = RequestCounter()
     private let clock: any NodeClock
@@ -30,13 +32,15 @@ package actor CoordinatorHost: RequestPerforming {
     private let folder: DataFolder
     private let network: ClusterNetwork
     private var coordinator: Coordinator
-    private var random = SystemRandomNumberGenerator()
+    private var random = BufferedRandom()
     private var waiting: [RequestID: CheckedContinuation<Answer, Never>] = [:]
-    private var alarm: (deadline: Duration, task: Task<Void, Never>)?
+    private var alarm: (deadline: Duration, cancel: @Sendable () -> Void)?
     private var handedOver: [CheckedContinuation<Void, Never>] = []
     private var isHandedOver = false
     private var drained: [CheckedContinuation<Void, Never>] = []
     private var isDrained = false
+
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
 
     init(
         restored: RestoredNode, clock: any NodeClock, log: LogWriter, appliers: [ShardID: ShardApplier],
@@ -93,7 +97,7 @@ package actor CoordinatorHost: RequestPerforming {
     }
 
     private nonisolated func deliver(_ message: Message) {
-        if mailbox.put(message) { Task { await self.work() } }
+        if mailbox.put(message) { loop.execute { self.assumeIsolated { $0.work() } } }
     }
 
     // MARK: The loop
@@ -181,13 +185,11 @@ package actor CoordinatorHost: RequestPerforming {
     private func arm() {
         guard let deadline = coordinator.nextDeadline else { return }
         if let alarm, alarm.deadline <= deadline { return }
-        alarm?.task.cancel()
-        let clock = clock
-        let task = Task { [weak self] in
-            guard (try? await clock.sleep(until: deadline)) != nil else { return }
-            await self?.wake(at: deadline)
+        alarm?.cancel()
+        let cancel = clock.schedule(at: deadline, on: loop) { [weak self] in
+            self?.assumeIsolated { $0.wake(at: deadline) }
         }
-        alarm = (deadline, task)
+        alarm = (deadline, cancel)
     }
 
     private func wake(at deadline: Duration) {

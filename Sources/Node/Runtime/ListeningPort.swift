@@ -14,7 +14,7 @@ enum ListeningPort {
         // The system chooses one that is free.
         guard address.port != 0 else { return }
         do {
-            let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            let channel = try await ServerBootstrap(group: NodeThreads.network)
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .bind(host: address.host, port: address.port).get()
             try await channel.close()

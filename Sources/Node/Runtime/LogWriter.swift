@@ -14,7 +14,7 @@ actor LogWriter {
     }
 
     private nonisolated let mailbox = Mailbox<Job>()
-    private nonisolated let executor: any SerialExecutor
+    private nonisolated let loop: any EventLoop
     /// `nil` once it is closed.
     private var log: NodeLog?
     private let observer: RuntimeObserver
@@ -25,14 +25,14 @@ actor LogWriter {
     private var mayTidy = true
     private var failed = false
 
-    nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+    nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
 
     init(
         opening open: @Sendable () throws -> sending NodeLog, in folder: DataFolder, on loop: any EventLoop,
         observer: RuntimeObserver, crashPoints: CrashPoints
     ) throws {
         self.folder = folder
-        executor = loop.executor
+        self.loop = loop
         self.observer = observer
         self.crashPoints = crashPoints
         log = try open()
@@ -43,13 +43,25 @@ actor LogWriter {
 
     /// Queues jobs. Writes are committed in order.
     nonisolated func put(_ jobs: [Job]) {
-        if mailbox.put(contentsOf: jobs) { Task { await self.work() } }
+        if mailbox.put(contentsOf: jobs) { loop.execute { self.assumeIsolated { $0.work() } } }
     }
 
     /// Checkpoints and closes the log at a clean stop.
     func close() throws {
         defer { log = nil }
         if !failed { try log?.checkpoint() }
+    }
+
+    /// Empties the write-ahead file if nothing was written since the last call.
+    func checkpointIfIdle() {
+        guard !failed else { return }
+        do { try log?.checkpointIfIdle() } catch { fail(error) }
+    }
+
+    /// After a failed commit the disk's state is unknown, so the process stops instead of retrying.
+    private func fail(_ error: any Error) {
+        failed = true
+        observer.fail(error)
     }
 
     private func work() {
@@ -93,9 +105,7 @@ actor LogWriter {
                     mayTidy = true
                 }
             } catch {
-                // After a failed commit the disk's state is unknown, so stop the process instead of retrying.
-                failed = true
-                observer.fail(error)
+                fail(error)
             }
         }
     }

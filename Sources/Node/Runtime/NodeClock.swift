@@ -1,5 +1,6 @@
 import Checks
 import Coordinator
+import NIOCore
 import Synchronization
 
 #if canImport(FoundationEssentials)
@@ -14,6 +15,10 @@ package protocol NodeClock: Sendable {
     func now() -> Moment
     /// Returns when the monotonic clock has reached `deadline`; throws when the task is cancelled.
     func sleep(until deadline: Duration) async throws
+    /// Runs `action` on `loop` at `deadline`, unless the returned function is called first.
+    func schedule(
+        at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
+    ) -> @Sendable () -> Void
 }
 
 /// The machine's clocks.
@@ -31,6 +36,13 @@ package struct SystemClock: NodeClock {
 
     package func sleep(until deadline: Duration) async throws {
         try await ContinuousClock().sleep(until: origin + deadline)
+    }
+
+    package func schedule(
+        at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
+    ) -> @Sendable () -> Void {
+        let timer = loop.scheduleTask(in: TimeAmount(origin + deadline - .now), action)
+        return { timer.cancel() }
     }
 }
 
@@ -101,5 +113,15 @@ package final class ManualClock: NodeClock {
         }
         state.withLock { _ = $0.cancelled.remove(id) }
         if !reached { throw CancellationError() }
+    }
+
+    package func schedule(
+        at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
+    ) -> @Sendable () -> Void {
+        let timer = Task {
+            try await sleep(until: deadline)
+            loop.execute(action)
+        }
+        return { timer.cancel() }
     }
 }

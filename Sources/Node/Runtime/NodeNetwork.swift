@@ -38,7 +38,7 @@ struct NodeNetwork {
         let peers = PeerNetwork(
             identity: found.node, cluster: found.identity.cluster, listen: configuration.peer,
             certificates: try PeerCertificates(certificates), inbox: folder.transfers,
-            eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: logger, metrics: metrics, limits: limits)
+            eventLoopGroup: NodeThreads.coordinator, logger: logger, metrics: metrics, limits: limits)
         let network = ClusterNetwork(
             peers: peers, identity: found.node, cluster: found.identity.cluster, boot: found.identity.starts ?? 1,
             registry: registry, join: configuration.join, logger: logger, metrics: metrics)

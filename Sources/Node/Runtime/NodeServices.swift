@@ -20,14 +20,14 @@ struct NodeServices: ServiceLifecycle.Service {
     private let log: LogWriter
     private let appliers: [ShardApplier]
     private let checkpointer: Checkpointer
-    private let disks: MultiThreadedEventLoopGroup
+    private let threads: NodeThreads
     private let clock: any NodeClock
     private let logger: Logger
 
     /// Opens log and shards and rebuilds the coordinator from them.
     static func open(
         _ found: StoredNodeState, _ configuration: NodeConfiguration, folder: DataFolder,
-        disks: MultiThreadedEventLoopGroup,
+        threads: NodeThreads,
         network: ClusterNetwork, key: [UInt8], secrets: ClusterSecrets, metrics: PrometheusRegistry,
         clock: any NodeClock,
         logger: Logger, crashPoints: CrashPoints
@@ -35,10 +35,8 @@ struct NodeServices: ServiceLifecycle.Service {
         let observer = RuntimeObserver(logger: logger, metrics: metrics)
         let logPath = folder.log
         let log = try LogWriter(
-            opening: { try NodeLog(path: logPath) }, in: folder, on: disks.next(), observer: observer,
+            opening: { try NodeLog(path: logPath) }, in: folder, on: threads.log, observer: observer,
             crashPoints: crashPoints)
-        let keeper = try LogKeeper(path: logPath, on: disks.next())
-        let applyLoops = [disks.next(), disks.next()]
         var appliers: [ShardID: ShardApplier] = [:]
         var summaries: [ShardID: ShardSummary] = [:]
         let held = found.groups.filter { $0.group.rawValue != 0 }
@@ -49,7 +47,7 @@ struct NodeServices: ServiceLifecycle.Service {
             guard let shard = UInt16(exactly: number).flatMap(ShardID.init(rawValue:)) else { continue }
             let applier = ShardApplier(
                 shard: shard, folder: folder, keys: found.keys.forShards, cluster: found.identity.cluster,
-                on: applyLoops[number % applyLoops.count], observer: observer, crashPoints: crashPoints,
+                on: threads.applier(ofShard: number), observer: observer, crashPoints: crashPoints,
                 rules: configuration.rules)
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }
@@ -82,7 +80,7 @@ struct NodeServices: ServiceLifecycle.Service {
         return NodeServices(
             host: host, observer: observer, environment: environment, routes: Endpoints(environment).table(),
             network: network, log: log,
-            appliers: ordered, checkpointer: Checkpointer(appliers: ordered, log: keeper, clock: clock), disks: disks,
+            appliers: ordered, checkpointer: Checkpointer(appliers: ordered, log: log, clock: clock), threads: threads,
             clock: clock, logger: logger)
     }
 
@@ -115,7 +113,7 @@ struct NodeServices: ServiceLifecycle.Service {
     /// Runs the node's core. Drains on graceful shutdown, and throws on a fatal fault.
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await checkpointer.run() }
+            group.addTask { await checkpointer.run() }
             group.addTask { await network.calls.watch(clock) }
             group.addTask {
                 for await fault in observer.faults { throw fault }
@@ -134,7 +132,6 @@ struct NodeServices: ServiceLifecycle.Service {
         await host.drain()
         network.close()
         for applier in appliers { await applier.close() }
-        await checkpointer.log.close()
         try await log.close()
         logger.notice("stopped: everything acknowledged is on disk")
     }

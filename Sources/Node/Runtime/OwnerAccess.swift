@@ -40,7 +40,7 @@ struct OwnerAccess: Service {
             let face = HTTPFace(
                 configuration: configuration, environment: environment,
                 routes: RouteTable(Endpoints(environment).operators),
-                eventLoopGroup: MultiThreadedEventLoopGroup.singleton
+                eventLoopGroup: NodeThreads.network
             ) { _ in PrivateFile.makePrivate(path) }
             defer { PrivateFile.remove(path) }
             try await face.run()

@@ -17,9 +17,6 @@ import ShardStore
 
 /// A running node with all its services.
 package final class RunningNode: Sendable {
-    /// Threads that may wait for a disk: the log writer's, the log keeper's, and two that apply shards.
-    private static let diskThreads = 4
-
     /// The HTTP address, with the port that was actually bound.
     package let http: HostPort
     private let group: ServiceGroup
@@ -65,14 +62,14 @@ package final class RunningNode: Sendable {
         let link = try await NodeNetwork.open(
             found, certificates, configuration, in: folder, limits: peerLimits, logger: logger, metrics: metrics)
         configuration.peer.port = link.port
-        let disks = MultiThreadedEventLoopGroup(numberOfThreads: diskThreads)
+        let threads = NodeThreads()
         let services: NodeServices
         do {
             services = try await NodeServices.open(
-                found, configuration, folder: folder, disks: disks, network: link.network, key: link.key,
+                found, configuration, folder: folder, threads: threads, network: link.network, key: link.key,
                 secrets: link.secrets, metrics: metrics, clock: clock, logger: logger, crashPoints: crashPoints)
         } catch {
-            try? await disks.shutdownGracefully()
+            await threads.stop()
             throw error
         }
         await services.host.start()
@@ -86,7 +83,7 @@ package final class RunningNode: Sendable {
         let face = HTTPFace(
             configuration: listen,
             environment: services.environment, routes: services.routes,
-            eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
+            eventLoopGroup: NodeThreads.network,
             running: { port in
                 let address = HostPort(host: wanted.advertise, port: port)
                 services.environment.inviteLinks.setAddress(address, certificate: certificate)

@@ -25,6 +25,8 @@ actor ShardApplier {
 
     /// Entries after which the apply transaction is committed: bounds what a restart replays and what a rollback holds.
     static let commitEvery = 512
+    /// Entries after which the file is checkpointed out of turn. Replaying them takes less than half a second.
+    static let checkpointEvery = 8000
 
     nonisolated let shard: ShardID
     private let folder: DataFolder
@@ -32,7 +34,7 @@ actor ShardApplier {
     private let cluster: String
     private var generation: UInt64 = 0
     private nonisolated let mailbox = Mailbox<Job>()
-    private nonisolated let executor: any SerialExecutor
+    private nonisolated let loop: any EventLoop
     private let observer: RuntimeObserver
     private let crashPoints: CrashPoints
     private let rules: any ShardRules
@@ -45,7 +47,7 @@ actor ShardApplier {
     /// A snapshot that is being written.
     private var copying: Task<Void, any Error>?
 
-    nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
+    nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
 
     /// An applier without a file.
     init(
@@ -56,7 +58,7 @@ actor ShardApplier {
         self.folder = folder
         self.keys = keys
         self.cluster = cluster
-        executor = loop.executor
+        self.loop = loop
         self.observer = observer
         self.crashPoints = crashPoints
         self.rules = rules
@@ -102,7 +104,7 @@ actor ShardApplier {
 
     /// Queues a job. Jobs run in order.
     nonisolated func put(_ job: Job) {
-        if mailbox.put(job) { Task { await self.work() } }
+        if mailbox.put(job) { loop.execute { self.assumeIsolated { $0.work() } } }
     }
 
     private func work() {
@@ -136,12 +138,13 @@ actor ShardApplier {
         crashPoints.reach(.applied, entries)
         uncommitted += entries.count
         sinceCheckpoint += entries.count
+        observer.applied(shard, results: batch.results, statements: machine.statements, rows: machine.rows)
+        post?(.applied(shard, batch))
         if uncommitted >= Self.commitEvery {
             try machine.commit()
             uncommitted = 0
         }
-        observer.applied(shard, results: batch.results, statements: machine.statements, rows: machine.rows)
-        post?(.applied(shard, batch))
+        if sinceCheckpoint >= Self.checkpointEvery { checkpoint() }
     }
 
     /// Writes all applied entries durably to a new file while the shard keeps running. Concurrent calls run in turn, so
@@ -168,9 +171,6 @@ actor ShardApplier {
         }
         return frozen.index
     }
-
-    /// Entries applied since the last checkpoint.
-    var backlog: Int { sinceCheckpoint }
 
     /// Makes everything applied durable in the shard's file, so that the log may be compacted.
     func checkpoint() {

@@ -67,7 +67,9 @@ struct GuardedHTTP1: ServerChildChannel {
 
     func handle(value: Value, logger: Logger) async {
         await PeerPresence.$current.withValue(value.presence) {
-            await base.handle(value: value.http, logger: logger)
+            await withTaskExecutorPreference(EventLoopTasks(value.channel.eventLoop)) {
+                await base.handle(value: value.http, logger: logger)
+            }
         }
     }
 }
