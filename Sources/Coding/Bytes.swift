@@ -32,7 +32,8 @@ package struct ByteWriter {
     /// Appends values without a count. Nothing may follow them.
     @inlinable
     package mutating func rows(_ rows: [some Coded]) {
-        for row in rows { row.write(to: &self) }
+        // By index, because an iterator would copy each row.
+        for index in rows.indices { rows[index].write(to: &self) }
     }
 
     /// Appends a one-byte count and at most 255 values.

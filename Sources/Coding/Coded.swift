@@ -7,7 +7,7 @@
 // A struct conforms to ``NumberedRecord`` or ``PackedRecord``, an identifier or a plain enum to ``CodedByProxy``. For an
 // enum with payloads, see ``CaseTag``.
 //
-// The packed layout is inlinable, because it runs once per row. The numbered layout runs once per message.
+// Generic code that every request runs is inlinable. Otherwise other modules would call it unspecialized.
 
 /// A value with a binary encoding. Decoding never traps: any input gives a value or a ``CodingError``.
 @usableFromInline
@@ -44,7 +44,7 @@ extension Coded {
     }
 
     @usableFromInline
-    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key, write) }
+    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key) { write(to: &$0) } }
 
     @usableFromInline
     package init(field: Field) throws(CodingError) {
@@ -81,11 +81,15 @@ package enum CodingError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// A value that consists of numbered fields. It has no end marker, so in a packed layout it must come last.
+@usableFromInline
 package protocol Numbered: Coded {}
 
 extension Numbered {
     /// A nested message is written even if it is empty.
-    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key.keepingDefault, write) }
+    @usableFromInline
+    package func write(as key: FieldKey, to writer: inout ByteWriter) {
+        writer.delimited(key.keepingDefault) { write(to: &$0) }
+    }
 }
 
 /// A frame or a datagram: a packed value whose integers have a fixed width.
@@ -115,10 +119,10 @@ extension CodedByProxy {
         self = try Self(proxy: reader.take()).orMalformed()
     }
 
-    @usableFromInline
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) { proxy.write(as: key, to: &writer) }
 
-    @usableFromInline
+    @inlinable
     package init(field: Field) throws(CodingError) { self = try Self(proxy: field.value()).orMalformed() }
 }
 

@@ -15,15 +15,22 @@ enum WireType: UInt64 {
 package struct FieldKey {
     let number: Int
     /// Whether a value that is zero or empty is left out.
-    var omitsDefault = true
+    let omitsDefault: Bool
 
-    var keepingDefault: FieldKey { FieldKey(number: number, omitsDefault: false) }
+    @usableFromInline
+    init(number: Int, omitsDefault: Bool = true) {
+        self.number = number
+        self.omitsDefault = omitsDefault
+    }
+
+    @usableFromInline var keepingDefault: FieldKey { FieldKey(number: number, omitsDefault: false) }
 }
 
 // MARK: Writing
 
 extension ByteWriter {
     /// Writes a field, unless the value is zero, empty or `nil`.
+    @inlinable
     package mutating func field(_ number: Int, _ value: some Coded) {
         value.write(as: FieldKey(number: number), to: &self)
     }
@@ -59,6 +66,7 @@ extension ByteWriter {
 
     mutating func begin(_ key: FieldKey, _ type: WireType) { varint(UInt64(key.number) << 3 | type.rawValue) }
 
+    @usableFromInline
     mutating func integer(_ key: FieldKey, _ value: UInt64) {
         if value == 0, key.omitsDefault { return }
         begin(key, .varint)
@@ -83,6 +91,7 @@ extension ByteWriter {
 
     /// Sorts the fields that `write` appends by number. Replicas compare bytes, so the order in which a type lists its
     /// fields must not matter.
+    @usableFromInline
     mutating func sortingFields(_ write: (inout ByteWriter) -> Void) {
         let start = bytes.count
         write(&self)
@@ -122,6 +131,7 @@ private struct FieldPosition {
 
 extension ByteReader {
     /// Takes the remaining input as a message.
+    @usableFromInline
     package mutating func message() -> Field {
         defer { offset = end }
         return field(.delimited, at: offset..<end)
@@ -167,16 +177,18 @@ package struct Field {
     fileprivate let type: WireType?
     fileprivate let reader: ByteReader
 
-    static var absent: Field { Field(type: nil, reader: ByteReader([])) }
+    @usableFromInline static var absent: Field { Field(type: nil, reader: ByteReader([])) }
 
-    var isAbsent: Bool { type == nil }
+    @usableFromInline var isAbsent: Bool { type == nil }
 
     /// Decodes the whole content.
+    @inlinable
     package func value<Value: Coded>(_ type: Value.Type = Value.self) throws(CodingError) -> Value {
         try Value(field: self)
     }
 
     /// Decodes a field of this message. An absent field is zero, empty or `nil`.
+    @inlinable
     package func field<Value: Coded>(_ number: Int, as type: Value.Type = Value.self) throws(CodingError) -> Value {
         try Value(field: find(number))
     }
@@ -217,8 +229,9 @@ package struct Field {
         return reader
     }
 
-    func integer<Value: FixedWidthInteger>() throws(CodingError) -> Value {
+    @usableFromInline
+    func integer() throws(CodingError) -> UInt64 {
         var reader = try content(.varint)
-        return isAbsent ? 0 : try Value(exactly: reader.varint()).orMalformed()
+        return isAbsent ? 0 : try reader.varint()
     }
 }

@@ -9,12 +9,14 @@
 ///     try Self(name: coder.field(1, \.name), limit: coder.field(2, \.limit))
 /// }
 /// ```
+@usableFromInline
 package protocol NumberedRecord: Numbered {
     /// Lists the fields, in any order. It must not throw for an existing record: validate with `coder.require`.
     static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self
 }
 
 extension NumberedRecord {
+    @inlinable
     package func write(to writer: inout ByteWriter) {
         writer.sortingFields { writer in
             var coder = NumberedCoder(record: self, message: .absent)
@@ -24,6 +26,7 @@ extension NumberedRecord {
         }
     }
 
+    @inlinable
     package init(from reader: inout ByteReader) throws(CodingError) {
         var coder = NumberedCoder<Self>(record: nil, message: reader.message())
         self = try Self.code(&coder)
@@ -31,12 +34,20 @@ extension NumberedRecord {
 }
 
 /// Reads or writes the fields of a ``NumberedRecord``.
+@usableFromInline
 package struct NumberedCoder<Record> {
-    fileprivate let record: Record?
-    fileprivate let message: Field
-    fileprivate var writer = ByteWriter()
+    @usableFromInline let record: Record?
+    @usableFromInline let message: Field
+    @usableFromInline var writer = ByteWriter()
+
+    @inlinable
+    init(record: Record?, message: Field) {
+        self.record = record
+        self.message = message
+    }
 
     /// A field that is left out if it is zero, empty or `nil`.
+    @inlinable
     package mutating func field<Value: Coded>(_ number: Int, _ get: (Record) -> Value) throws(CodingError) -> Value {
         guard let value = record.map(get) else { return try message.field(number) }
         writer.field(number, value)
@@ -60,6 +71,7 @@ package struct NumberedCoder<Record> {
     }
 
     /// A value whose fields are part of this message. Their numbers must differ from the record's own.
+    @inlinable
     package mutating func inline<Value: Numbered>(_ get: (Record) -> Value) throws(CodingError) -> Value {
         guard let value = record.map(get) else { return try message.value() }
         writer.put(value)
@@ -67,6 +79,7 @@ package struct NumberedCoder<Record> {
     }
 
     /// A field with the version of the format. Decoding refuses every other version.
+    @inlinable
     package mutating func version(_ number: Int, is current: UInt32) throws(CodingError) {
         let found = try field(number) { _ in current }
         guard found == current else { throw .unknownVersion(found) }

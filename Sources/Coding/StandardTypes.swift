@@ -11,11 +11,11 @@ extension Coded where Self: FixedWidthInteger & UnsignedInteger & BitwiseCopyabl
         self = try reader.integers == .varint ? Self(exactly: reader.varint()).orMalformed() : reader.bigEndian()
     }
 
-    @usableFromInline
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.integer(key, UInt64(self)) }
 
-    @usableFromInline
-    package init(field: Field) throws(CodingError) { self = try field.integer() }
+    @inlinable
+    package init(field: Field) throws(CodingError) { self = try Self(exactly: field.integer()).orMalformed() }
 }
 
 extension UInt16: Coded {}
@@ -127,12 +127,12 @@ extension Optional: Coded where Wrapped: Coded {
         self = try reader.take(Bool.self) ? .some(Wrapped(from: &reader)) : .none
     }
 
-    @usableFromInline
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) {
         self?.write(as: key.keepingDefault, to: &writer)
     }
 
-    @usableFromInline
+    @inlinable
     package init(field: Field) throws(CodingError) { self = field.isAbsent ? .none : .some(try Wrapped(field: field)) }
 }
 

@@ -109,10 +109,9 @@ package final class Channels {
 
     /// Undelivered events by target.
     var heads: [OutboxHead] {
-        channels.keys.sorted().compactMap { target in
-            guard let channel = channels[target], channel.sent > channel.delivered else { return nil }
-            return OutboxHead(target: target, first: channel.delivered + 1, last: channel.sent)
-        }
+        channels.lazy.filter { $0.value.sent > $0.value.delivered }
+            .map { OutboxHead(target: $0.key, first: $0.value.delivered + 1, last: $0.value.sent) }
+            .sorted { $0.target < $1.target }
     }
 
     /// Undelivered events for `target` after number `after`.

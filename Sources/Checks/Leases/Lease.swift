@@ -90,33 +90,35 @@ extension TaskStore {
 
     /// A lease as its holder sees it now, or as it was granted.
     func record(_ lease: Lease, asGranted: Bool) throws -> LeaseRecord {
-        guard let bucket = try buckets.bucket(at: lease.first) else { return try record(lease, [], isResumed: false) }
+        guard let bucket = try buckets.bucket(at: lease.first) else { return record(lease, users: []) }
         if !asGranted { return try record(lease, bucket: bucket) }
         let all = try users(of: lease, bucket).entries
-        let granted = shownOrder(of: lease, count: all.count).filter { lease.holds($0) && all[$0].user != nil }
-        return try record(lease, granted.map { all[$0] }, isResumed: false)
+        let granted = shownOrder(of: lease, count: all.count).filter(lease.holds)
+        return record(lease, users: granted.compactMap { all[$0].user })
     }
 
     /// The record of a live lease, with the users still to be reported.
     func record(_ lease: Lease, bucket: Bucket) throws -> LeaseRecord {
-        let all = try bucketUsers(bucket)
-        var open: [BucketUsers.Entry] = []
-        open.reserveCapacity(bucket.count)
-        for position in shownOrder(of: lease, count: bucket.count)
-        where bucket[position].isOpen && all.entries[position].user != nil {
-            open.append(all.entries[position])
+        let all = try bucketUsers(bucket).entries
+        var users: [UserReference] = []
+        users.reserveCapacity(bucket.count)
+        var resumed: [Int64] = []
+        for position in shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
+            guard let user = all[position].user else { continue }
+            users.append(user)
+            if lease.reported { resumed.append(all[position].uid) }
         }
-        return try record(lease, open, isResumed: lease.reported)
+        var record = record(lease, users: users)
+        if lease.reported { record.lists?.nextParts = try graph.nextParts(of: resumed, under: lease) }
+        return record
     }
 
-    /// - Parameter isResumed: whether to show how far each list has come.
-    private func record(_ lease: Lease, _ entries: [BucketUsers.Entry], isResumed: Bool) throws -> LeaseRecord {
+    private func record(_ lease: Lease, users: [UserReference]) -> LeaseRecord {
         let service = service(of: lease.first)
         var record = LeaseRecord(
             id: lease.id, service: service, grantedAt: lease.granted, deadline: lease.deadline,
-            attempt: lease.attempt, reported: lease.reported, users: entries.compactMap(\.user))
-        record.lists = graph.terms(of: service, users: entries.count)
-        if isResumed { record.lists?.nextParts = try graph.nextParts(of: entries.map(\.uid), under: lease) }
+            attempt: lease.attempt, reported: lease.reported, users: users)
+        record.lists = graph.terms(of: service, users: users.count)
         return record
     }
 

@@ -70,7 +70,7 @@ extension TaskStore {
     /// Whether `row` completes a verdict: enough distinct clients agree. Sets the terms for that in the row.
     func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress) -> Bool {
         let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
-        let others = votes.filter { $0.client != client }
+        let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
         report.comparison?.setTerms(of: &row, after: others)
         guard !others.isEmpty else {
             return redundancy <= 1 && !row.needsSecond && row.ignored.isEmpty && !row.isConditional

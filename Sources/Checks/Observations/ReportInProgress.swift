@@ -95,6 +95,7 @@ struct ReportInProgress {
 
     /// The accepted rows in the bucket's order. O(positions), also for a shuffled lease.
     var rowsByPosition: [ObservationRow] {
+        if rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].position < rows[$0].position }) { return rows }
         var indices = [Int?](repeating: nil, count: bucket.count)
         for index in rows.indices { indices[rows[index].position] = index }
         var ordered: [ObservationRow] = []

@@ -30,7 +30,7 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var note: String? { details.note }
 
-    var schema: Service.Schema { list == nil ? .verdict : .users }
+    var schema: Service.Schema { if case .absent = _list { .verdict } else { .users } }
 
     package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) && list?.endsList != false }
 
@@ -44,7 +44,7 @@ package struct ReportedResult: Hashable, Sendable {
         self.followsChecker = followsChecker
         self.checkedAt = checkedAt
         self.details = details
-        self.list = list
+        _list = Boxed(wrappedValue: list)
     }
 }
 
@@ -77,9 +77,11 @@ extension UserReference: Coded {
     }
 
     fileprivate func writeBody(to writer: inout ByteWriter) {
-        let name = screenName.folded.utf8
-        if name.count > Head.nameLength { writer.put(name.count) }
-        writer.raw(name)
+        var name = screenName.folded
+        name.withUTF8 {
+            if $0.count > Head.nameLength { writer.put($0.count) }
+            writer.raw($0)
+        }
         accountID?.write(to: &writer)
     }
 
@@ -116,7 +118,7 @@ extension ReportedResult: Coded {
         checkedAt = try reader.take(if: head.has(Head.hasTime))
         details = try ResultDetails(
             from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields))
-        list = try reader.take(if: head.has(Head.hasList))
+        _list = head.has(Head.hasList) ? .present(try reader.take()) : .absent
     }
 }
 

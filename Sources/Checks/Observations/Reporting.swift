@@ -105,10 +105,10 @@ extension TaskStore {
         report.order = shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, in: self)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
-        for (row, result) in rows.enumerated() {
-            let unchanged = result.countsInReceipt ? nil : report.receipt
-            if result.schema == schema {
-                try judge(result, row: row, &report)
+        for row in rows.indices {
+            let unchanged = rows[row].countsInReceipt ? nil : report.receipt
+            if rows[row].schema == schema {
+                try judge(rows[row], row: row, &report)
             } else {
                 report.reject(row, .malformedRow)
             }

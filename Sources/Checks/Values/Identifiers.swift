@@ -68,7 +68,10 @@ package struct ClientID: Hashable, Comparable, Sendable, CustomStringConvertible
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 
     /// `nil` when `text` is not 1 to 19 decimal digits without a leading zero.
-    package init?(_ text: some StringProtocol) {
+    package init?(_ text: Substring) { self.init(String(text)) }
+
+    /// Not generic, because other modules would call it unspecialized for every request.
+    package init?(_ text: String) {
         let utf8 = text.utf8
         guard (1...19).contains(utf8.count), utf8.first != 0x30, utf8.allSatisfy({ $0 >= 0x30 && $0 <= 0x39 }),
             let value = UInt64(text)

@@ -54,7 +54,7 @@ package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible 
     }
 
     /// `nil` for every text that is not exactly what ``description`` gives.
-    package init?(_ text: some StringProtocol) {
+    package init?(_ text: String) {
         guard text.utf8.count == 24 else { return nil }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(18)
@@ -63,7 +63,7 @@ package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible 
             guard let value = Self.alphabet.firstIndex(of: character) else { return nil }
             group = group << 6 | UInt32(value)
             if position % 4 == 3 {
-                bytes += [UInt8(group >> 16 & 255), UInt8(group >> 8 & 255), UInt8(group & 255)]
+                for shift in stride(from: 16, through: 0, by: -8) { bytes.append(UInt8(group >> shift & 255)) }
                 group = 0
             }
         }

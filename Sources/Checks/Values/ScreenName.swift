@@ -26,35 +26,40 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     private static let brokenHandle = "handle.invalid"
 
     /// Only a handle has a dot.
-    package var platform: Platform { folded.utf8.contains(UInt8(ascii: ".")) ? .bluesky : .x }
-
-    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
-    package init?(_ text: String) { self.init(folding: text.utf8) }
-
-    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
-    package init?(_ text: Substring) { self.init(folding: text.utf8) }
-
-    // Keep this generic code inside the module. Across modules it would be called unspecialised, for every row of every
-    // report.
-    private init?(folding text: some Collection<UInt8>) {
-        guard let name = Self.foldedScreenName(text) ?? Self.foldedHandle(text) else { return nil }
-        folded = name
+    package var platform: Platform {
+        var text = folded
+        return text.withUTF8 { $0.contains(UInt8(ascii: ".")) } ? .bluesky : .x
     }
 
-    private static func foldedScreenName(_ text: some Collection<UInt8>) -> String? {
-        var bytes: (UInt64, UInt64) = (0, 0)
-        var count = 0
-        for byte in text {
-            guard count < Self.maximumLength, let folded = Self.fold(byte) else { return nil }
-            if count < 8 {
-                bytes.0 |= UInt64(folded) << UInt64(count * 8)
-            } else {
-                bytes.1 |= UInt64(folded) << UInt64((count - 8) * 8)
-            }
-            count += 1
+    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
+    package init?(_ text: String) {
+        // This runs for every row of every report, and those names are folded already.
+        var text = text
+        if text.withUTF8(Self.isFoldedScreenName) {
+            folded = text
+        } else if let name = text.withUTF8({ Self.foldedScreenName($0) ?? Self.foldedHandle($0) }) {
+            folded = name
+        } else {
+            return nil
         }
-        guard count > 0 else { return nil }
-        return withUnsafeBytes(of: &bytes) { String(decoding: $0.prefix(count), as: UTF8.self) }
+    }
+
+    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
+    package init?(_ text: Substring) { self.init(String(text)) }
+
+    private static func isFoldedScreenName(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
+        // A bit for each of `0-9`, `_` and `a-z`. Comparisons would be branches that the processor cannot predict.
+        let allowed: UInt128 = 0x07FF_FFFE_8000_0000_03FF_0000_0000_0000
+        return (1...maximumLength).contains(text.count)
+            && text.allSatisfy { $0 < 0x80 && allowed &>> UInt128($0) & 1 == 1 }
+    }
+
+    private static func foldedScreenName(_ text: UnsafeBufferPointer<UInt8>) -> String? {
+        guard (1...maximumLength).contains(text.count), text.allSatisfy({ fold($0) != nil }) else { return nil }
+        return String(unsafeUninitializedCapacity: text.count) { name in
+            for index in text.indices { name[index] = fold(text[index]) ?? 0 }
+            return text.count
+        }
     }
 
     /// Follows the handle syntax of the AT Protocol. The last label starts with a letter, which excludes numbers and addresses.

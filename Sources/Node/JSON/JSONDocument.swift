@@ -1,4 +1,5 @@
 import Cryptography
+import Foundation
 
 /// A parsed JSON text (RFC 8259): its bytes and a flat list of its values in document order.
 ///
@@ -136,11 +137,9 @@ extension JSONDocument {
             return bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }.isExactly("\(key)")
         }
         guard Int(node.length) == key.utf8CodeUnitCount else { return false }
-        let start = Int(node.start)
-        for offset in 0..<key.utf8CodeUnitCount where bytes[start + offset] != key.utf8Start[offset] {
-            return false
+        return bytes.withUnsafeBufferPointer { text in
+            text.baseAddress.map { memcmp($0 + Int(node.start), key.utf8Start, key.utf8CodeUnitCount) } == 0
         }
-        return true
     }
 }
 

@@ -134,7 +134,7 @@ package struct JSONWriter: Sendable {
                 escape(utf8[index])
                 plainStart = index + 1
             }
-            bytes.append(contentsOf: utf8[plainStart...])
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[plainStart...]))
         }
         bytes.append(UInt8(ascii: "\""))
     }

@@ -133,6 +133,10 @@ enum MediaType: Equatable, Sendable {
             self = .other
             return
         }
+        if field == "application/json" {
+            self = .json
+            return
+        }
         let parts = field.split(separator: ";", omittingEmptySubsequences: false).map(Self.trimmed)
         self =
             switch parts[0].lowercased() {

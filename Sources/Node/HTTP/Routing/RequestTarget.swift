@@ -12,17 +12,17 @@ package struct RequestTarget: Equatable, Sendable {
 
     /// - Throws: `invalid-request` for a bad percent-escape, invalid UTF-8, or duplicate or too many parameters.
     package init(_ target: String) throws(Problem) {
-        let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
+        let parts = target.utf8.split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
         segments = []
-        for raw in parts[0].split(separator: "/", omittingEmptySubsequences: false).dropFirst() {
-            guard let segment = Self.decoded(raw) else {
+        for raw in parts[0].split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).dropFirst() {
+            guard let segment = Self.decoded(Substring(raw)) else {
                 throw .invalidRequest("The path holds a percent-escape that cannot be decoded.")
             }
             segments.append(segment)
         }
         query = []
         guard parts.count > 1 else { return }
-        for pair in parts[1].split(separator: "&") {
+        for pair in Substring(parts[1]).split(separator: "&") {
             let sides = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = Self.decoded(sides[0]), let value = sides.count > 1 ? Self.decoded(sides[1]) : "" else {
                 throw .invalidRequest("The query holds a percent-escape that cannot be decoded.")
