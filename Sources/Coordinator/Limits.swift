@@ -176,7 +176,9 @@ package enum Limits {
     static let digestRetry = Duration.milliseconds(50)
 
     /// Heartbeats of all groups are sent at multiples of this, so that they share a message.
-    static let heartbeatGrid = Duration.milliseconds(50)
+    static let heartbeatGrid = Duration.milliseconds(150)
+    /// Raft's heartbeat interval. It is below the grid, so that a timer that fires late does not skip the next multiple.
+    static let heartbeatInterval = Duration.milliseconds(100)
     /// The interval of announcements. New work is known on all nodes within a second.
     static let announcementInterval = Duration.milliseconds(900)
     /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any

@@ -144,8 +144,8 @@ struct HostedGroup: Sendable {
         handedOut = restored.restored.applied
         generation = restored.generation
         raft = RaftGroup(
-            id: restored.replica, settings: Settings(), restored: restored.restored, seed: seed, now: now,
-            rules: rules)
+            id: restored.replica, settings: Settings(heartbeatInterval: Limits.heartbeatInterval),
+            restored: restored.restored, seed: seed, now: now, rules: rules)
     }
 
     /// Proposals whose outcome is not known yet.
