@@ -40,8 +40,13 @@ package struct Needs: Sendable {
 
 extension [ReportedResult] {
     package var needs: Needs {
-        if contains(where: { $0.details.fields != nil }) { return Needs(version: StateVersion.resultFields) }
-        if contains(where: { $0.list != nil }) { return Needs(version: StateVersion.relationsAndTrust) }
-        return .bluesky(if: contains { $0.screenName.platform == .bluesky })
+        Needs(version: indices.lazy.map { self[$0].stateVersion }.max() ?? 1)
+    }
+}
+
+extension ReportedResult {
+    fileprivate var stateVersion: UInt32 {
+        if details.fields != nil { return max(StateVersion.resultFields, schema.stateVersion) }
+        return max(screenName.platform == .bluesky ? StateVersion.bluesky : 1, schema.stateVersion)
     }
 }

@@ -13,6 +13,14 @@ package struct Service: Hashable, Sendable, NumberedRecord {
         /// A list of other users for each user.
         case users
 
+        /// The first state version with this kind.
+        package var stateVersion: UInt32 {
+            switch self {
+            case .verdict: 1
+            case .users: StateVersion.relationsAndTrust
+            }
+        }
+
         /// The verdicts that a result of this kind may have.
         package var verdicts: [Verdict] {
             switch self {

@@ -5,6 +5,7 @@ import HashRing
 extension NodeState {
     /// Updates the group's leader state from its Raft role.
     mutating func updateLeaderState(of position: Int) {
+        if groups[position].keepsLeadership() { return }
         guard let status = groups[position].raft?.status else {
             if groups[position].leaderState != .following { stepDown(at: position) }
             groups[position].loseProposed(in: &agenda)
@@ -119,6 +120,12 @@ extension NodeState {
 }
 
 extension HostedGroup {
+    /// Whether an established leader still leads in its term. It is `mutating` only so that the group is not copied.
+    fileprivate mutating func keepsLeadership() -> Bool {
+        guard let term = leaderState.leadership?.term else { return false }
+        return raft?.term == term && leads
+    }
+
     /// Starts a transfer, unless Raft refuses it. The caller tries again later.
     mutating func transferLeadership(to successor: ReplicaID, in agenda: inout Agenda) {
         try? raft?.transferLeadership(to: successor, now: agenda.now.monotonic)

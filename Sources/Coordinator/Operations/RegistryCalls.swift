@@ -92,8 +92,9 @@ extension RegistryCommand {
 extension ServiceChange {
     fileprivate var stateVersion: UInt32 {
         let ofSettings = settings.map(\.name.stateVersion).max() ?? 1
-        if schema == .users || discoverFor != nil { return max(ofSettings, StateVersion.relationsAndTrust) }
-        return max(ofSettings, platform == .bluesky ? StateVersion.bluesky : 1)
+        return max(
+            ofSettings, schema?.stateVersion ?? 1, discoverFor == nil ? 1 : StateVersion.relationsAndTrust,
+            platform == .bluesky ? StateVersion.bluesky : 1)
     }
 
     /// Refuses a change with a setting that is out of range or contradicts another.

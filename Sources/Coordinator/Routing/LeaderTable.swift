@@ -64,8 +64,16 @@ extension LeaderTable {
     mutating func update(from node: NodeState) -> Bool {
         var hasChanged = hasRoom != node.requests.hasRoom
         hasRoom = node.requests.hasRoom
-        for index in leaders.indices where leaders[index] != node.route(to: index + 1) {
-            leaders[index] = node.route(to: index + 1)
+        for index in leaders.indices {
+            // After a flush the leader states are current. Asking Raft would copy each group.
+            let leader: Leader =
+                switch node.groups[index + 1].leaderState {
+                case .following: node.remoteRoute(to: index + 1)
+                case .elected: .soon
+                case .recovering, .serving: .here
+                }
+            guard leaders[index] != leader else { continue }
+            leaders[index] = leader
             hasChanged = true
         }
         return hasChanged

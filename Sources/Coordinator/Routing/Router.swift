@@ -95,7 +95,11 @@ extension NodeState {
     /// The current destination of a group's commands and queries.
     func route(to position: Int) -> LeaderTable.Leader {
         if groups[position].isEstablishedLeader { return .here }
-        if groups[position].leads { return .soon }
+        return groups[position].leads ? .soon : remoteRoute(to: position)
+    }
+
+    /// The route to a group that this node does not lead.
+    func remoteRoute(to position: Int) -> LeaderTable.Leader {
         if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
             return .elsewhere(node)
         }
