@@ -104,7 +104,7 @@ package struct Certificate: Hashable, Sendable {
             X509_free(certificate)
             return nil
         }
-        guard let parsed else { throw CryptographyError("the bytes are no certificate") }
+        guard let parsed else { throw CryptographyError("invalid certificate") }
         return parsed
     }
 

@@ -46,7 +46,7 @@ package struct ClusterScripts {
             [FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")], to: "\(path)/.program")
         onFailure { [self] in
             stop(nodes)
-            note("the folder \(path) is left for a look; \(wipeHint)")
+            note("the folder \(path) is kept for inspection; \(wipeHint)")
         }
         try launch(founder)
         try waitUntilReady(founder)
@@ -213,7 +213,7 @@ package struct ClusterScripts {
             let (isReady, obstacle) = try cluster.probe(node)
             if isReady { return nil }
             guard node.isRunning else {
-                note(node.lastWords)
+                note(node.logTail)
                 throw LocalFailure("node \(node.name) ended; its log is \(node.log)")
             }
             let allRun = cluster.members.allSatisfy { $0.isRunning && !$0.isPaused }

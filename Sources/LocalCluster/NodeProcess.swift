@@ -36,7 +36,7 @@ package final class NodeProcess: Sendable {
     package var log: String { "\(folder)/log" }
     package var authority: String { "\(data)/certs/ca.pem" }
     /// The end of the log, for a failure's message.
-    package var lastWords: String { Files.lines(log).suffix(5).joined(separator: "\n") }
+    package var logTail: String { Files.lines(log).suffix(5).joined(separator: "\n") }
 
     /// The operator token of a founding node.
     package func token() throws -> String {
@@ -68,10 +68,10 @@ package final class NodeProcess: Sendable {
     ) async throws {
         let isReached = try await poll(within: limit, every: pause) {
             try Task.checkCancellation()
-            guard isRunning else { throw LocalFailure("\(name) ended before it was \(state): \(lastWords)") }
+            guard isRunning else { throw LocalFailure("\(name) ended before it was \(state): \(logTail)") }
             return try await condition()
         }
-        guard isReached else { throw LocalFailure("\(name) is not \(state) after \(limit): \(lastWords)") }
+        guard isReached else { throw LocalFailure("\(name) is not \(state) after \(limit): \(logTail)") }
     }
 
     /// Waits until a founding node has written its authority and its operator token.

@@ -43,7 +43,7 @@ package enum WriteAheadFile {
             if file.isCurrent(frame) {
                 if sawCommit {
                     throw .corrupt(
-                        file: path, detail: "frame \(first + 1) is not what was written, and others follow that are")
+                        file: path, detail: "frame \(first + 1) is corrupt, but later frames are valid")
                 }
                 sawCommit = file.isCommit(frame)
             }

@@ -131,7 +131,7 @@ extension SimulatedCluster {
         case .wait(let shard):
             calls.hops[id]?.isWaiting = true
             hop.node.feed([.request(id, .awaitLeader(shard))])
-        case .turnAway: respond(id, nil)
+        case .refuse: respond(id, nil)
         }
     }
 

@@ -42,7 +42,7 @@ struct SourceCounts: Sendable {
     /// Networks whose count has changed since it was written, by shard.
     private var unwritten: [Set<Source>]
     /// Tallies queued for other leaders, by shard.
-    private var untold: [[Source: SourceTally]]
+    private var unsent: [[Source: SourceTally]]
     /// Users that this node showed while the counting leader was unavailable, and that no leader has counted yet.
     private var uncounted: [Source: Int] = [:]
     fileprivate var timer = EarliestTimer()
@@ -52,7 +52,7 @@ struct SourceCounts: Sendable {
     init(shards: Int) {
         counted = Array(repeating: nil, count: shards)
         unwritten = Array(repeating: [], count: shards)
-        untold = Array(repeating: [:], count: shards)
+        unsent = Array(repeating: [:], count: shards)
     }
 
     // MARK: Counts kept on this node
@@ -109,20 +109,20 @@ struct SourceCounts: Sendable {
     /// Queues a tally for the shard's leader.
     fileprivate mutating func tell(_ tally: SourceTally, to shard: ShardID) {
         guard mayTell(of: tally.source, to: shard) else { return }
-        var sum = untold[shard.index][tally.source] ?? SourceTally(source: tally.source)
+        var sum = unsent[shard.index][tally.source] ?? SourceTally(source: tally.source)
         sum.returned += tally.returned
         sum.shown += tally.shown
         sum.reported += tally.reported
-        untold[shard.index][tally.source] = sum
+        unsent[shard.index][tally.source] = sum
     }
 
     private func mayTell(of source: Source, to shard: ShardID) -> Bool {
-        untold[shard.index].count < Limits.sourcesPerShard || untold[shard.index][source] != nil
+        unsent[shard.index].count < Limits.sourcesPerShard || unsent[shard.index][source] != nil
     }
 
     fileprivate mutating func takeUntold(of shard: ShardID) -> [SourceTally] {
-        let taken = untold[shard.index].values.sorted { $0.source < $1.source }
-        untold[shard.index] = [:]
+        let taken = unsent[shard.index].values.sorted { $0.source < $1.source }
+        unsent[shard.index] = [:]
         return taken
     }
 

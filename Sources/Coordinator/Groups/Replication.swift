@@ -14,7 +14,7 @@ extension NodeState {
                     forward(proposal, at: position)
                 }
                 for question in groups[position].askGathered(in: &agenda) { forward(question, at: position) }
-                carryReady(of: position)
+                processReady(of: position)
                 serveReads(at: position)
                 updateLeaderState(of: position)
                 groups[position].setTimer(in: &agenda)
@@ -23,7 +23,7 @@ extension NodeState {
     }
 
     /// Processes all pending Raft output of a group.
-    mutating func carryReady(of position: Int) {
+    mutating func processReady(of position: Int) {
         while let ready = groups[position].raft?.takeReady() { carry(ready, of: position) }
     }
 

@@ -136,7 +136,7 @@ extension NodeState {
         snapshots.received = (position, path)
         groups[position].raft?.receive(header.message, now: agenda.now.monotonic)
         groups[position].touch(in: &agenda)
-        carryReady(of: position)
+        processReady(of: position)
         if snapshots.received != nil {
             snapshots.received = nil
             agenda.emit(.discardReceived(path: path))
@@ -151,7 +151,7 @@ extension NodeState {
         snapshots.receivedRegistry = registry
         groups[0].raft?.receive(message, now: agenda.now.monotonic)
         groups[0].touch(in: &agenda)
-        carryReady(of: 0)
+        processReady(of: 0)
         snapshots.receivedRegistry = nil
     }
 

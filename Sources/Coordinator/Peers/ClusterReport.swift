@@ -120,7 +120,7 @@ extension ClusterView.Move {
 extension Coordinator {
     /// The readiness message of a node that reaches no other member.
     package static let cutOff =
-        "no other member answers where this node looks for it; if they have moved, start it with --join HOST:PORT, the "
+        "no other member answers at its known address; if they have moved, start it with --join HOST:PORT, the "
         + "peer address of one of them"
 }
 
@@ -135,14 +135,14 @@ extension NodeState {
         if !missing.isEmpty {
             reasons.append("no leader reached for shards " + missing.map(\.description).joined(separator: ", "))
         }
-        let silent = absentees(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
+        let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
         if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
         if requests.ending != .none { reasons.append("the node is shutting down") }
         return reasons
     }
 
     /// The names of the nodes that hold replicas of these groups and have no link to this one, in order.
-    private func absentees(of groups: [GroupKey]) -> [String] {
+    private func unreachableNodes(of groups: [GroupKey]) -> [String] {
         let holders = Set(groups.flatMap { registry.replicas(of: $0).map(\.node) })
         return registry.members
             .filter { holders.contains($0.node) && $0.node != identity.node && !peers.isConnected($0.node) }

@@ -103,7 +103,7 @@ extension Registry {
         if state == .draining || leaving {
             let others = members.contains { $0.node != node && $0.state == .active && !$0.isLeaving }
             guard others else { return .refused(.lastMember) }
-            guard mayAlsoGo(member) else { return .refused(.nowhereToGo) }
+            guard mayDrain(member) else { return .refused(.nowhereToGo) }
             let takesOperators = leaving && operators.contains { $0.node == node }
             guard !takesOperators || operators.contains(where: { $0.node != node }) else {
                 return .refused(.onlyItsOperator)
@@ -117,7 +117,7 @@ extension Registry {
 
     /// Whether a member may be drained. While another one is draining, enough active nodes must remain for all
     /// replicas.
-    private func mayAlsoGo(_ member: Member) -> Bool {
+    private func mayDrain(_ member: Member) -> Bool {
         let others = members.filter { $0.node != member.node }
         guard member.state == .active, others.contains(where: { $0.state == .draining || $0.isLeaving }) else {
             return true

@@ -232,7 +232,8 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .noJoinToken:
             .forbidden("the join token is unknown, expired, used up, or from before a node was removed")
         case .removedNode: .forbidden("this node was removed from the cluster; start it with an empty folder")
-        case .tooOld: .conflict("this node's program is older than what the cluster's members apply: install theirs")
+        case .tooOld:
+            .conflict("this node's program is too old for the cluster's state version: install the members' version")
         case .nameTaken: .conflict("a member has that name")
         case .badName:
             .conflict("a node's name is 1 to \(Registry.Member.longestName) letters, digits and . - _, no sign first")

@@ -56,12 +56,12 @@ extension Refusal {
         case .idempotencyMismatch: self = .idempotencyMismatch
         case .registeredAgain, .notConfigured:
             self = .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
-        case .confirmSlots, .notFinished: self = .internalError("a shard asked for a step that was taken")
+        case .confirmSlots, .notFinished: self = .internalError("a shard requested a completed step")
         }
     }
 
     /// A shard's reply has the wrong type for its command or query.
-    static let unexpectedReply = Refusal.internalError("a shard answered another question")
+    static let unexpectedReply = Refusal.internalError("unexpected reply from a shard")
 
     /// No row of a report is of the schema of its lease's service.
     package static let wrongSchema = Refusal.invalidFields(field: "results", detail: "rows of another schema")

@@ -23,7 +23,7 @@ package struct LeaderTable: Sendable {
         /// Make the request ``Request/awaitLeader(_:)``, then decide again.
         case wait(ShardID)
         /// The sender must try another node, or try later.
-        case turnAway
+        case refuse
     }
 
     /// By shard.
@@ -45,12 +45,12 @@ package struct LeaderTable: Sendable {
     ///   - isForwarded: whether the call came from another node. It is never forwarded twice.
     package func decide(_ owner: Owner?, isForwarded: Bool) -> Decision {
         guard let shard = owner?.shard(by: placement), shard.index < leaders.count else { return .serve }
-        guard hasRoom else { return .turnAway }
+        guard hasRoom else { return .refuse }
         return switch leaders[shard.index] {
         case .here: .serve
         case .soon: .wait(shard)
-        case .elsewhere(let node): isForwarded ? .turnAway : .forward(shard, to: node.description)
-        case .unknown: isForwarded ? .turnAway : .wait(shard)
+        case .elsewhere(let node): isForwarded ? .refuse : .forward(shard, to: node.description)
+        case .unknown: isForwarded ? .refuse : .wait(shard)
         }
     }
 }

@@ -68,7 +68,7 @@ final class HeldSnapshots: Sendable {
     /// Maximum number of snapshots. A backup reads one at a time, and each can be as large as a shard.
     private static let limit = 8
     /// Idle time after which a snapshot is released; much longer than reading a piece takes.
-    private static let patience = Duration.seconds(60)
+    private static let timeout = Duration.seconds(60)
 
     private let held = Mutex<[String: Held]>([:])
 
@@ -77,7 +77,7 @@ final class HeldSnapshots: Sendable {
     func hold(_ snapshot: BackupSnapshot, _ name: String, _ clock: any NodeClock) {
         held.withLock { $0[name] = Held(snapshot: snapshot) }
         Task {
-            while isRead(name) { try await clock.sleep(until: clock.now().monotonic + Self.patience) }
+            while isRead(name) { try await clock.sleep(until: clock.now().monotonic + Self.timeout) }
             release(name)
         }
     }

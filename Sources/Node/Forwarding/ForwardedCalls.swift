@@ -64,11 +64,11 @@ package final class ForwardedCalls: Sendable {
     ///   - send: sends the call. Returns `false` if nothing was sent.
     ///   - onCancel: notifies the other node. Called again after `send` if the task was already cancelled.
     package func forward(
-        to node: NodeName, within patience: Duration, while client: PeerPresence? = nil,
+        to node: NodeName, within timeout: Duration, while client: PeerPresence? = nil,
         send: @escaping @Sendable (CallNumber) -> Bool,
         onCancel: @escaping @Sendable (CallNumber) -> Void
     ) async -> ForwardedAnswer {
-        let rounds = Int(patience / Self.round)
+        let rounds = Int(timeout / Self.round)
         let number = state.withLock { state in
             state.last += 1
             return CallNumber(rawValue: state.last)

@@ -34,14 +34,14 @@ package enum RouteOwner: Sendable {
 }
 
 /// How long the owner may take to answer a route's calls.
-package enum Patience: Equatable, Sendable {
+package enum RouteTimeout: Equatable, Sendable {
     case usual
     case longer(seconds: Int)
     /// The call may wait for work, but only while its client is connected.
     case longPoll
 
     /// The request timeout, half of it again for transit, and the route's extra time.
-    var timeout: Duration {
+    var duration: Duration {
         let extra =
             switch self {
             case .usual: 0
@@ -77,7 +77,7 @@ struct ForwardingAttempts {
         case .lost, .silent:
             if route.method != .get { outcome = .unknown }
             let lacksKey = route.takesIdempotencyKey && call.headers[.idempotencyKey] == nil
-            let isGone = route.patience == .longPoll && PeerPresence.current?.isGone == true
+            let isGone = route.timeout == .longPoll && PeerPresence.current?.isGone == true
             guard case .lost = answer, !lacksKey, !isGone else { throw refusal }
             return nil
         }

@@ -31,7 +31,7 @@ package struct HTTPEnvironment: Sendable {
     /// The table that the coordinator published last.
     package var leaders: @Sendable () -> LeaderTable = { LeaderTable() }
     /// Forwards a call to the node that leads a shard.
-    package var forward: @Sendable (ForwardedCall, ShardID, NodeName, Patience) async -> ForwardedAnswer = {
+    package var forward: @Sendable (ForwardedCall, ShardID, NodeName, RouteTimeout) async -> ForwardedAnswer = {
         _, _, _, _ in .elsewhere
     }
     /// How long forwarding is retried after the first failure; slightly longer than an election.

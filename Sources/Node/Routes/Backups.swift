@@ -22,7 +22,7 @@ extension Endpoints {
                     $0.registry = Base64URL.encode(found.image)
                 }
             },
-            Route(TakeSnapshot.self, at: .shard, patience: .longer(seconds: BackupProvider.longestCopySeconds)) {
+            Route(TakeSnapshot.self, at: .shard, timeout: .longer(seconds: BackupProvider.longestCopySeconds)) {
                 operation, call in
                 let shard = try await authorizedShard(operation.id, call)
                 guard let (name, snapshot) = try await environment.backups?.takeSnapshot(of: shard) else {

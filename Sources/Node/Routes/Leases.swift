@@ -7,7 +7,7 @@ import HTTPTypes
 extension Endpoints {
     var leases: [Route] {
         [
-            Route(custom: RequestLeases.self, at: .callersHome, patience: .longPoll) {
+            Route(custom: RequestLeases.self, at: .callersHome, timeout: .longPoll) {
                 try await grant($0.request, $1)
             },
             Route(custom: ListLeases.self, at: .callersHome) { _, call in

@@ -170,13 +170,13 @@ final class ClusterNetwork: PeerEvents, Sendable {
     // MARK: Calls
 
     /// Forwards a client's call to another node.
-    func forward(_ call: ForwardedCall, for shard: ShardID, to name: NodeName, _ patience: Patience) async
+    func forward(_ call: ForwardedCall, for shard: ShardID, to name: NodeName, _ timeout: RouteTimeout) async
         -> ForwardedAnswer
     {
         post(.forwarding(shard))
-        let client = patience == .longPoll ? PeerPresence.current : nil
+        let client = timeout == .longPoll ? PeerPresence.current : nil
         let bytes = call.encoded()
-        return await calls.forward(to: name, within: patience.timeout, while: client) { [self] id in
+        return await calls.forward(to: name, within: timeout.duration, while: client) { [self] id in
             send(.call, id.bytes + bytes, to: name)
         } onCancel: { [self] id in
             send(.cancel, id.bytes, to: name)

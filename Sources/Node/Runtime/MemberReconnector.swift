@@ -17,12 +17,12 @@ struct MemberReconnector: Service {
     let logger: Logger
 
     /// Delay before the first attempt and between attempts. Members that start together connect within this time.
-    private static let patience = Duration.seconds(5)
+    private static let timeout = Duration.seconds(5)
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
             var isFirst = true
-            while (try? await Task.sleep(for: Self.patience)) != nil, network.isCutOff {
+            while (try? await Task.sleep(for: Self.timeout)) != nil, network.isCutOff {
                 if isFirst { logger.warning("\(Coordinator.cutOff)") }
                 isFirst = false
                 await ask()

@@ -113,7 +113,7 @@ package struct ClusterReport: Sendable {
     package var waiting: [String] {
         cluster.shards.compactMap { shard in
             if shard.leader == nil {
-                let absent = absentees(of: shard).joined(separator: " and ")
+                let absent = unreachableNodes(of: shard).joined(separator: " and ")
                 return "shard \(shard.id) has no leader" + (absent.isEmpty ? "" : ": it waits for \(absent)")
             }
             guard shard.move?.stage == "waiting" else { return nil }
@@ -125,7 +125,7 @@ package struct ClusterReport: Sendable {
     package func move(of shard: Cluster.Shard) -> String? {
         guard let move = shard.move else { return nil }
         guard move.stage != "waiting" else {
-            let absent = absentees(of: shard)
+            let absent = unreachableNodes(of: shard)
             return "waits" + (absent.isEmpty ? "" : " for \(absent.joined(separator: " and "))")
         }
         let direction = move.to.map { "to \($0): " } ?? ""
@@ -133,7 +133,7 @@ package struct ClusterReport: Sendable {
     }
 
     /// The shard's current and target nodes that are not alive.
-    private func absentees(of shard: Cluster.Shard) -> [String] {
+    private func unreachableNodes(of shard: Cluster.Shard) -> [String] {
         var names: [String] = []
         for name in shard.replicas.map(\.node) + shard.target + [shard.move?.to].compactMap(\.self)
         where !names.contains(name) && health[name] != "alive" {

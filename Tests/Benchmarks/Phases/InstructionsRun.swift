@@ -34,7 +34,7 @@ struct InstructionsRun {
             try await ChildProcess.run(control + ["dump"])
             let totals = Files.lines("\(profile).1").last { $0.hasPrefix("totals:") }?.split(separator: " ").last
             guard let instructions = totals.flatMap({ Double($0) }), outcome.users > 0 else {
-                throw LocalFailure("callgrind counted nothing: \(node.process.lastWords)")
+                throw LocalFailure("callgrind counted nothing: \(node.process.logTail)")
             }
             return [
                 Figure(

@@ -159,7 +159,7 @@ actor ChaosCluster {
             for name in nodes.keys.sorted() {
                 guard let status = nodes[name]?.unexpectedEnd() else { continue }
                 guard let node = nodes[name] else { continue }
-                let words = node.lastWords
+                let words = node.logTail
                 // Damage excuses an exit only if the node gives its files as the reason.
                 if node.isSuspect, status == 1, words.contains(node.data) {
                     damagedNodes.insert(name)
@@ -205,7 +205,7 @@ actor ChaosCluster {
         guard let node = nodes[name], let child = node.child else { return nil }
         guard let status = await child.ended(within: seconds) else { return nil }
         nodes[name]?.hasEnded()
-        return (status, node.lastWords)
+        return (status, node.logTail)
     }
 
     /// Waits until a started node is ready or has exited. Returns the exit, if any.

@@ -31,7 +31,7 @@ struct Node: Sendable {
     var data: String { process.data }
     var log: String { process.log }
     /// The last line of its log.
-    var lastWords: String { Files.lines(log).last ?? "" }
+    var logTail: String { Files.lines(log).last ?? "" }
     /// The address that its peers dial.
     var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
     var endpoint: Endpoint { Endpoint(name: name, url: process.base) }

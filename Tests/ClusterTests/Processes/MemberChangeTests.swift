@@ -57,7 +57,7 @@ extension RealNodes {
                 try await cluster.remove(name)
                 try process.launch()
                 #expect(await process.ended() == 1)
-                #expect(process.lastWords.contains("this node was removed from the cluster"), "\(process.lastWords)")
+                #expect(process.logTail.contains("this node was removed from the cluster"), "\(process.logTail)")
             }
         }
 

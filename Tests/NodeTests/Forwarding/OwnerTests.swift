@@ -9,7 +9,7 @@ struct OwnerTests {
     private static let token = StandInCoordinator.clientToken
     /// The other node answers with a status that no route has.
     private static let remote = 299
-    private let sent = Mutable<[(call: ForwardedCall, patience: Patience)]>([])
+    private let sent = Mutable<[(call: ForwardedCall, timeout: RouteTimeout)]>([])
 
     /// Runs a server whose shard another node leads.
     private func run(
@@ -18,8 +18,8 @@ struct OwnerTests {
     ) async throws {
         try await TestServer.run(
             forwardedCalls: incoming,
-            forward: { call, patience in
-                sent.set { $0.append((call, patience)) }
+            forward: { call, timeout in
+                sent.set { $0.append((call, timeout)) }
                 if losesFirst, sent.value.count == 1 { return .lost }
                 return .answered(status: Self.remote, headers: [], contentType: "text/plain", body: [])
             },
@@ -61,7 +61,7 @@ struct OwnerTests {
                 body: Array("{}".utf8))
             #expect(answer?.status == (hasKey ? Self.remote : 503))
             #expect(answer?.text.contains(#""outcome":"unknown""#) == !hasKey)
-            #expect(sent.value.map(\.patience) == (hasKey ? [.longPoll, .longPoll] : [.longPoll]))
+            #expect(sent.value.map(\.timeout) == (hasKey ? [.longPoll, .longPoll] : [.longPoll]))
         }
     }
 

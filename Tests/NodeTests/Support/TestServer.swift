@@ -20,7 +20,7 @@ struct TestServer {
     static func run<Value: Sendable>(
         limits: HTTPLimits = HTTPLimits(), certificate: ServedCertificate? = nil, proxies: TrustedProxies = .init(),
         protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
-        forward: @escaping @Sendable (ForwardedCall, Patience) async -> ForwardedAnswer = { _, _ in .elsewhere },
+        forward: @escaping @Sendable (ForwardedCall, RouteTimeout) async -> ForwardedAnswer = { _, _ in .elsewhere },
         forwardingRetryTime: Duration = .milliseconds(1200),
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
@@ -34,7 +34,7 @@ struct TestServer {
             monotonicMilliseconds: { 0 }, metrics: PrometheusRegistry(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         environment.leaders = { LeaderTable([coordinator.leader.withLock { $0 }]) }
-        environment.forward = { call, _, _, patience in await forward(call, patience) }
+        environment.forward = { call, _, _, timeout in await forward(call, timeout) }
         environment.forwardingRetryTime = forwardingRetryTime
         environment.pauseDetector = pauseDetector
         environment.forwardedCalls = forwardedCalls

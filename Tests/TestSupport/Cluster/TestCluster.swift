@@ -40,7 +40,7 @@ package final class TestCluster: Sendable {
             try await body(cluster)
             outcome = .success(())
         } catch {
-            print(cluster.processes.map { "\($0.name): \($0.lastWords)" }.joined(separator: "\n"))
+            print(cluster.processes.map { "\($0.name): \($0.logTail)" }.joined(separator: "\n"))
             outcome = .failure(error)
         }
         for process in cluster.processes { process.kill() }

@@ -87,9 +87,9 @@ final class NodeResponder: ForwardedCallResponding {
                     return try await serve(call, body, of: route, exchange)
                 case .forward(let shard, let node):
                     let forwarded = ForwardedCall(exchange, body: bytes)
-                    let reply = await environment.forward(forwarded, shard, node, route.patience)
+                    let reply = await environment.forward(forwarded, shard, node, route.timeout)
                     if let answer = try attempts.take(reply, to: call, of: route) { return answer }
-                case .turnAway: throw attempts.refusal
+                case .refuse: throw attempts.refusal
                 // The leader that was waited for is already gone.
                 case .wait: break
                 }

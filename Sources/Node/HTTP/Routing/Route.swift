@@ -29,7 +29,7 @@ package struct Route: Sendable {
     /// The coordinator request that authenticates the caller of a malformed call and records the fault.
     var whenMalformed: (@Sendable (Caller) -> Request)?
     package var owner = RouteOwner.anyNode
-    package var patience = Patience.usual
+    package var timeout = RouteTimeout.usual
     package var perform: @Sendable (Call) async throws -> Answer
 
     /// Whether the route accepts `consistency=stale`.
@@ -45,12 +45,12 @@ package struct Route: Sendable {
 extension Route {
     /// Serves an operation. The handler's answer is sent with the operation's usual status.
     init<Operation: APIOperation>(
-        _: Operation.Type, at owner: RouteOwner = .anyNode, patience: Patience = .usual,
+        _: Operation.Type, at owner: RouteOwner = .anyNode, timeout: RouteTimeout = .usual,
         whenMalformed: (@Sendable (Caller) -> Request)? = nil,
         handler: @escaping @Sendable (Operation, Call) async throws -> Operation.Answer
     ) {
         let usual = Operation.endpoint.answers[0]
-        self.init(custom: Operation.self, at: owner, patience: patience, whenMalformed: whenMalformed) {
+        self.init(custom: Operation.self, at: owner, timeout: timeout, whenMalformed: whenMalformed) {
             operation, call in
             let answer = try await handler(operation, call)
             return usual.contentType == nil ? .noContent : Answer(usual.status, answer)
@@ -59,7 +59,7 @@ extension Route {
 
     /// Serves an operation whose handler chooses the status or the headers, or writes the body itself.
     init<Operation: APIOperation>(
-        custom _: Operation.Type, at owner: RouteOwner = .anyNode, patience: Patience = .usual,
+        custom _: Operation.Type, at owner: RouteOwner = .anyNode, timeout: RouteTimeout = .usual,
         whenMalformed: (@Sendable (Caller) -> Request)? = nil,
         handler: @escaping @Sendable (Operation, Call) async throws -> Answer
     ) {
@@ -74,7 +74,7 @@ extension Route {
             method: method, path: path, summary: endpoint.summary, access: endpoint.access, query: query,
             body: Body(endpoint.body, endpoint.fields), takesIdempotencyKey: endpoint.takesIdempotencyKey,
             replies: endpoint.answers, problems: endpoint.problems, whenMalformed: whenMalformed, owner: owner,
-            patience: patience
+            timeout: timeout
         ) { call in
             try await handler(OperationDecoder.decode(call, pathNames: pathNames), call)
         }
