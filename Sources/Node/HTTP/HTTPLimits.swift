@@ -48,6 +48,8 @@ package struct HTTPLimits: Sendable {
 
     /// Maximum size of a body with a few fields.
     package static let smallBody = 64 * 1024
+    /// The largest body that is parsed on an event loop. A usual report fits.
+    static let eventLoopBody = 32 << 10
     /// Results of one lease: 180 rows need 11 KB, and notes may fill the rest.
     package static let resultsBody = 1024 * 1024
     /// 18,000 users of at most 414 bytes (the longest handle and DID), and some white space.

@@ -19,8 +19,8 @@ struct Checkpointer: Sendable {
         var round = 0
         while (try? await clock.sleep(until: clock.now().monotonic + Self.interval)) != nil {
             round = (round + 1) % Self.rounds
-            if round.isMultiple(of: 2) { await log.checkpointIfIdle() }
-            for turn in stride(from: round, to: appliers.count, by: Self.rounds) { await appliers[turn].checkpoint() }
+            if round.isMultiple(of: 2) { log.put([.checkpointIfIdle]) }
+            for turn in stride(from: round, to: appliers.count, by: Self.rounds) { appliers[turn].put(.checkpoint) }
         }
     }
 }

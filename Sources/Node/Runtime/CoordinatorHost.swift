@@ -5,6 +5,7 @@ import Coordinator
 import HashRing
 import Logging
 import NIOCore
+import NIOPosix
 import ShardStore
 import Synchronization
 
@@ -97,15 +98,21 @@ package actor CoordinatorHost: RequestPerforming {
     }
 
     private nonisolated func deliver(_ message: Message) {
-        if mailbox.put(message) { loop.execute { self.assumeIsolated { $0.work() } } }
+        if mailbox.put(message) { scheduleWork() }
     }
+
+    private nonisolated func scheduleWork() { loop.execute { self.assumeIsolated { $0.work() } } }
 
     // MARK: The loop
 
+    /// After this many batches in a row, the other users of the event loop get a turn.
+    private static let batchesPerTurn = 4
+
     private func work() {
-        while true {
+        defer { arm() }
+        for _ in 0..<Self.batchesPerTurn {
             let messages = mailbox.takeAll()
-            if messages.isEmpty { break }
+            if messages.isEmpty { return }
             observer.burst(messages.count)
             var inputs: [Input] = []
             inputs.reserveCapacity(messages.count)
@@ -120,7 +127,7 @@ package actor CoordinatorHost: RequestPerforming {
             }
             carryOut(coordinator.handle(inputs, now: clock.now(), using: &random))
         }
-        arm()
+        scheduleWork()
     }
 
     private func carryOut(_ effects: [Effect]) {
@@ -157,12 +164,15 @@ package actor CoordinatorHost: RequestPerforming {
             case .takeSnapshot(let transfer, let shard):
                 appliers[shard]?.put(.snapshot(transfer, into: folder.outgoing(transfer)))
             case .sendSnapshot(let transfer, let node, let header): send(transfer, to: node, header)
-            case .dropSnapshot(let transfer): PrivateFile.remove(folder.outgoing(transfer))
-            case .discardReceived(let path): PrivateFile.remove(path)
+            case .dropSnapshot(let transfer): discard(folder.outgoing(transfer))
+            case .discardReceived(let path): discard(path)
             }
         }
         log.put(writes)
     }
+
+    /// Deletes a snapshot on another thread, because freeing a large file can take seconds.
+    private func discard(_ path: String) { NIOThreadPool.singleton.submit { _ in PrivateFile.remove(path) } }
 
     private func lossOf(_ group: GroupKey, through index: LogIndex) -> StoreError {
         let whose = if case .shard(let shard) = group { "shard \(shard)" } else { "the registry" }
@@ -176,7 +186,7 @@ package actor CoordinatorHost: RequestPerforming {
         let (name, bytes) = (node.description, header.encoded())
         Task { [network] in
             let isReceived = await network.send(path, header: bytes, to: name)
-            PrivateFile.remove(path)
+            discard(path)
             post(.snapshotSent(transfer, isReceived))
         }
     }

@@ -11,6 +11,8 @@ actor LogWriter {
     enum Job: Sendable {
         case write(PersistTicket, GroupWrite)
         case compact(GroupKey, through: LogIndex, Configuration)
+        /// Empty the write-ahead file if nothing was written since the last such job.
+        case checkpointIfIdle
     }
 
     private nonisolated let mailbox = Mailbox<Job>()
@@ -52,24 +54,13 @@ actor LogWriter {
         if !failed { try log?.checkpoint() }
     }
 
-    /// Empties the write-ahead file if nothing was written since the last call.
-    func checkpointIfIdle() {
-        guard !failed else { return }
-        do { try log?.checkpointIfIdle() } catch { fail(error) }
-    }
-
-    /// After a failed commit the disk's state is unknown, so the process stops instead of retrying.
-    private func fail(_ error: any Error) {
-        failed = true
-        observer.fail(error)
-    }
-
     private func work() {
         while !failed, let log {
             let jobs = mailbox.takeAll()
             if jobs.isEmpty && compactions.isEmpty && !mayTidy { return }
             var writes: [GroupWrite] = []
             var last: PersistTicket?
+            var checksIdleness = false
             for job in jobs {
                 switch job {
                 case .write(let ticket, let write):
@@ -78,6 +69,7 @@ actor LogWriter {
                     crashPoints.reach(.proposed, write)
                 case .compact(let group, let index, let configuration):
                     compactions[group] = (index, configuration)
+                case .checkpointIfIdle: checksIdleness = true
                 }
             }
             do {
@@ -104,8 +96,11 @@ actor LogWriter {
                     try compactOne(of: log)
                     mayTidy = true
                 }
+                if checksIdleness { try log.checkpointIfIdle() }
             } catch {
-                fail(error)
+                // After a failed commit the disk's state is unknown, so stop the process instead of retrying.
+                failed = true
+                observer.fail(error)
             }
         }
     }

@@ -3,10 +3,10 @@ import NIOPosix
 
 /// The threads of a node. There are few, because handing work to another thread costs more than most steps of a request.
 struct NodeThreads: Sendable {
-    /// The event loops of the process, for all sockets. They get half of the cores.
+    /// The event loops for HTTP. They get half of the cores.
     static let network = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
-    /// The event loop that the coordinator shares with the links to other nodes.
-    static let coordinator = network.next()
+    /// The event loop that the coordinator shares with the links to other nodes. With few cores it serves HTTP too.
+    static let coordinator = (System.coreCount < 4 ? network : MultiThreadedEventLoopGroup(numberOfThreads: 1)).next()
 
     /// Writes `node.db`.
     let log: any EventLoop

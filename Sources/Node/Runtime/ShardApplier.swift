@@ -19,6 +19,7 @@ actor ShardApplier {
         case open(generation: UInt64)
         /// Close the file and delete it.
         case drop
+        case checkpoint
         /// Write everything applied into a new file.
         case snapshot(TransferID, into: String)
     }
@@ -119,6 +120,7 @@ actor ShardApplier {
                         post?(.answered(id, try machine?.query(query, at: moment)))
                     case .open(let generation): post?(.opened(shard, try open(generation: generation)))
                     case .drop: try drop()
+                    case .checkpoint: checkpoint()
                     case .snapshot(let transfer, let path): snapshot(transfer, into: path)
                     }
                 } catch {
@@ -173,7 +175,7 @@ actor ShardApplier {
     }
 
     /// Makes everything applied durable in the shard's file, so that the log may be compacted.
-    func checkpoint() {
+    private func checkpoint() {
         guard sinceCheckpoint > 0, !failed, let machine, !machine.isFrozen else { return }
         do {
             let durable = try machine.checkpoint()

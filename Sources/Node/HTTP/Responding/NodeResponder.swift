@@ -41,7 +41,9 @@ final class NodeResponder: ForwardedCallResponding {
             let body = try await route.body.read(request) { bytes throws(Problem) in
                 try gatekeeper.hold(bytes, &exchange)
             }
-            answer = try await deliver(call, body, of: route, to: owner, exchange)
+            answer = try await withTaskExecutorPreference(executor(for: body, of: route)) { [exchange] in
+                try await deliver(call, body, of: route, to: owner, exchange)
+            }
         } catch {
             answer = try self.answer(to: error, exchange)
         }
@@ -59,9 +61,24 @@ final class NodeResponder: ForwardedCallResponding {
             let (route, call) = try await gatekeeper.admit(&exchange)
             let decision = try? await decide(route.owner.resolve(call), exchange)
             guard decision == .serve, !isDelayedWrite(exchange, of: route) else { return .elsewhere }
-            return ForwardedAnswer(try await serve(call, .bytes(forwarded.body), of: route, exchange))
+            let body = ReadBody.bytes(forwarded.body)
+            return try await withTaskExecutorPreference(executor(for: body, of: route)) { [exchange] in
+                ForwardedAnswer(try await serve(call, body, of: route, exchange))
+            }
         } catch {
             return (try? ForwardedAnswer(answer(to: error, exchange))) ?? .elsewhere
+        }
+    }
+
+    /// `nil` keeps a volunteer's small calls on their event loop. Other calls may take long or touch files, and the
+    /// loop may carry the node's heartbeats.
+    private func executor(for body: ReadBody, of route: Route) -> (any TaskExecutor)? {
+        guard case .bytes(let bytes) = body, bytes.count <= HTTPLimits.eventLoopBody else {
+            return globalConcurrentExecutor
+        }
+        switch route.owner {
+        case .callersHome, .lease: return nil
+        case .anyNode, .clientsHome, .shard: return globalConcurrentExecutor
         }
     }
 
@@ -205,7 +222,7 @@ final class NodeResponder: ForwardedCallResponding {
         case .stream(let contentType, let write):
             fields[.contentType] = contentType
             body = ResponseBody { writer in
-                try await write(&writer)
+                try await withTaskExecutorPreference(globalConcurrentExecutor) { try await write(&writer) }
                 try await writer.finish(nil)
             }
         }
