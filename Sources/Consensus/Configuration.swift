@@ -2,18 +2,18 @@
 ///
 /// While `outgoing` is not empty, the configuration is *joint*. Elections and commits then need a majority of both
 /// halves, `voters` and `outgoing` (Raft, section 6). All lists are sorted and have no duplicates.
-public struct Configuration: Hashable, Sendable, CustomStringConvertible {
+package struct Configuration: Hashable, Sendable, CustomStringConvertible {
     /// The voters. In the joint phase, the new voters.
-    public let voters: [ReplicaID]
+    package let voters: [ReplicaID]
     /// In the joint phase, the old voters.
-    public let outgoing: [ReplicaID]
+    package let outgoing: [ReplicaID]
     /// Replicas that receive the log but do not count towards a quorum.
-    public let learners: [ReplicaID]
+    package let learners: [ReplicaID]
     /// In the joint phase: voters of `outgoing` that become learners when it ends.
-    public let nextLearners: [ReplicaID]
+    package let nextLearners: [ReplicaID]
 
     /// Creates a configuration and sorts its lists.
-    public init(
+    package init(
         voters: [ReplicaID], outgoing: [ReplicaID] = [], learners: [ReplicaID] = [], nextLearners: [ReplicaID] = []
     ) {
         self.voters = voters.sorted()
@@ -23,19 +23,19 @@ public struct Configuration: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether two majorities are needed.
-    public var isJoint: Bool { !outgoing.isEmpty }
+    package var isJoint: Bool { !outgoing.isEmpty }
 
     /// Whether `id` votes in either half.
-    public func isVoter(_ id: ReplicaID) -> Bool { voters.contains(id) || outgoing.contains(id) }
+    package func isVoter(_ id: ReplicaID) -> Bool { voters.contains(id) || outgoing.contains(id) }
 
     /// Whether `id` is a learner.
-    public func isLearner(_ id: ReplicaID) -> Bool { learners.contains(id) }
+    package func isLearner(_ id: ReplicaID) -> Bool { learners.contains(id) }
 
     /// Whether `id` is a voter or a learner.
-    public func contains(_ id: ReplicaID) -> Bool { isVoter(id) || isLearner(id) }
+    package func contains(_ id: ReplicaID) -> Bool { isVoter(id) || isLearner(id) }
 
     /// All voters and learners, sorted by id.
-    public var replicas: [ReplicaID] {
+    package var replicas: [ReplicaID] {
         var all = voters
         for id in outgoing where !all.contains(id) { all.append(id) }
         for id in learners where !all.contains(id) { all.append(id) }
@@ -100,7 +100,7 @@ public struct Configuration: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// As in `(1 2 4)&&(1 2 3) learners (5)`.
-    public var description: String {
+    package var description: String {
         func list(_ ids: [ReplicaID]) -> String { "(" + ids.map(\.description).joined(separator: " ") + ")" }
         var text = list(voters)
         if isJoint { text += "&&" + list(outgoing) }

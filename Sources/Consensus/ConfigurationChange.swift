@@ -2,18 +2,18 @@
 ///
 /// A change of voters goes through a joint phase, which the leader ends automatically. A change of learners affects no
 /// quorum and needs no joint phase.
-public struct ConfigurationChange: Hashable, Sendable {
+package struct ConfigurationChange: Hashable, Sendable {
     /// At most one step per replica.
-    public let steps: [Step]
+    package let steps: [Step]
 
     /// A change of several steps.
-    public init(_ steps: [Step]) { self.steps = steps }
+    package init(_ steps: [Step]) { self.steps = steps }
 
     /// A change of one step.
-    public init(_ step: Step) { steps = [step] }
+    package init(_ step: Step) { steps = [step] }
 
     /// One part of a change.
-    public enum Step: Hashable, Sendable {
+    package enum Step: Hashable, Sendable {
         /// Adds a new replica as a learner.
         case addLearner(ReplicaID)
         /// A learner that is caught up becomes a voter.
@@ -24,7 +24,7 @@ public struct ConfigurationChange: Hashable, Sendable {
         case remove(ReplicaID)
 
         /// The replica that the step changes.
-        public var replica: ReplicaID {
+        package var replica: ReplicaID {
             switch self {
             case .addLearner(let id), .promote(let id), .demote(let id), .remove(let id): id
             }
@@ -33,7 +33,7 @@ public struct ConfigurationChange: Hashable, Sendable {
 }
 
 /// The reason why a configuration change was refused. Nothing was appended.
-public enum ConfigurationChangeError: Error, Hashable, Sendable {
+package enum ConfigurationChangeError: Error, Hashable, Sendable {
     /// This replica is not the leader. `hint` is the leader, if known.
     case notLeader(hint: ReplicaID?)
     /// The leader has not yet applied an entry of its own term, so it may not know the latest configuration.
@@ -67,7 +67,7 @@ extension RaftGroup {
     ///
     /// A configuration takes effect when it is applied, not when it is appended as in the paper. This is safe because
     /// the next configuration is appended only after that (see `RaftRules.mayCampaign`).
-    public mutating func changeConfiguration(
+    package mutating func changeConfiguration(
         _ change: ConfigurationChange, now: Duration
     ) throws(ConfigurationChangeError) {
         clock = max(clock, now)

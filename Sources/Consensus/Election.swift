@@ -8,7 +8,7 @@ extension RaftGroup {
     /// voter becomes the leader at once. Any other voter starts a pre-vote.
     ///
     /// Does nothing on a leader, on a non-voter, or while a committed configuration is not applied.
-    public mutating func campaign(now: Duration) {
+    package mutating func campaign(now: Duration) {
         clock = max(clock, now)
         guard !isLeader else { return }
         guard canCampaign else {
@@ -26,7 +26,7 @@ extension RaftGroup {
     /// pre-votes again. The next message from a healthy leader undoes this.
     ///
     /// - Returns: whether `replica` was the leader.
-    public mutating func lostContact(with replica: ReplicaID) -> Bool {
+    package mutating func lostContact(with replica: ReplicaID) -> Bool {
         guard case .follower(var follower) = role, follower.leader == replica else { return false }
         follower.leader = nil
         role = .follower(follower)

@@ -1,23 +1,23 @@
 import DequeModule
 
 /// One record of the replicated log.
-public struct Entry: Hashable, Sendable {
+package struct Entry: Hashable, Sendable {
     /// The position in the log.
-    public let index: LogIndex
+    package let index: LogIndex
     /// The term of the leader that created it; entries never change their term.
-    public let term: Term
+    package let term: Term
     /// The content.
-    public let payload: Payload
+    package let payload: Payload
 
     /// Creates an entry.
-    public init(index: LogIndex, term: Term, payload: Payload) {
+    package init(index: LogIndex, term: Term, payload: Payload) {
         self.index = index
         self.term = term
         self.payload = payload
     }
 
     /// The kinds of entries.
-    public enum Payload: Hashable, Sendable {
+    package enum Payload: Hashable, Sendable {
         /// A no-op: a new leader's first entry (Raft, section 5.4.2), or the seal of a configuration change.
         case empty
         /// A command for the state machine, opaque here.

@@ -2,18 +2,18 @@
 ///
 /// Messages may be lost, delayed, duplicated and reordered. Only the replica `to` accepts a message, so a late message
 /// to a removed replica has no effect on its replacement.
-public struct Message: Hashable, Sendable {
+package struct Message: Hashable, Sendable {
     /// The sender.
-    public let from: ReplicaID
+    package let from: ReplicaID
     /// The recipient.
-    public let to: ReplicaID
+    package let to: ReplicaID
     /// The sender's term. In a pre-vote request or a granted pre-vote, the term of the proposed election.
-    public let term: Term
+    package let term: Term
     /// The content.
-    public let body: Body
+    package let body: Body
 
     /// Creates a message.
-    public init(from: ReplicaID, to: ReplicaID, term: Term, body: Body) {
+    package init(from: ReplicaID, to: ReplicaID, term: Term, body: Body) {
         self.from = from
         self.to = to
         self.term = term
@@ -21,7 +21,7 @@ public struct Message: Hashable, Sendable {
     }
 
     /// The kinds of messages.
-    public enum Body: Hashable, Sendable {
+    package enum Body: Hashable, Sendable {
         /// Asks whether the recipient would grant a vote (thesis, section 9.6).
         case preVoteRequest(VoteRequest)
         /// Answers a pre-vote request. A refusal carries the sender's own term. `commit` is the sender's last committed
@@ -61,16 +61,16 @@ public struct Message: Hashable, Sendable {
     }
 
     /// The content of a vote or pre-vote request.
-    public struct VoteRequest: Hashable, Sendable {
+    package struct VoteRequest: Hashable, Sendable {
         /// The candidate's last entry.
-        public let last: LogMark
+        package let last: LogMark
         /// Whether the leader asked for this election. Replicas then vote even if they have an active leader.
-        public let isTransfer: Bool
+        package let isTransfer: Bool
         /// The candidate's last committed entry.
-        public let commit: LogMark
+        package let commit: LogMark
 
         /// Creates a request.
-        public init(last: LogMark, isTransfer: Bool, commit: LogMark) {
+        package init(last: LogMark, isTransfer: Bool, commit: LogMark) {
             self.last = last
             self.isTransfer = isTransfer
             self.commit = commit
@@ -78,16 +78,16 @@ public struct Message: Hashable, Sendable {
     }
 
     /// A range of the leader's log.
-    public struct Append: Hashable, Sendable {
+    package struct Append: Hashable, Sendable {
         /// The entry before `entries`.
-        public let previous: LogMark
+        package let previous: LogMark
         /// Consecutive entries; may be empty.
-        public let entries: [Entry]
+        package let entries: [Entry]
         /// The leader's commit index.
-        public let commit: LogIndex
+        package let commit: LogIndex
 
         /// Creates an append.
-        public init(previous: LogMark, entries: [Entry], commit: LogIndex) {
+        package init(previous: LogMark, entries: [Entry], commit: LogIndex) {
             self.previous = previous
             self.entries = entries
             self.commit = commit
@@ -95,14 +95,14 @@ public struct Message: Hashable, Sendable {
     }
 
     /// A rejected append, with a hint that helps the leader find where the logs diverge.
-    public struct AppendRejection: Hashable, Sendable {
+    package struct AppendRejection: Hashable, Sendable {
         /// The index of the append's `previous` entry.
-        public let index: LogIndex
+        package let index: LogIndex
         /// The follower's last entry that may match the leader's log.
-        public let hint: LogMark
+        package let hint: LogMark
 
         /// Creates a rejection.
-        public init(index: LogIndex, hint: LogMark) {
+        package init(index: LogIndex, hint: LogMark) {
             self.index = index
             self.hint = hint
         }

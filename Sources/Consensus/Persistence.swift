@@ -3,17 +3,17 @@ import DequeModule
 // MARK: - Stored state
 
 /// The state that a replica stores besides its log (Raft, figure 2, "persistent state").
-public struct HardState: Hashable, Sendable {
+package struct HardState: Hashable, Sendable {
     /// The latest term seen.
-    public var term: Term
+    package var term: Term
     /// The candidate that got this replica's vote in `term`.
-    public var vote: ReplicaID?
+    package var vote: ReplicaID?
     /// A lower bound of the commit index. It is written with every batch of entries, so it includes the commit index
     /// that the leader sent with them.
-    public var commit: LogIndex
+    package var commit: LogIndex
 
     /// The defaults are those of a new replica.
-    public init(term: Term = .none, vote: ReplicaID? = nil, commit: LogIndex = .zero) {
+    package init(term: Term = .none, vote: ReplicaID? = nil, commit: LogIndex = .zero) {
         self.term = term
         self.vote = vote
         self.commit = commit
@@ -21,20 +21,20 @@ public struct HardState: Hashable, Sendable {
 }
 
 /// The stored state from which a replica starts.
-public struct Restored: Sendable {
+package struct Restored: Sendable {
     /// The last hard state that was written.
-    public var hardState: HardState
+    package var hardState: HardState
     /// The last entry of the compacted prefix (or of the snapshot that the replica was built from).
-    public var base: LogMark
+    package var base: LogMark
     /// The active configuration at any index from `base` through `applied`.
-    public var configuration: Configuration
+    package var configuration: Configuration
     /// The log after `base`, without gaps.
-    public var entries: [Entry]
+    package var entries: [Entry]
     /// The last applied index, from `base.index` through the last entry.
-    public var applied: LogIndex
+    package var applied: LogIndex
 
     /// Collects the state read from disk.
-    public init(
+    package init(
         hardState: HardState, base: LogMark, configuration: Configuration, entries: [Entry], applied: LogIndex
     ) {
         self.hardState = hardState
@@ -45,31 +45,31 @@ public struct Restored: Sendable {
     }
 
     /// The state of a replica of a new group. All founding voters must get the same configuration.
-    public static func founding(_ configuration: Configuration) -> Restored {
+    package static func founding(_ configuration: Configuration) -> Restored {
         Restored(
             hardState: HardState(), base: .zero, configuration: configuration, entries: [], applied: .zero)
     }
 
     /// The state of a replica that joins an existing group. It gets its configuration from the leader, and does not
     /// campaign until it is a voter.
-    public static let joining = Restored.founding(Configuration(voters: []))
+    package static let joining = Restored.founding(Configuration(voters: []))
 }
 
 /// One atomic write. Writes must complete in the order of their ids.
 ///
 /// A new commit index alone causes no write, so idle and read-only groups write nothing. It is included in the next
 /// write.
-public struct Persist: Hashable, Sendable {
+package struct Persist: Hashable, Sendable {
     /// The sequence number.
-    public let id: PersistID
+    package let id: PersistID
     /// If set: first install this snapshot and drop the whole log.
-    public let snapshot: Snapshot?
+    package let snapshot: Snapshot?
     /// If set: the new hard state.
-    public let hardState: HardState?
+    package let hardState: HardState?
     /// If set: drop all entries at and after this index before adding `entries`.
-    public let truncateFrom: LogIndex?
+    package let truncateFrom: LogIndex?
     /// Entries to append. They follow the stored log without a gap.
-    public let entries: [Entry]
+    package let entries: [Entry]
 }
 
 // MARK: - Writes in progress
@@ -145,7 +145,7 @@ extension RaftGroup {
     }
 
     /// Reports that the write `id` and all earlier writes are on disk.
-    public mutating func persisted(_ id: PersistID, now: Duration) {
+    package mutating func persisted(_ id: PersistID, now: Duration) {
         clock = max(clock, now)
         guard id > durability.done, id <= durability.issued else { return }
         durability.done = id

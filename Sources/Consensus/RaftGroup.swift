@@ -5,11 +5,11 @@
 ///
 /// "Raft" in these comments is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014).
 /// "Thesis" is Ongaro, "Consensus: Bridging Theory and Practice" (2014). The Consensus article lists the differences.
-public struct RaftGroup: Sendable {
+package struct RaftGroup: Sendable {
     /// This replica's id.
-    public let id: ReplicaID
+    package let id: ReplicaID
     /// Timeouts and flow control limits.
-    public let settings: Settings
+    package let settings: Settings
 
     package internal(set) var term: Term
     package internal(set) var vote: ReplicaID?
@@ -36,7 +36,7 @@ public struct RaftGroup: Sendable {
     package internal(set) var clock: Duration
     /// An index that this replica acknowledged but no longer has: its disk lost data. Once this is set, the replica
     /// ignores messages and ticks. Its owner must stop and never start it again.
-    public internal(set) var forgotten: LogIndex?
+    package internal(set) var forgotten: LogIndex?
     let rules: any RaftRules
     /// The first violated invariant, if the rules record violations.
     package internal(set) var broken: String?
@@ -44,7 +44,7 @@ public struct RaftGroup: Sendable {
     /// Creates a follower from its stored state.
     ///
     /// - Parameter seed: the seed of its election timeouts. It must differ between replicas.
-    public init(id: ReplicaID, settings: Settings, restored: Restored, seed: UInt64, now: Duration) {
+    package init(id: ReplicaID, settings: Settings, restored: Restored, seed: UInt64, now: Duration) {
         self.init(id: id, settings: settings, restored: restored, seed: seed, now: now, rules: StandardRaftRules())
     }
 
@@ -85,7 +85,7 @@ public struct RaftGroup: Sendable {
 
 extension RaftGroup {
     /// Handles a message. Messages that are malformed, outdated or for another replica are ignored.
-    public mutating func receive(_ message: Message, now: Duration) {
+    package mutating func receive(_ message: Message, now: Duration) {
         clock = max(clock, now)
         guard rules.accepts(message, at: id), message.from != id, forgotten == nil else { return }
         switch message.body {
@@ -168,7 +168,7 @@ extension RaftGroup {
 extension RaftGroup {
     /// The time at which ``tick(now:)`` is next due. `nil` on a leader without followers and on a follower that is not
     /// a voter.
-    public var nextDeadline: Duration? {
+    package var nextDeadline: Duration? {
         switch role {
         case .follower(let follower):
             configuration.isVoter(id) ? follower.electionDeadline : nil
@@ -188,7 +188,7 @@ extension RaftGroup {
     }
 
     /// Runs the timers that are due. Cheap if none is.
-    public mutating func tick(now: Duration) {
+    package mutating func tick(now: Duration) {
         clock = max(clock, now)
         guard forgotten == nil, let deadline = nextDeadline, now >= deadline else { return }
         guard isLeader else {

@@ -1,11 +1,11 @@
 import DequeModule
 
 /// The outcome of a read.
-public struct ReadState: Hashable, Sendable {
+package struct ReadState: Hashable, Sendable {
     /// The id passed to ``RaftGroup/read(_:now:)``.
-    public let id: ReadID
+    package let id: ReadID
     /// The index to apply before serving the read. `nil` if leadership was lost: retry at the next leader.
-    public let index: LogIndex?
+    package let index: LogIndex?
 
     package init(id: ReadID, index: LogIndex?) {
         self.id = id
@@ -14,7 +14,7 @@ public struct ReadState: Hashable, Sendable {
 }
 
 /// The reason why a read was refused.
-public enum ReadError: Error, Hashable, Sendable {
+package enum ReadError: Error, Hashable, Sendable {
     /// This replica is not the leader. `hint` is the leader, if known.
     case notLeader(hint: ReplicaID?)
     /// Too many reads wait for a quorum.
@@ -49,7 +49,7 @@ extension RaftGroup {
     /// before the state machine is read.
     ///
     /// All reads between two calls of ``takeReady()`` share one round of heartbeats.
-    public mutating func read(_ id: ReadID, now: Duration) throws(ReadError) {
+    package mutating func read(_ id: ReadID, now: Duration) throws(ReadError) {
         clock = max(clock, now)
         guard case .leader(let state) = role else { throw .notLeader(hint: leaderID) }
         guard state.reads.count < Limits.pendingReads else { throw .overloaded }

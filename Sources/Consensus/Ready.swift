@@ -1,17 +1,17 @@
 /// Work for the caller. The parts are independent. Messages that depend on `persist` appear in a later `Ready`, after
 /// ``RaftGroup/persisted(_:now:)``.
-public struct Ready: Sendable {
+package struct Ready: Sendable {
     /// The state to write. Report completion with ``RaftGroup/persisted(_:now:)``.
-    public var persist: Persist?
+    package var persist: Persist?
     /// Messages that may be sent now.
-    public var messages: [Message]
+    package var messages: [Message]
     /// Entries to apply, in order. Each appears once, when it is committed and on the local disk. Report completion
     /// with ``RaftGroup/applied(through:now:)``.
-    public var committed: [Entry]
+    package var committed: [Entry]
     /// Reads that may be served, or are refused.
-    public var reads: [ReadState]
+    package var reads: [ReadState]
     /// Followers that need a snapshot because their next entries were compacted.
-    public var snapshots: [SnapshotRequest]
+    package var snapshots: [SnapshotRequest]
 
     var isEmpty: Bool {
         persist == nil && messages.isEmpty && committed.isEmpty && reads.isEmpty && snapshots.isEmpty
@@ -20,7 +20,7 @@ public struct Ready: Sendable {
 
 extension RaftGroup {
     /// Returns the pending work, or `nil` if there is none. Call it again after doing the work.
-    public mutating func takeReady() -> Ready? {
+    package mutating func takeReady() -> Ready? {
         if isLeader {
             replicate()
             if leader.reads.needsRound { sendHeartbeats() }
@@ -43,7 +43,7 @@ extension RaftGroup {
     }
 
     /// Reports that the state machine has applied the log through `index`. Configurations in that range take effect.
-    public mutating func applied(through index: LogIndex, now: Duration) {
+    package mutating func applied(through index: LogIndex, now: Duration) {
         clock = max(clock, now)
         let through = min(index, handedOut)
         guard through > applied else { return }
@@ -68,7 +68,7 @@ extension RaftGroup {
 
     /// Drops the log through `index` from memory, as far as it is applied and on disk. The caller compacts the stored
     /// log itself. A follower that still needs these entries gets a snapshot.
-    public mutating func compact(through index: LogIndex) {
+    package mutating func compact(through index: LogIndex) {
         guard installing == nil else { return }
         log.compact(through: min(index, applied, log.durable))
     }

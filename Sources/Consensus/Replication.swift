@@ -7,7 +7,7 @@ extension RaftGroup {
     ///
     /// - Returns: the command's index. If an entry of another term is applied at that index, the command was lost and
     ///   is never applied.
-    public mutating func propose(_ command: [UInt8], now: Duration) throws(ProposalError) -> LogIndex {
+    package mutating func propose(_ command: [UInt8], now: Duration) throws(ProposalError) -> LogIndex {
         clock = max(clock, now)
         guard case .leader(let state) = role else { throw .notLeader(hint: leaderID) }
         if let transfer = state.transfer { throw .transferring(to: transfer.to) }
@@ -32,7 +32,7 @@ extension RaftGroup {
 }
 
 /// The reason why a command was refused. Nothing was appended, so a retry is safe.
-public enum ProposalError: Error, Hashable, Sendable {
+package enum ProposalError: Error, Hashable, Sendable {
     /// This replica is not the leader. `hint` is the leader, if known.
     case notLeader(hint: ReplicaID?)
     /// Too many entries or bytes wait to be applied.

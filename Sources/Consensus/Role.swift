@@ -107,13 +107,13 @@ package struct Leader: Sendable {
 
 extension RaftGroup {
     /// Whether this replica is the leader.
-    public var isLeader: Bool {
+    package var isLeader: Bool {
         if case .leader = role { return true }
         return false
     }
 
     /// The leader of the current term, if known. It may be this replica.
-    public var leaderID: ReplicaID? {
+    package var leaderID: ReplicaID? {
         switch role {
         case .leader: id
         case .follower(let follower): follower.leader

@@ -1,29 +1,29 @@
 /// Timeouts and flow control limits. Replicas of a group should use the same values, but differences are safe.
-public struct Settings: Hashable, Sendable {
+package struct Settings: Hashable, Sendable {
     /// The minimum election timeout. Each timeout is random, up to twice this value. It must be several times
     /// `heartbeatInterval` and far above a network round trip (Raft, section 5.6).
-    public var electionTimeout: Duration
+    package var electionTimeout: Duration
     /// The time between a leader's heartbeats.
-    public var heartbeatInterval: Duration
+    package var heartbeatInterval: Duration
     /// Maximum bytes of entries per append. One entry always fits.
-    public var appendBytes: Int
+    package var appendBytes: Int
     /// Maximum entries per append.
-    public var appendEntries: Int
+    package var appendEntries: Int
     /// Maximum unacknowledged appends per follower.
-    public var inflightMessages: Int
+    package var inflightMessages: Int
     /// Maximum unacknowledged bytes per follower.
-    public var inflightBytes: Int
+    package var inflightBytes: Int
     /// Maximum bytes that a leader has accepted but not applied. Further proposals are refused.
-    public var unappliedBytes: Int
+    package var unappliedBytes: Int
     /// Maximum entries that a leader has accepted but not applied.
-    public var unappliedEntries: Int
+    package var unappliedEntries: Int
     /// Maximum bytes of committed entries per ``Ready``.
-    public var committedBytes: Int
+    package var committedBytes: Int
     /// Maximum committed entries per ``Ready``.
-    public var committedEntries: Int
+    package var committedEntries: Int
 
     /// The defaults suit replicas in one region. The Consensus article explains them.
-    public init(
+    package init(
         electionTimeout: Duration = .milliseconds(1000),
         heartbeatInterval: Duration = .milliseconds(150),
         appendBytes: Int = 512 * 1024,

@@ -1,23 +1,23 @@
 /// The metadata of a snapshot. The caller streams the state machine's content separately.
-public struct Snapshot: Hashable, Sendable {
+package struct Snapshot: Hashable, Sendable {
     /// The last entry that the snapshot contains.
-    public let mark: LogMark
+    package let mark: LogMark
     /// The active configuration at `mark`.
-    public let configuration: Configuration
+    package let configuration: Configuration
 
     /// A snapshot as of `mark`.
-    public init(mark: LogMark, configuration: Configuration) {
+    package init(mark: LogMark, configuration: Configuration) {
         self.mark = mark
         self.configuration = configuration
     }
 }
 
 /// A request to send a snapshot.
-public struct SnapshotRequest: Hashable, Sendable {
+package struct SnapshotRequest: Hashable, Sendable {
     /// The follower that needs it.
-    public let to: ReplicaID
+    package let to: ReplicaID
     /// The snapshot must contain at least this index.
-    public let atLeast: LogIndex
+    package let atLeast: LogIndex
 }
 
 // MARK: - Sending
@@ -36,19 +36,19 @@ extension RaftGroup {
     }
 
     /// The metadata for a snapshot at `index`, or `nil` if `index` is not the last applied index.
-    public func snapshot(at index: LogIndex) -> Snapshot? {
+    package func snapshot(at index: LogIndex) -> Snapshot? {
         guard index == applied, let term = log.term(at: index) else { return nil }
         return Snapshot(mark: LogMark(index: index, term: term), configuration: configuration)
     }
 
     /// The message that tells `follower` to install `snapshot`. Deliver it after the snapshot's last byte.
-    public func snapshotMessage(_ snapshot: Snapshot, to follower: ReplicaID) -> Message {
+    package func snapshotMessage(_ snapshot: Snapshot, to follower: ReplicaID) -> Message {
         Message(from: id, to: follower, term: term, body: .snapshot(snapshot))
     }
 
     /// Reports the end of a transfer that ``Ready/snapshots`` requested. `index` is the snapshot's last index, or `nil`
     /// after a failure. A failed snapshot is requested again when the follower next answers.
-    public mutating func snapshotSent(to follower: ReplicaID, through index: LogIndex?, now: Duration) {
+    package mutating func snapshotSent(to follower: ReplicaID, through index: LogIndex?, now: Duration) {
         clock = max(clock, now)
         guard isLeader, let position = leader.position(of: follower),
             case .snapshot = leader.progress[position].mode

@@ -1,33 +1,33 @@
 /// A replica's view of its group, for monitoring and for decisions outside of consensus.
-public struct Status: Hashable, Sendable {
+package struct Status: Hashable, Sendable {
     /// The current role.
-    public let role: Role
+    package let role: Role
     /// The current term.
-    public let term: Term
+    package let term: Term
     /// The leader of the current term, if known. It may be this replica.
-    public let leader: ReplicaID?
+    package let leader: ReplicaID?
     /// The commit index.
-    public let commit: LogIndex
+    package let commit: LogIndex
     /// The last applied index.
-    public let applied: LogIndex
+    package let applied: LogIndex
     /// The index of the last entry.
-    public let lastIndex: LogIndex
+    package let lastIndex: LogIndex
     /// The end of the compacted prefix.
-    public let base: LogMark
+    package let base: LogMark
     /// The active configuration: the last one applied.
-    public let configuration: Configuration
+    package let configuration: Configuration
     /// Whether a configuration change is in progress. Shut a removed replica down only after this is false on a leader
     /// of the new configuration.
-    public let isChanging: Bool
+    package let isChanging: Bool
     /// Whether this is a leader that has applied an entry of its own term, so that changes and reads may start.
-    public let isEstablished: Bool
+    package let isEstablished: Bool
     /// The target of the leadership transfer in progress.
-    public let transferee: ReplicaID?
+    package let transferee: ReplicaID?
     /// On a leader: every replica including itself, in order of their ids. Empty elsewhere.
-    public let followers: [FollowerStatus]
+    package let followers: [FollowerStatus]
 
     /// The four roles.
-    public enum Role: Hashable, Sendable {
+    package enum Role: Hashable, Sendable {
         /// Follows a leader or waits for one; learners are always followers.
         case follower
         /// Runs a pre-vote.
@@ -40,24 +40,24 @@ public struct Status: Hashable, Sendable {
 }
 
 /// A leader's view of one replica.
-public struct FollowerStatus: Hashable, Sendable {
+package struct FollowerStatus: Hashable, Sendable {
     /// The replica's id.
-    public let id: ReplicaID
+    package let id: ReplicaID
     /// The last index known to match the leader's log and to be on the replica's disk.
-    public let match: LogIndex
+    package let match: LogIndex
     /// Whether the replica is a learner.
-    public let isLearner: Bool
+    package let isLearner: Bool
     /// Whether the replica is a voter, or a learner that can be promoted (thesis, section 4.2.1).
-    public let isCaughtUp: Bool
+    package let isCaughtUp: Bool
     /// Whether the replica answered within the last election timeout.
-    public let isActive: Bool
+    package let isActive: Bool
     /// Whether the replica waits for a snapshot.
-    public let needsSnapshot: Bool
+    package let needsSnapshot: Bool
 }
 
 extension RaftGroup {
     /// This replica's view of the group. O(replicas).
-    public var status: Status {
+    package var status: Status {
         var transferee: ReplicaID?
         var followers: [FollowerStatus] = []
         var isEstablished = false
@@ -95,7 +95,7 @@ extension RaftGroup {
 
     /// The time since a leader heard from a quorum, or since a follower heard from its leader. `nil` on a sole voter
     /// and on a replica without a leader.
-    public func silence(now: Duration) -> Duration? {
+    package func silence(now: Duration) -> Duration? {
         switch role {
         case .leader(let leader):
             if isOnlyVoter { return nil }

@@ -1,5 +1,5 @@
 /// The reason why a leadership transfer was refused.
-public enum TransferError: Error, Hashable, Sendable {
+package enum TransferError: Error, Hashable, Sendable {
     /// This replica is not the leader. `hint` is the leader, if known.
     case notLeader(hint: ReplicaID?)
     /// Only a voter of the configuration can take over.
@@ -13,7 +13,7 @@ public enum TransferError: Error, Hashable, Sendable {
 extension RaftGroup {
     /// Transfers leadership to another voter (thesis, section 3.10). The leader refuses proposals, sends the rest of
     /// its log, and tells the successor to campaign. The transfer is cancelled after one election timeout.
-    public mutating func transferLeadership(to successor: ReplicaID, now: Duration) throws(TransferError) {
+    package mutating func transferLeadership(to successor: ReplicaID, now: Duration) throws(TransferError) {
         clock = max(clock, now)
         guard case .leader(let state) = role else { throw .notLeader(hint: leaderID) }
         guard successor != id else { throw .alreadyLeader }

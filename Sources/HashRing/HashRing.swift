@@ -9,18 +9,18 @@
 /// - No node holds or leads more than ⌈1.1 × its fair share⌉ shards.
 ///
 /// The article on the ring describes how many replicas a change of members moves.
-public struct HashRing: Hashable, Sendable {
+package struct HashRing: Hashable, Sendable {
     /// A node that may hold shards.
-    public struct Member: Hashable, Sendable, Codable {
+    package struct Member: Hashable, Sendable, Codable {
         /// The node's id.
-        public let id: NodeID
+        package let id: NodeID
         /// The node's relative capacity, in `1...1000`.
-        public let weight: Int
+        package let weight: Int
         /// The failure domain, such as a rack or a site. Members without a zone share the empty name.
-        public let zone: String
+        package let zone: String
 
         /// Creates a member. The ring's initializer validates it.
-        public init(id: NodeID, weight: Int = 100, zone: String = "") {
+        package init(id: NodeID, weight: Int = 100, zone: String = "") {
             self.id = id
             self.weight = weight
             self.zone = zone
@@ -28,11 +28,11 @@ public struct HashRing: Hashable, Sendable {
     }
 
     /// The members, sorted by id.
-    public let members: [Member]
+    package let members: [Member]
     /// Number of shards.
-    public let shardCount: Int
+    package let shardCount: Int
     /// The desired replicas per shard. There are fewer if there are fewer members.
-    public let replicationFactor: Int
+    package let replicationFactor: Int
 
     /// The holders of each shard as indices into `members`, preferred leader first.
     package let replicas: PreferenceLists
@@ -46,7 +46,7 @@ public struct HashRing: Hashable, Sendable {
     ///   - shardCount: number of shards, in `1...1024`.
     ///   - replicationFactor: wanted replicas of each shard, in `1...7`.
     /// - Throws: ``HashRingError``, for the first value that is not acceptable.
-    public init(
+    package init(
         members: some Sequence<Member>, shardCount: Int, replicationFactor: Int = 3
     ) throws(HashRingError) {
         let sorted = Self.sorted(Array(members))
@@ -58,13 +58,13 @@ public struct HashRing: Hashable, Sendable {
     }
 
     /// The nodes that should hold `shard`, the preferred leader first; empty when the ring has no such shard or no member.
-    public func placement(of shard: ShardID) -> [NodeID] {
+    package func placement(of shard: ShardID) -> [NodeID] {
         guard shard.index < shardCount else { return [] }
         return replicas[shard.index].map { members[Int($0)].id }
     }
 
     /// The placement of every shard, in order of shard.
-    public var placements: [(shard: ShardID, nodes: [NodeID])] {
+    package var placements: [(shard: ShardID, nodes: [NodeID])] {
         (0..<shardCount).map { index in
             (ShardID(index: index), replicas[index].map { members[Int($0)].id })
         }
@@ -94,7 +94,7 @@ public struct HashRing: Hashable, Sendable {
 }
 
 /// The reason why a ring's arguments are invalid.
-public enum HashRingError: Error, Hashable, Sendable {
+package enum HashRingError: Error, Hashable, Sendable {
     /// The number of shards is not in `1...1024`.
     case invalidShardCount(Int)
     /// The number of replicas is not in `1...7`.

@@ -1,17 +1,17 @@
 /// A node's id: 128 random bits, generated with its data folder and never reused.
 ///
 /// Its text form in files, JSON and logs is 32 lower-case hexadecimal digits.
-public struct NodeID: Hashable, Comparable, Sendable {
+package struct NodeID: Hashable, Comparable, Sendable {
     /// The 128 bits.
-    public let rawValue: UInt128
+    package let rawValue: UInt128
 
     /// Wraps a number.
-    public init(rawValue: UInt128) {
+    package init(rawValue: UInt128) {
         self.rawValue = rawValue
     }
 
     /// Reads the text form: exactly 32 lower-case hexadecimal digits, and nothing else.
-    public init?(_ text: some StringProtocol) {
+    package init?(_ text: some StringProtocol) {
         var value: UInt128 = 0
         var digits = 0
         for byte in text.utf8 {
@@ -30,7 +30,7 @@ public struct NodeID: Hashable, Comparable, Sendable {
     }
 
     /// Orders by number, which is also the order of the text forms.
-    public static func < (left: NodeID, right: NodeID) -> Bool {
+    package static func < (left: NodeID, right: NodeID) -> Bool {
         left.rawValue < right.rawValue
     }
 
@@ -40,7 +40,7 @@ public struct NodeID: Hashable, Comparable, Sendable {
 
 extension NodeID: CustomStringConvertible {
     /// The text form: 32 lower-case hexadecimal digits.
-    public var description: String {
+    package var description: String {
         let digits = String(rawValue, radix: 16)
         return String(repeating: "0", count: Self.textLength - digits.utf8.count) + digits
     }
@@ -50,7 +50,7 @@ extension NodeID: Codable {
     /// Reads the text form.
     ///
     /// - Throws: `DecodingError.dataCorrupted` when the text is not 32 lower-case hexadecimal digits.
-    public init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         let text = try container.decode(String.self)
         guard let id = NodeID(text) else {
@@ -61,7 +61,7 @@ extension NodeID: Codable {
     }
 
     /// Writes the text form.
-    public func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         try container.encode(description)
     }
@@ -70,18 +70,18 @@ extension NodeID: Codable {
 /// The number of a shard: one of the 1 to 1024 slices of the key space.
 ///
 /// Shards are numbered from 1. Zero is the number of the registry's group, which is not a shard.
-public struct ShardID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct ShardID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The shard's number, in `valid`.
-    public let rawValue: UInt16
+    package let rawValue: UInt16
 
     /// The shard with this number, or `nil` when the number is not in `valid`.
-    public init?(rawValue: UInt16) {
+    package init?(rawValue: UInt16) {
         guard Self.valid.contains(rawValue) else { return nil }
         self.rawValue = rawValue
     }
 
     /// Reads the text form: the number in decimal, without a sign or leading zeros.
-    public init?(_ text: some StringProtocol) {
+    package init?(_ text: some StringProtocol) {
         guard text.utf8.first != UInt8(ascii: "0"), text.utf8.first != UInt8(ascii: "+"),
             let number = UInt16(text)
         else { return nil }
@@ -89,15 +89,15 @@ public struct ShardID: RawRepresentable, Hashable, Comparable, Sendable, CustomS
     }
 
     /// The numbers a shard can have.
-    public static let valid: ClosedRange<UInt16> = 1...UInt16(Limits.shards)
+    package static let valid: ClosedRange<UInt16> = 1...UInt16(Limits.shards)
 
     /// The first `count` shards, in order. `count` is clamped to the valid range.
-    public static func all(count: Int) -> [ShardID] {
+    package static func all(count: Int) -> [ShardID] {
         (0..<min(max(count, 0), Limits.shards)).map { ShardID(index: $0) }
     }
 
     /// Orders shards by number.
-    public static func < (left: ShardID, right: ShardID) -> Bool {
+    package static func < (left: ShardID, right: ShardID) -> Bool {
         left.rawValue < right.rawValue
     }
 
@@ -111,5 +111,5 @@ public struct ShardID: RawRepresentable, Hashable, Comparable, Sendable, CustomS
     }
 
     /// The number in decimal.
-    public var description: String { String(rawValue) }
+    package var description: String { String(rawValue) }
 }

@@ -1,8 +1,8 @@
 extension HashRing {
     /// One step from one placement to another.
-    public struct Move: Hashable, Sendable {
+    package struct Move: Hashable, Sendable {
         /// The kinds of steps.
-        public enum Change: Hashable, Sendable {
+        package enum Change: Hashable, Sendable {
             /// A replica moves from the first node to the second.
             case replace(NodeID, with: NodeID)
             /// The shard gains a replica on this node.
@@ -14,18 +14,18 @@ extension HashRing {
         }
 
         /// The shard that changes.
-        public let shard: ShardID
+        package let shard: ShardID
         /// The change to make.
-        public let change: Change
+        package let change: Change
 
         /// Creates a step.
-        public init(shard: ShardID, change: Change) {
+        package init(shard: ShardID, change: Change) {
             self.shard = shard
             self.change = change
         }
 
         /// Whether a node has to receive a copy of the shard.
-        public var copiesReplica: Bool {
+        package var copiesReplica: Bool {
             switch change {
             case .replace, .add: true
             case .remove, .lead: false
@@ -36,7 +36,7 @@ extension HashRing {
     /// The steps from one placement to another, ordered by shard. Replica changes come before the change of leader.
     ///
     /// If only one ring has a shard, all its replicas are added or removed.
-    public static func plan(from old: HashRing, to new: HashRing) -> [Move] {
+    package static func plan(from old: HashRing, to new: HashRing) -> [Move] {
         var moves: [Move] = []
         for shard in ShardID.all(count: max(old.shardCount, new.shardCount)) {
             let before = old.placement(of: shard)

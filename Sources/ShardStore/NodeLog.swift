@@ -5,10 +5,10 @@
 /// so the process must exit and not retry.
 ///
 /// It belongs to the log writer's thread.
-public final class NodeLog {
+package final class NodeLog {
     private let connection: Connection
     /// The work done since the log was opened.
-    public private(set) var figures = LogFigures()
+    package private(set) var figures = LogFigures()
     private var numbers: LogNumbers
     /// Whether records were deleted since the free pages were last counted.
     private var mayShrink = true
@@ -34,7 +34,7 @@ public final class NodeLog {
     /// - Complexity: O(number of groups), plus one pass over the write-ahead file. A small file from an older version
     ///   is rewritten once.
     /// - Throws: ``StoreError`` if the file cannot be used. Its contents are unchanged then.
-    public init(path: String?) throws(StoreError) {
+    package init(path: String?) throws(StoreError) {
         self.path = path
         if let path { try WriteAheadFile.checkForDamage(of: path) }
         connection = try Connection(path: path)
@@ -94,7 +94,7 @@ public final class NodeLog {
     /// Writes the node's identity and initial groups in one transaction.
     ///
     /// - Throws: ``StoreError/foreign(file:detail:)`` if the file already has an identity.
-    public func found(values: [(key: String, value: String)], groups: [StoredGroup]) throws(StoreError) {
+    package func found(values: [(key: String, value: String)], groups: [StoredGroup]) throws(StoreError) {
         guard try connection.number("SELECT count(*) FROM node") == 0 else {
             throw .foreign(file: connection.file, detail: "it already has an identity")
         }
@@ -111,7 +111,7 @@ public final class NodeLog {
     }
 
     /// Returns a value of the node's identity, as written by ``found(values:groups:)`` or ``set(_:for:)``.
-    public func value(for key: String) throws(StoreError) -> String? {
+    package func value(for key: String) throws(StoreError) -> String? {
         let select = try connection.prepare("SELECT value FROM node WHERE key = ?1")
         select.bind(1, key)
         figures.statements += 1
@@ -119,7 +119,7 @@ public final class NodeLog {
     }
 
     /// Replaces a value of the node's identity. Durable on return.
-    public func set(_ value: String, for key: String) throws(StoreError) {
+    package func set(_ value: String, for key: String) throws(StoreError) {
         let upsert = try connection.prepare(
             "INSERT INTO node VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2")
         upsert.bind(1, key)
@@ -131,7 +131,7 @@ public final class NodeLog {
     // MARK: Reading
 
     /// Returns all groups, ordered by number.
-    public func groups() throws(StoreError) -> [StoredGroup] {
+    package func groups() throws(StoreError) -> [StoredGroup] {
         let select = try connection.prepare(
             "SELECT id, replica, term, vote, committed, base_index, base_term, configuration, generation FROM groups ORDER BY id"
         )
@@ -155,7 +155,7 @@ public final class NodeLog {
     /// limit.
     ///
     /// - Throws: ``StoreError/corrupt(file:detail:)`` if there is a gap.
-    public func records(
+    package func records(
         of group: GroupID, from index: UInt64, limit: Int = 4 << 20
     ) throws(StoreError) -> [LogRecord] {
         guard let log = numbers.ofGroup[group] else { return [] }
@@ -186,7 +186,7 @@ public final class NodeLog {
     }
 
     /// The registry's state last written.
-    public func registryState() throws(StoreError) -> LogWrite.RegistryState? {
+    package func registryState() throws(StoreError) -> LogWrite.RegistryState? {
         let select = try connection.prepare("SELECT applied, state FROM registry")
         guard try select.next() else { return nil }
         let state = LogWrite.RegistryState(applied: UInt64(bitPattern: select.int(0)), bytes: select.blob(1))
@@ -199,7 +199,7 @@ public final class NodeLog {
     /// Writes everything in one transaction with one fsync. Durable on return.
     ///
     /// - Throws: ``StoreError``. The contents of the disk are then unknown, and the process must exit.
-    public func write(_ writes: [LogWrite]) throws(StoreError) {
+    package func write(_ writes: [LogWrite]) throws(StoreError) {
         guard !writes.isEmpty else { return }
         try run(begin)
         for write in writes { try store(write) }
@@ -315,7 +315,7 @@ public final class NodeLog {
     /// - Parameter configuration: The configuration at `index`, or a later applied one. It is stored with the first
     ///   step, because its entry may be among those deleted. `nil` keeps the stored configuration.
     /// - Returns: Whether more records remain to be deleted. If so, call again after any pending writes.
-    public func compact(
+    package func compact(
         _ group: GroupID, through index: UInt64, configuration: [UInt8]? = nil
     ) throws(StoreError) -> Bool {
         guard let log = numbers.ofGroup[group] else { return false }
@@ -361,7 +361,7 @@ public final class NodeLog {
     /// checkpoint.
     ///
     /// - Returns: Whether there is more to do. If so, call again after any pending writes.
-    public func tidy() throws(StoreError) -> Bool {
+    package func tidy() throws(StoreError) -> Bool {
         if let log = numbers.abandoned.min() {
             try deleteBatch(of: log)
             return true
@@ -403,10 +403,10 @@ public final class NodeLog {
     // MARK: Checkpoints
 
     /// Empties the write-ahead file into the database and syncs it. Call it between writes or at shutdown.
-    public func checkpoint() throws(StoreError) { try checkpoint(truncating: true) }
+    package func checkpoint() throws(StoreError) { try checkpoint(truncating: true) }
 
     /// Empties the write-ahead file if nothing was written since the last call.
-    public func checkpointIfIdle() throws(StoreError) {
+    package func checkpointIfIdle() throws(StoreError) {
         defer { transactionsSeen = figures.transactions }
         if transactionsSeen == figures.transactions, let path, WriteAheadFile.bytes(of: path) > 0 { try checkpoint() }
     }
@@ -449,20 +449,20 @@ public final class NodeLog {
 }
 
 /// Counters of the work done by a log since it was opened (N7).
-public struct LogFigures: Hashable, Sendable {
+package struct LogFigures: Hashable, Sendable {
     /// Statements run.
-    public var statements: UInt64 = 0
+    package var statements: UInt64 = 0
     /// Rows written, changed and deleted.
-    public var rows: UInt64 = 0
+    package var rows: UInt64 = 0
     /// Transactions committed; each is one fsync of the write-ahead file.
-    public var transactions: UInt64 = 0
+    package var transactions: UInt64 = 0
     /// Records appended.
-    public var records: UInt64 = 0
+    package var records: UInt64 = 0
     /// Bytes of payload appended.
-    public var payloadBytes: UInt64 = 0
+    package var payloadBytes: UInt64 = 0
     /// Checkpoints run. Each costs two more fsyncs.
-    public var checkpoints: UInt64 = 0
+    package var checkpoints: UInt64 = 0
 
     /// Creates counters that are all zero.
-    public init() {}
+    package init() {}
 }

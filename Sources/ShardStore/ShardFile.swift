@@ -3,7 +3,7 @@
 ///
 /// The log holds every entry, so commits need not be durable. The file uses WAL with `synchronous=NORMAL`, and one
 /// transaction can span many entries. After a crash, the entries after ``committedIndex`` are applied again.
-public final class ShardFile {
+package final class ShardFile {
     /// The table that the first migration of a shard file must create.
     package static let positionTable = """
         CREATE TABLE position(
@@ -18,7 +18,7 @@ public final class ShardFile {
     /// `nil` for a database in memory.
     private let path: String?
     /// The last entry included in the latest commit.
-    public private(set) var committedIndex: UInt64
+    package private(set) var committedIndex: UInt64
 
     /// The last entry included in a checkpoint by this process. It survives a power loss.
     private var durableIndex: UInt64 = 0
@@ -115,7 +115,7 @@ public final class ShardFile {
     /// Checks every page with `PRAGMA quick_check`. It takes O(size of the file), so it runs only on request.
     ///
     /// - Throws: ``StoreError/corrupt(file:detail:)`` with the first problem found.
-    public func check() throws(StoreError) {
+    package func check() throws(StoreError) {
         let found = try connection.text("PRAGMA quick_check(1)")
         guard found == "ok" else { throw .corrupt(file: connection.file, detail: found) }
     }
@@ -174,16 +174,16 @@ public final class ShardFile {
 
 /// A shard file between ``ShardFile/freeze()`` and ``ShardFile/thaw()``. New commits stay in the write-ahead file, so
 /// the main file does not change and can be copied.
-public struct FrozenFile: Sendable {
+package struct FrozenFile: Sendable {
     /// The last entry applied to the file.
-    public let index: UInt64
+    package let index: UInt64
     fileprivate let file: ReadableFile
 
     /// Makes a durable copy, which is a normal shard file. Call it from any thread that may block.
     ///
     /// - Complexity: O(size of the file).
     /// - Throws: ``StoreError``. A partial copy is deleted.
-    public func copy(into path: String) throws(StoreError) {
+    package func copy(into path: String) throws(StoreError) {
         guard !Disk.exists(path) else { throw .refused(file: path, detail: "a snapshot is written into a new file") }
         do {
             try file.copy(into: path)

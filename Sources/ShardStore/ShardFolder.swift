@@ -1,12 +1,12 @@
 /// Names, installs and deletes the shard files of a node.
 ///
 /// An installed snapshot always gets a new generation, so it never replaces a file that may be open.
-public enum ShardFolder {
+package enum ShardFolder {
     /// The suffixes of a shard file, of SQLite's auxiliary files and of partly received files.
     private static let suffixes = [".db", ".db-wal", ".db-shm", ".db-journal", ".db.part", ".db.part-journal"]
 
     /// The name of a shard's file: `NNNN-GENERATION.db`.
-    public static func name(shard: UInt16, generation: UInt64) -> String {
+    package static func name(shard: UInt16, generation: UInt64) -> String {
         let number = String(shard)
         return "\(String(repeating: "0", count: max(0, 4 - number.count)))\(number)-\(generation).db"
     }
@@ -17,7 +17,7 @@ public enum ShardFolder {
     /// - Parameter keeping: The current generation of each shard on this node.
     /// - Returns: The names deleted.
     @discardableResult
-    public static func discard(in folder: String, keeping: [UInt16: UInt64]) throws(StoreError) -> [String] {
+    package static func discard(in folder: String, keeping: [UInt16: UInt64]) throws(StoreError) -> [String] {
         var discarded: [String] = []
         for name in try Disk.names(in: folder) {
             guard let found = parse(name), found.isPart || keeping[found.shard] != found.generation else { continue }
@@ -28,7 +28,7 @@ public enum ShardFolder {
     }
 
     /// Deletes a closed shard file and its auxiliary files, if they exist.
-    public static func discard(shard: UInt16, generation: UInt64, in folder: String) throws(StoreError) {
+    package static func discard(shard: UInt16, generation: UInt64, in folder: String) throws(StoreError) {
         let stem = "\(folder)/\(name(shard: shard, generation: generation).dropLast(3))"
         // Delete the database first, so that it can never be opened without its write-ahead file.
         for suffix in suffixes { try Disk.delete(stem + suffix) }
@@ -38,7 +38,7 @@ public enum ShardFolder {
     /// Durably renames a received file to the shard file of `generation`.
     ///
     /// - Throws: ``StoreError`` if that generation already exists or the disk fails.
-    public static func place(
+    package static func place(
         _ received: String, shard: UInt16, generation: UInt64, in folder: String
     ) throws(StoreError) {
         let place = "\(folder)/\(name(shard: shard, generation: generation))"

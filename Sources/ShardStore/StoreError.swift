@@ -1,7 +1,7 @@
 import CSQLite
 
 /// A failure of the store. Its description tells the operator what to do.
-public enum StoreError: Error, Hashable, Sendable {
+package enum StoreError: Error, Hashable, Sendable {
     /// The disk has no room left.
     case diskFull(file: String)
     /// The file or its folder cannot be written.
@@ -24,7 +24,7 @@ public enum StoreError: Error, Hashable, Sendable {
 
 extension StoreError: CustomStringConvertible {
     /// What is wrong, and what to do.
-    public var description: String {
+    package var description: String {
         switch self {
         case .diskFull(let file):
             "no space is left on the disk that holds \(file): free some, then start the node again"

@@ -4,7 +4,6 @@ import Consensus
 // MARK: Messages
 
 extension Message: PackedRecord, FixedLayout {
-    @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(from: coder.next(\.from), to: coder.next(\.to), term: coder.next(\.term), body: coder.next(\.body))
     }
@@ -16,7 +15,6 @@ extension Message.Body: Coded {
         case append, appendAccepted, appendRejected, heartbeat, heartbeatAnswer, superseded, campaignNow, snapshot
     }
 
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .preVoteRequest(let request): writer.put(Tag.preVoteRequest, request)
@@ -34,7 +32,6 @@ extension Message.Body: Coded {
         }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .preVoteRequest: self = try .preVoteRequest(reader.take())
@@ -56,7 +53,6 @@ extension Message.Body: Coded {
 }
 
 extension Message.VoteRequest: PackedRecord {
-    @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let (last, commit) = try (coder.next(\.last), coder.next(\.commit))
         return try Self(last: last, isTransfer: coder.next(\.isTransfer), commit: commit)
@@ -65,7 +61,6 @@ extension Message.VoteRequest: PackedRecord {
 
 /// An entry's index is not sent. It follows from the entry's position.
 extension Message.Append: FixedLayout {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         writer.put(previous, commit, entries.count)
         var index = previous.index
@@ -77,7 +72,6 @@ extension Message.Append: FixedLayout {
         }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         let (previous, commit) = try (reader.take(LogMark.self), reader.take(LogIndex.self))
         var entries: [Entry] = []
@@ -96,7 +90,6 @@ extension Entry.Payload: Coded {
     /// The log on disk uses the same numbers.
     package enum Tag: UInt8, CaseTag { case empty, command, configuration }
 
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .empty: writer.put(Tag.empty)
@@ -107,7 +100,6 @@ extension Entry.Payload: Coded {
         }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .empty: self = .empty
@@ -122,12 +114,10 @@ extension Entry.Payload: Coded {
 
 /// Each list must be in ascending order, so that a configuration has only one encoding.
 extension Configuration: FixedLayout {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) {
         for list in [voters, outgoing, learners, nextLearners] { writer.shortList(list) }
     }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) {
         func list() throws(CodingError) -> [ReplicaID] {
             let count = Int(try reader.byte())
@@ -141,7 +131,6 @@ extension Configuration: FixedLayout {
 }
 
 extension LogMark: PackedRecord {
-    @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(index: coder.next(\.index), term: coder.next(\.term))
     }
@@ -150,23 +139,19 @@ extension LogMark: PackedRecord {
 // MARK: Numbers
 
 extension ReplicaID: CodedByProxy {
-    @usableFromInline package var proxy: UInt64 { rawValue }
-    @usableFromInline package init(proxy: UInt64) { self.init(proxy) }
+    package var proxy: UInt64 { rawValue }
+    package init(proxy: UInt64) { self.init(proxy) }
 }
 
 extension Term: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) { writer.put(rawValue) }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) { try self.init(reader.counter()) }
 }
 
 extension LogIndex: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) { writer.put(rawValue) }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) { try self.init(reader.counter()) }
 }
 

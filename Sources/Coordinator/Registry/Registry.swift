@@ -289,9 +289,7 @@ extension NumberedCoder {
 }
 
 extension NodeID: Coded {
-    @usableFromInline
     package func write(to writer: inout ByteWriter) { writer.bigEndian(rawValue) }
 
-    @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) { try self.init(rawValue: reader.bigEndian()) }
 }
