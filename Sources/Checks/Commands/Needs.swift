@@ -46,6 +46,7 @@ extension [ReportedResult] {
 
 extension ReportedResult {
     fileprivate var stateVersion: UInt32 {
+        let schema = hasList ? .users : verdict.schema
         if details.fields != nil { return max(StateVersion.resultFields, schema.stateVersion) }
         return max(screenName.platform == .bluesky ? StateVersion.bluesky : 1, schema.stateVersion)
     }

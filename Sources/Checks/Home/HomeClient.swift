@@ -54,7 +54,7 @@ struct HomeClient: Hashable {
             try Self(
                 assigned: coder.next(\.assigned), done: coder.next(\.done), dead: coder.next(\.dead),
                 released: coder.next(\.released),
-                verdicts: coder.next { $0.verdicts.withoutZeros(after: 6) }.padded(to: Verdict.allCases.count),
+                verdicts: coder.next { $0.verdicts.trimmed(to: 6, 8) }.padded(to: Verdict.allCases.count),
                 faults: coder.next(\.faults).padded(to: ClientFault.allCases.count), agreeing: coder.next(\.agreeing),
                 judged: coder.next(\.judged))
         }

@@ -118,6 +118,7 @@ extension TaskStore {
         var record = LeaseRecord(
             id: lease.id, service: service, grantedAt: lease.granted, deadline: lease.deadline,
             attempt: lease.attempt, reported: lease.reported, users: users)
+        record.schema = schema(of: service)
         record.lists = graph.terms(of: service, users: users.count)
         return record
     }

@@ -41,13 +41,7 @@ struct ObservationRow: Equatable {
 
     /// Whether two clients found the same.
     func agrees(with other: ObservationRow) -> Bool {
-        guard let list, let otherList = other.list else { return verdict == other.verdict }
-        return list.agrees(with: otherList)
-    }
-
-    /// Whether `result` has the same verdict and `followsChecker`.
-    func agrees(with result: ReportedResult) -> Bool {
-        verdict == result.verdict && followsChecker == result.followsChecker
+        verdict == other.verdict && verdict.schema.kind.agree(self, other)
     }
 }
 

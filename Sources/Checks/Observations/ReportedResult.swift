@@ -30,7 +30,7 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var note: String? { details.note }
 
-    var schema: Service.Schema { if case .absent = _list { .verdict } else { .users } }
+    var hasList: Bool { if case .absent = _list { false } else { true } }
 
     package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) && list?.endsList != false }
 

@@ -51,8 +51,8 @@ extension TaskStore {
 
     /// Whether the report has rows, and all are of another schema than the lease's service.
     private func isOfOtherSchema(_ rows: [ReportedResult], _ lease: Lease) -> Bool {
-        let schema = schema(of: service(of: lease.first))
-        return !rows.isEmpty && rows.allSatisfy { $0.schema != schema }
+        let kind = schema(of: service(of: lease.first)).kind
+        return !rows.isEmpty && rows.allSatisfy { !kind.accepts($0) }
     }
 
     /// The receipt for a repeated report on a lease that its holder's results ended. Rows accepted earlier count as
@@ -64,17 +64,17 @@ extension TaskStore {
         let taken = try self.rows(of: lease)
         var receipt = ReportReceipt()
         receipt.state = lease.state == .done ? .done : .released
-        let schema = schema(of: service(of: lease.first))
-        let intake = schema.intake(for: lease, in: self, isPreview: true)
+        let kind = schema(of: service(of: lease.first)).kind
+        let preview = kind.init(lease, in: self, isPreview: true)
         for (row, result) in rows.enumerated() where result.countsInReceipt {
-            if result.schema != schema {
+            if !kind.accepts(result) {
                 receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .malformedRow))
             } else if let position = users.position(of: result.screenName, hint: hint(row, in: lease)) {
                 if taken[position] == nil, try isMismatch(result, under: lease, uid: users.entries[position].uid) {
                     receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .accountMismatch))
                     continue
                 }
-                guard try intake.isRepeated(result, uid: users.entries[position].uid, taken: taken[position]) else {
+                guard try preview.isRepeated(result, uid: users.entries[position].uid, taken: taken[position]) else {
                     return nil
                 }
                 receipt.replayed += 1
@@ -92,22 +92,22 @@ extension TaskStore {
         return receipt
     }
 
-    /// Evaluates the rows one by one. Only the intake writes, and not in a preview.
+    /// Evaluates the rows one by one. Only the ``ResultKind`` writes, and not in a preview.
     private func judge(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket, isPreview: Bool) throws
         -> ReportInProgress
     {
         let service = service(of: lease.first)
-        let schema = schema(of: service)
+        let kind = schema(of: service).kind
         var report = ReportInProgress(
             lease: lease, bucket: bucket, users: try bucketUsers(bucket), service: service,
-            intake: schema.intake(for: lease, in: self, isPreview: isPreview))
+            kind: kind.init(lease, in: self, isPreview: isPreview))
         report.rows.reserveCapacity(min(rows.count, bucket.count))
         report.order = shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, in: self)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
         for row in rows.indices {
             let unchanged = rows[row].countsInReceipt ? nil : report.receipt
-            if rows[row].schema == schema {
+            if kind.accepts(rows[row]) {
                 try judge(rows[row], row: row, &report)
             } else {
                 report.reject(row, .malformedRow)
@@ -134,7 +134,7 @@ extension TaskStore {
         let uid = report.users.entries[position].uid
         guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated || outcome.isKnown else {
             let taken = try report.taken(position, by: self)
-            if try report.intake.isRepeated(result, uid: uid, taken: taken) {
+            if try report.kind.isRepeated(result, uid: uid, taken: taken) {
                 report.receipt.replayed += 1
             } else {
                 let isMismatch = try isMismatch(result, under: report.lease, uid: uid)
@@ -160,7 +160,7 @@ extension TaskStore {
             report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
         }
         var observation = ObservationRow(result, at: position)
-        switch try report.intake.take(result, uid: uid, observation: &observation) {
+        switch try report.kind.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row
             report.bucket[position].dismissMismatch()

@@ -1,6 +1,6 @@
 import Coding
 
-/// The optional fields of a result that no rule depends on. They go as one value from the report to the stored
+/// The optional fields of a result, which only a ``ResultKind`` may interpret. They go from the report to the stored
 /// observation, and from there to the user's verdicts, their origin, the trace and exports. Absent fields take no byte.
 ///
 /// A new field needs no change here: declare it in `CheckResult.detailFields` of the module `API`. A shard stores each

@@ -2,7 +2,7 @@ import HashRing
 
 /// The lists of a shard's users: their tables, and the entry points for the rest of the shard.
 ///
-/// ``ListIntake`` writes lists, ``RelationReader`` reads them, ``Discovery`` follows them and ``Erasure`` takes names
+/// ``ListKind`` writes lists, ``RelationReader`` reads them, ``Discovery`` follows them and ``Erasure`` takes names
 /// out of them. See <doc:Relations>.
 final class Graph {
     static let tables =
@@ -72,7 +72,7 @@ final class Graph {
 
     /// What a new lease tells its holder about lists; `nil` for other schemas.
     func terms(of name: ServiceName, users: Int) -> ListTerms? {
-        guard isInUse, let service = context.service(name), service.schema == .users else { return nil }
+        guard let service = context.service(name), service.schema == .users else { return nil }
         return ListTerms(maxConnections: service.settings.maxConnections, nextParts: Array(repeating: 0, count: users))
     }
 

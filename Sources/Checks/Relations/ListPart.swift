@@ -105,7 +105,7 @@ package struct ReportBatches: Sendable {
 
     package init(_ rows: [ReportedResult], release: Bool) {
         releasesAtEnd = release
-        guard rows.indices.contains(where: { rows[$0].schema == .users }) else {
+        guard rows.indices.contains(where: { rows[$0].hasList }) else {
             batches[0].rows = rows
             return
         }

@@ -75,7 +75,7 @@ struct ServiceCounts: Equatable, PackedRecord {
         try Self(
             marked: coder.next(\.marked), pending: coder.next(\.pending), bucketed: coder.next(\.bucketed),
             leased: coder.next(\.leased), done: coder.next(\.done), failed: coder.next(\.failed),
-            byVerdict: coder.rows { $0.byVerdict.withoutZeros(after: 8) }.padded(to: Verdict.zeroCounts.count))
+            byVerdict: coder.rows { $0.byVerdict.trimmed(to: 8, 9) }.padded(to: Verdict.zeroCounts.count))
     }
 }
 

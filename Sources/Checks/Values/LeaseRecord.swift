@@ -14,10 +14,9 @@ package struct LeaseRecord: Hashable, Sendable, PackedRecord {
     package var reported: Bool
     /// The users still to be reported, in the bucket's order.
     package var users: [UserReference]
-    /// Set for a service of schema `users`.
+    package var schema = Service.Schema.verdict
+    /// Set exactly if the schema is `users`.
     package var lists: ListTerms?
-
-    package var schema: Service.Schema { lists == nil ? .verdict : .users }
 
     package init(
         id: LeaseID, service: ServiceName, grantedAt: Timestamp, deadline: Timestamp, attempt: Int, reported: Bool,
@@ -36,12 +35,16 @@ package struct LeaseRecord: Hashable, Sendable, PackedRecord {
         let (id, service, grantedAt) = try (coder.next(\.id), coder.next(\.service), coder.next(\.grantedAt))
         let duration = try coder.next { $0.deadline.milliseconds &- grantedAt.milliseconds }
         let attempt = try coder.next(\.attempt)
-        let (reported, hasLists) = try coder.flags { ($0.reported, $0.lists != nil) }
+        // The lowest bit is `reported`. The others hold the position of the schema.
+        let schemas = Service.Schema.allCases
+        let flags = try coder.next { UInt8(1).when($0.reported) | UInt8(schemas.firstIndex(of: $0.schema) ?? 0) << 1 }
         var lease = try Self(
             id: id, service: service, grantedAt: grantedAt,
-            deadline: Timestamp(milliseconds: grantedAt.milliseconds &+ duration), attempt: attempt, reported: reported,
+            deadline: Timestamp(milliseconds: grantedAt.milliseconds &+ duration), attempt: attempt,
+            reported: flags.has(1),
             users: coder.next(\.users))
-        lease.lists = try coder.next(if: hasLists, \.lists)
+        lease.schema = try schemas.dropFirst(Int(flags >> 1)).first.orMalformed()
+        lease.lists = try coder.next(if: lease.schema == .users, \.lists)
         return lease
     }
 }

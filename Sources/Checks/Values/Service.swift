@@ -13,21 +13,15 @@ package struct Service: Hashable, Sendable, NumberedRecord {
         /// A list of other users for each user.
         case users
 
-        /// The first state version with this kind.
-        package var stateVersion: UInt32 {
+        var kind: any ResultKind.Type {
             switch self {
-            case .verdict: 1
-            case .users: StateVersion.relationsAndTrust
+            case .verdict: VerdictKind.self
+            case .users: ListKind.self
             }
         }
 
-        /// The verdicts that a result of this kind may have.
-        package var verdicts: [Verdict] {
-            switch self {
-            case .verdict: [.dm, .nonDM, .unknown, .nonexistent, .protected, .suspended]
-            case .users: [.listed, .skipped, .unknown, .nonexistent, .protected, .suspended]
-            }
-        }
+        package var stateVersion: UInt32 { kind.stateVersion }
+        package var verdicts: [Verdict] { kind.verdicts }
     }
 
     /// `[a-z][a-z0-9-]{0,31}`.

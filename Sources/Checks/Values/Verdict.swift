@@ -61,6 +61,14 @@ package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
 extension Verdict: CodedByProxy {}
 
 extension Verdict {
+    /// The schema that introduced it. Later schemas may use it too.
+    package var schema: Service.Schema {
+        switch self {
+        case .dm, .nonDM, .unknown, .nonexistent, .protected, .suspended: .verdict
+        case .listed, .skipped: .users
+        }
+    }
+
     /// A `dm` from someone the user follows says nothing about others (N14).
     package func isConditional(followsChecker: Bool) -> Bool { self == .dm && followsChecker }
 
@@ -125,10 +133,11 @@ extension [Int] {
         Verdict.allCases.map { VerdictCount(verdict: $0, count: self[Int($0.rawValue)]) }.filter { $0.count > 0 }
     }
 
-    /// Drops the counters after the first `known` if they are all zero. A record then has the bytes that an older program
-    /// writes, so replicas stay equal during an upgrade.
-    func withoutZeros(after known: Int) -> [Int] {
-        dropFirst(known).allSatisfy { $0 == 0 } ? Array(prefix(known)) : self
+    /// Drops trailing zeros, down to one of the `lengths` that older programs write. So a new verdict changes no record
+    /// until it is used, and replicas stay equal during an upgrade.
+    func trimmed(to lengths: Int...) -> [Int] {
+        let used = lastIndex { $0 != 0 }.map { $0 + 1 } ?? 0
+        return Array(prefix(lengths.first { $0 >= used } ?? used))
     }
 
     func padded(to length: Int) -> [Int] { self + repeatElement(0, count: Swift.max(0, length - count)) }

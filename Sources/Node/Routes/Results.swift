@@ -62,7 +62,6 @@ private struct ReportRows {
     private var rejectedHere: [Rejected] = []
     private var count = 0
 
-    private static let verdicts = Checks.Service.Schema.verdict.verdicts
     private static let outcomes = Checks.Service.Schema.users.verdicts
 
     init(capacity: Int) {
@@ -83,7 +82,7 @@ private struct ReportRows {
         wellFormed += 1
         guard let name else { return reject(row.screenName, .invalidScreenName) }
         guard let verdict = Checks.Verdict(name: row.verdict),
-            (row.list == nil ? Self.verdicts : Self.outcomes).contains(verdict)
+            row.list == nil ? verdict.schema != .users : Self.outcomes.contains(verdict)
         else {
             return reject(row.screenName, .invalidVerdict)
         }

@@ -3,7 +3,7 @@ import Checks
 /// Sample values for listings and views.
 extension Sample {
     static let results =
-        Verdict.allCases.map { ReportedResult(screenName: name("b"), verdict: $0) } + [
+        recordedVerdicts.map { ReportedResult(screenName: name("b"), verdict: $0) } + [
             ReportedResult(
                 screenName: longName, accountID: AccountID("0012"), verdict: .suspended, followsChecker: true,
                 checkedAt: Timestamp(milliseconds: -5), details: ResultDetails(note: "a note: äö"))
@@ -17,7 +17,7 @@ extension Sample {
     }
 
     static let exportRows = TaskState.allCases.flatMap { state in
-        ([nil] + Verdict.allCases).map {
+        ([nil] + recordedVerdicts).map {
             ExportRow(
                 user: users[2], state: state, verdict: $0, conditional: $0 == .dm,
                 validFrom: $0 == .dm ? nil : moment, clients: $0 == nil ? [] : clients)
@@ -33,7 +33,7 @@ extension Sample {
     static let userRecord = UserRecord(
         user: users[1], addedAt: moment,
         tasks: [UserRecord.TaskRecord(service: service, state: .failed, lane: .urgent, attempt: 4, failure: .attempts)],
-        verdicts: Verdict.allCases.map {
+        verdicts: recordedVerdicts.map {
             VerdictRecord(
                 service: .dmcheck, verdict: $0, conditional: $0 == .dm, validFrom: moments[1],
                 validTo: $0 == .dm ? nil : moment, clients: clients, leases: [lease])

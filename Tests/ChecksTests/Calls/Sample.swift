@@ -34,7 +34,9 @@ enum Sample {
         UserReference(screenName: name("sixteen.bytes.ab"), accountID: AccountID("did:web:Example.org")),
     ]
 
-    static let verdictCounts = Verdict.allCases.map { VerdictCount(verdict: $0, count: Int($0.rawValue) * 1000) }
+    /// The verdicts of the recorded samples. A new verdict must not change their checksums.
+    static let recordedVerdicts = Array(Verdict.allCases.prefix(8))
+    static let verdictCounts = recordedVerdicts.map { VerdictCount(verdict: $0, count: Int($0.rawValue) * 1000) }
 
     static let causes = [EndingCause.client(hash), .operatorUnregisters, .operatorResets]
 

@@ -24,6 +24,7 @@ enum StandInRecords {
     static let leases = [LeaseID("AAEAAAAAAAAAAAAAAAAAAAAA")].compactMap { $0 }.map { id in
         var lease = LeaseRecord(
             id: id, service: .dmcheck, grantedAt: now, deadline: now, attempt: 1, reported: false, users: users)
+        lease.schema = .users
         lease.lists = ListTerms(maxConnections: 1000, nextParts: [1])
         return lease
     }

@@ -19,7 +19,17 @@ struct ListSummary: Hashable, PackedRecord {
 ///
 /// Names are written at once, so completing a list takes constant time. They stay invisible until a verdict rests on
 /// their list.
-final class ListIntake: ResultIntake {
+final class ListKind: ResultKind {
+    static let stateVersion = StateVersion.relationsAndTrust
+    static let verdicts: [Verdict] = [.listed, .skipped, .unknown, .nonexistent, .protected, .suspended]
+
+    static func accepts(_ row: ReportedResult) -> Bool { row.hasList }
+
+    static func agree(_ first: ObservationRow, _ second: ObservationRow) -> Bool {
+        guard let list = first.list, let other = second.list else { return true }
+        return list.agrees(with: other)
+    }
+
     private let lease: Lease
     private let store: TaskStore
     private let graph: Graph
@@ -38,7 +48,7 @@ final class ListIntake: ResultIntake {
         settings = store.settings(service)
     }
 
-    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> IntakeResult {
+    func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> RowOutcome {
         // Any other outcome is a whole result. Parts that came before it are dropped when the lease ends.
         guard result.verdict == .listed, let part = result.list else { return .whole }
         let id = graph.ownerID(uid, service)
@@ -86,7 +96,7 @@ final class ListIntake: ResultIntake {
     }
 
     /// Counts the part if it is the next one. Otherwise returns why it is not taken.
-    private func count(_ part: ListPart, in list: inout StoredList) -> IntakeResult? {
+    private func count(_ part: ListPart, in list: inout StoredList) -> RowOutcome? {
         let checksum = checksum(of: part)
         if part.number < list.parts.count { return list.parts[part.number] == checksum ? .replayed : .conflicting }
         guard list.state == .open, part.number == list.parts.count else { return .conflicting }
