@@ -58,7 +58,7 @@ package struct Coordinator: Sendable {
     }
 
     /// When the next ``Input/tick`` is due; `nil` if time alone changes nothing.
-    package var nextDeadline: Duration? { context.node.agenda.nextDeadline }
+    package private(set) var nextDeadline: Duration?
 
     /// The registry as this node has applied it.
     package var registry: Registry { context.node.registry }
@@ -98,6 +98,7 @@ package struct Coordinator: Sendable {
         } while context.node.agenda.hasWork
         context.leasing.node.peers.sendPosted(in: &context.leasing.node.agenda)
         let effects = context.node.agenda.takeEffects()
+        nextDeadline = context.node.agenda.nextDeadline
         return leaders.update(from: context.node) ? [.leadersChanged(leaders)] + effects : effects
     }
 }

@@ -388,6 +388,14 @@ struct HostedGroup: Sendable {
         timer.set(.group(key), at: due, in: &agenda)
     }
 
+    mutating func receive(_ message: Consensus.Message, in agenda: inout Agenda) {
+        // No `let raft` here: while that copy lives, each append would copy the whole log.
+        guard raft?.id == message.to, raft?.forgotten == nil, !isTooBusy(for: message.body) else { return }
+        raft?.receive(message, now: agenda.now.monotonic)
+        if let index = raft?.forgotten { agenda.raise(.forgotten(key, through: index)) }
+        touch(in: &agenda)
+    }
+
     /// Ticks a Raft group. A node with a skewed clock or a stalled disk does not campaign.
     mutating func tick(in agenda: inout Agenda) {
         guard timer.fire(at: agenda.now.monotonic), let raft else { return }

@@ -31,14 +31,10 @@ extension NodeState {
     private mutating func receive(_ message: GroupMessage, from node: NodeID) {
         // A snapshot message is valid only together with its data.
         if case .snapshot = message.message.body { return }
-        guard let position = position(of: message.group), let raft = groups[position].raft,
-            raft.id == message.message.to, raft.forgotten == nil,
-            !groups[position].isTooBusy(for: message.message.body),
+        guard let position = position(of: message.group),
             peers.speaks(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
-        groups[position].raft?.receive(message.message, now: agenda.now.monotonic)
-        if let index = groups[position].raft?.forgotten { agenda.raise(.forgotten(message.group, through: index)) }
-        groups[position].touch(in: &agenda)
+        groups[position].receive(message.message, in: &agenda)
     }
 
     // MARK: Links
