@@ -60,6 +60,10 @@ package struct LeaderTable: Sendable {
 package typealias NodeName = String
 
 extension LeaderTable {
+    package func isLedElsewhere(_ shard: ShardID) -> Bool {
+        if case .elsewhere = leaders[shard.index] { true } else { false }
+    }
+
     /// Returns whether the table changed. O(shards), without an allocation unless it did.
     mutating func update(from node: NodeState) -> Bool {
         var hasChanged = hasRoom != node.requests.hasRoom

@@ -137,6 +137,8 @@ package actor CoordinatorHost: RequestPerforming {
             case .persist(let ticket, let write): writes.append(.write(ticket, write))
             case .compact(let group, let index, let configuration):
                 writes.append(.compact(group, through: index, configuration))
+            case .apply(let shard, let entries) where mayWait(entries, of: shard):
+                appliers[shard]?.putForNextRound(.apply(entries), timedBy: loop)
             case .apply(let shard, let entries): appliers[shard]?.put(.apply(entries))
             case .query(let id, let shard, let query, let moment):
                 if let applier = appliers[shard] {
@@ -169,6 +171,11 @@ package actor CoordinatorHost: RequestPerforming {
             }
         }
         log.put(writes)
+    }
+
+    /// A follower's commands may wait. Raft's own entries may not, because elections depend on them.
+    private func mayWait(_ entries: [CommittedEntry], of shard: ShardID) -> Bool {
+        leaders.withLock { $0.isLedElsewhere(shard) } && entries.allSatisfy { $0.command != nil }
     }
 
     /// Deletes a snapshot on another thread, because freeing a large file can take seconds.

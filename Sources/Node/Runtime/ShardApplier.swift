@@ -28,6 +28,8 @@ actor ShardApplier {
     static let commitEvery = 512
     /// Entries after which the file is checkpointed out of turn. Replaying them takes less than half a second.
     static let checkpointEvery = 8000
+    /// The longest delay of a follower's job.
+    private static let roundNanoseconds: UInt64 = 20_000_000
 
     nonisolated let shard: ShardID
     private let folder: DataFolder
@@ -105,8 +107,18 @@ actor ShardApplier {
 
     /// Queues a job. Jobs run in order.
     nonisolated func put(_ job: Job) {
-        if mailbox.put(job) { loop.execute { self.assumeIsolated { $0.work() } } }
+        if mailbox.put(job) { scheduleWork() }
     }
+
+    /// Queues a follower's job, which no request waits for. All shards run such jobs at the same moment, so their thread
+    /// wakes up once for many entries.
+    nonisolated func putForNextRound(_ job: Job, timedBy timer: any EventLoop) {
+        guard mailbox.putDeferred(job) else { return }
+        let round = NIODeadline.now().uptimeNanoseconds / Self.roundNanoseconds + 1
+        timer.scheduleTask(deadline: .uptimeNanoseconds(round * Self.roundNanoseconds)) { self.scheduleWork() }
+    }
+
+    private nonisolated func scheduleWork() { loop.execute { self.assumeIsolated { $0.work() } } }
 
     private func work() {
         while true {
@@ -195,6 +207,7 @@ actor ShardApplier {
 
     /// Checkpoints and closes the file at a clean stop.
     func close() {
+        work()
         // Abandon a snapshot in progress.
         machine?.thaw()
         checkpoint()
