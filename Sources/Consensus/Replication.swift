@@ -177,6 +177,9 @@ extension RaftGroup {
 
 extension RaftGroup {
     mutating func handleAppendAccepted(through index: LogIndex, from: ReplicaID, now: Duration) {
+        // A follower accepts only entries that are committed or come from this leader. So a shorter log means that the
+        // disk lost data. If it lost changes of the configuration too, this replica may even have elected itself.
+        if isLeader, index > log.last, leader.position(of: from) != nil, !rules.recordsViolations { forgotten = index }
         guard isLeader, index <= log.last, let position = leader.recordAnswer(from: from, now: now) else { return }
         let didAdvance = leader.progress[position].accepted(through: index, base: log.base.index)
         if didAdvance { advanceCommit() }

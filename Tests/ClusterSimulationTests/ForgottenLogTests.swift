@@ -7,6 +7,7 @@ import Testing
 @Suite("A node whose disk has lost acknowledged entries")
 struct ForgottenLogTests {
     /// A corrupt write-ahead file can cause this: the end of the log is lost, and the disk shows no sign of it.
+    /// With seed 61 the founder also loses the entries that added the other voters, and elects itself.
     @Test(
         "exits when its leader relies on those entries, and does not start again",
         arguments: 61...64 as ClosedRange<UInt64>)
