@@ -33,6 +33,8 @@ struct ReturnTests {
         }
         let left = try obstacles(of: nodes[0], in: three)
         #expect(serves, "seed \(seed): \(left)")
+        // A node can report its address only once the registry has a leader, which may be the last step to readiness.
+        try three.cluster.run(for: .seconds(2))
         let members = try three.view(at: nodes[0]).members
         #expect(Set(members.map(\.peer)) == Set(nodes.map(\.identity.peer)), "seed \(seed)")
     }
