@@ -4,6 +4,18 @@ import Testing
 
 @Suite("Names as the interface writes them")
 struct NamesTests {
+    @Test("a screen name may hold exactly the ASCII letters, digits and underscores")
+    func screenNameAlphabet() {
+        for code in UInt8.min...UInt8.max {
+            let character = Character(Unicode.Scalar(code))
+            let isAllowed = character.isASCII && (character.isLetter || character.isNumber || character == "_")
+            // A name that is folded already takes another path than one with a capital.
+            for text in ["a\(character)", "A\(character)"] {
+                #expect(ScreenName(text)?.folded == (isAllowed ? text.lowercased() : nil), "character \(code)")
+            }
+        }
+    }
+
     @Test("every verdict is found by its name, and nothing else is")
     func verdicts() {
         for verdict in Verdict.allCases { #expect(Verdict(name: verdict.name) == verdict) }

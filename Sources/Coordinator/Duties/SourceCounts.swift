@@ -120,7 +120,7 @@ struct SourceCounts: Sendable {
         unsent[shard.index].count < Limits.sourcesPerShard || unsent[shard.index][source] != nil
     }
 
-    fileprivate mutating func takeUntold(of shard: ShardID) -> [SourceTally] {
+    fileprivate mutating func takeUnsent(of shard: ShardID) -> [SourceTally] {
         let taken = unsent[shard.index].values.sorted { $0.source < $1.source }
         unsent[shard.index] = [:]
         return taken
@@ -209,7 +209,7 @@ extension NodeState {
         guard sources.timer.fire(at: now.monotonic) else { return }
         writeSources()
         for shard in shards {
-            let tallies = sources.takeUntold(of: shard)
+            let tallies = sources.takeUnsent(of: shard)
             if !tallies.isEmpty { agenda.start(SourceReport(shard: shard, tallies: tallies)) }
         }
     }
