@@ -1,15 +1,14 @@
 import Consensus
 import Testing
 
-/// Three voters whose disks and links have no delay.
+/// Three replicas whose disks and links have no delay.
 private struct Trio {
     var groups: [RaftGroup]
     var committed: [[Entry]] = [[], [], []]
     var reads: [ReadState] = []
     var now = Duration.zero
 
-    init() {
-        let configuration = Configuration(voters: (1...3).map { ReplicaID($0) })
+    init(_ configuration: Configuration = Configuration(voters: (1...3).map { ReplicaID($0) })) {
         groups = (1...3).map {
             RaftGroup(
                 id: ReplicaID($0), settings: Settings(), restored: .founding(configuration), seed: $0, now: .zero)
@@ -56,6 +55,45 @@ struct ThreeVoterTests {
         trio.groups[1].tick(now: .seconds(3600))
         #expect(trio.groups[1].takeReady()?.messages.isEmpty ?? true, "it asks for no vote")
         #expect(trio.groups[2].forgotten == nil)
+    }
+
+    @Test("a leader stops when a follower has committed more than the leader's log holds")
+    func leaderForgets() throws {
+        let (founder, others) = (ReplicaID(1), [ReplicaID(2), ReplicaID(3)])
+        let founding = Configuration(voters: [founder], learners: others)
+        var trio = Trio(founding)
+        trio.groups[0].campaign(now: .zero)
+        trio.settle()
+        for _ in 1...3 {
+            trio.now += Settings().heartbeatInterval
+            trio.groups[0].tick(now: trio.now)
+            trio.settle()
+        }
+        try trio.groups[0].changeConfiguration(ConfigurationChange(others.map { .promote($0) }), now: trio.now)
+        trio.settle()
+        try #require(trio.groups[1].configuration == Configuration(voters: [founder] + others))
+        let committed = try #require(trio.committed[1].last?.index)
+
+        // The founder's disk loses the promotions, so it is the only voter again and elects itself.
+        trio.groups[0] = RaftGroup(
+            id: founder, settings: Settings(), restored: .founding(founding), seed: 1, now: trio.now)
+        trio.groups[0].campaign(now: trio.now)
+        trio.settle()
+        #expect(trio.groups[0].forgotten == committed)
+        #expect(trio.groups.dropFirst().allSatisfy { $0.forgotten == nil })
+        trio.groups[0].tick(now: trio.now + Settings().heartbeatInterval)
+        #expect(trio.groups[0].takeReady()?.messages.isEmpty ?? true, "it sends no more heartbeats")
+    }
+
+    @Test("a leader does not stop for an acknowledgement from outside its group")
+    func acknowledgementOfNonMember() {
+        var trio = Trio()
+        trio.groups[0].campaign(now: .zero)
+        trio.settle()
+        let body = Message.Body.appendAccepted(through: LogIndex(100))
+        let message = Message(from: ReplicaID(9), to: ReplicaID(1), term: trio.groups[0].term, body: body)
+        trio.groups[0].receive(message, now: .zero)
+        #expect(trio.groups[0].isLeader && trio.groups[0].forgotten == nil)
     }
 
     @Test("elects, replicates, reads and hands over")
