@@ -1,8 +1,35 @@
 import ClusterSimulation
 import PlantedFaults
 
+/// A simulated run that reports violations if a fault is planted, and none without it.
+struct Detector {
+    /// Its name in the table of `Reliability.md`.
+    let name: String
+    /// The search tries the seeds from 1 to this one.
+    let lastSeed: UInt64
+    let run: (_ seed: UInt64, PlantedFault?) throws -> [String]
+
+    /// Random failures. An error that ends the run counts as a violation.
+    fileprivate static func random(_ name: String, _ scenario: Scenario) -> Detector {
+        Detector(name: name, lastSeed: 40) { seed, fault in
+            var scenario = scenario
+            scenario.fault = fault
+            do {
+                return try scenario.run(seed: seed).violations
+            } catch {
+                return ["the run cannot go on: \(error)"]
+            }
+        }
+    }
+
+    /// A fixed order of events, which needs no search. An error fails the test.
+    fileprivate static func schedule(_ name: String, _ run: @escaping (Schedules) throws -> [String]) -> Detector {
+        Detector(name: name, lastSeed: 1) { try run(Schedules(seed: $0, fault: $1)) }
+    }
+}
+
 extension PlantedFault {
-    /// The rule of the crawl that must find it. A crawl that merely does not end has found nothing.
+    /// The rule of the crawl that must find the fault. A crawl that only fails to end does not count.
     var rule: String? {
         switch self {
         case .acceptPartsAgain: "exactly once"
@@ -15,31 +42,32 @@ extension PlantedFault {
         }
     }
 
-    /// The name of the scenario that reveals the fault.
-    var scenario: (name: String, scenario: Scenario) {
+    /// The run that finds the fault. The switch has no `default`, so a fault without a test does not compile.
+    var detector: Detector {
         switch self {
         case .answerBeforeCommit, .expireEarly, .grantTwice, .acceptEnded, .acceptStrangers, .countReplays, .forgetKeys,
             .omitLastSlot, .localDraw, .keepName, .forgetTombstone, .closeEarly, .keepVerdicts, .forgetHistory,
             .repeatEvents, .loseEvents, .acknowledgeBeforeDurable:
-            ("crashes", .planted(.crashes))
-        case .commitAlone: ("partitions", .planted(.partitions))
-        // A paused or isolated leader answers before it learns about the new leader.
-        case .readWithoutAsking: ("leaders", .planted(.leaders))
-        case .skipFence, .forgetCancel, .answerBeforeCancels, .endLaterRegistrations:
-            ("comings and goings", .comingsAndGoings)
-        case .promoteEarly, .inheritVotes, .drainForgetsRegistry, .placeByGossip: ("changes", .planted(.changes))
+            .random("crashes", .shortened(.crashes))
+        case .commitAlone: .random("partitions", .shortened(.partitions))
+        case .skipFence, .answerBeforeCancels: .random("comingsAndGoings", .comingsAndGoings)
+        case .promoteEarly, .inheritVotes, .drainForgetsRegistry, .placeByGossip:
+            .random("changes", .shortened(.changes))
         case .acceptPartsAgain, .loseEarlierParts, .completeOnGiveBack, .keepRelationsOpen, .loseIncoming,
             .deleteInOneShard, .loseDiscoveries, .forgetDepth, .revertTooLittle, .ignoreUndo:
-            ("crawl", .planted(.crawl))
-        case .forgetRenewals: ("silence", .planted(.silence))
-        case .trustOwnClock: ("clocks", .planted(.clocks))
+            .random("crawl", .shortened(.crawl))
+        case .forgetRenewals: .random("silence", .shortened(.silence))
+        case .trustOwnClock: .random("clocks", .shortened(.clocks))
+        case .forgetCancel: .schedule("cancelBeforeGrant") { try $0.cancelBeforeGrant() }
+        case .endLaterRegistrations: .schedule("lateUnregistration") { try $0.lateUnregistration() }
+        case .readWithoutAsking: .schedule("readAtOldLeader") { try $0.readAtOldLeader() }
         }
     }
 }
 
 extension Scenario {
-    /// The run is shorter than one without a planted fault.
-    fileprivate static func planted(_ scenario: Scenario) -> Scenario {
+    /// A planted fault shows early, so a short run is enough.
+    fileprivate static func shortened(_ scenario: Scenario) -> Scenario {
         var scenario = scenario
         scenario.length = min(scenario.length, .seconds(30))
         scenario.settling = .seconds(60)

@@ -1,51 +1,138 @@
 import Checks
 import ClusterSimulation
 import Coding
+import Consensus
 import Coordinator
 import HashRing
 import PlantedFaults
 import Testing
 
-@Suite("Schedules that seeds do not find")
-struct OvertakingTests {
-    /// A long poll stays at a node that no longer leads the client's home. Its grant waits on a slow link while an operator
+/// Orders of events that are too rare for a random search. Each function arranges one and returns the violations.
+///
+/// Messages are held back by a one-way cut that begins at a certain message, so no schedule depends on timing.
+struct Schedules {
+    private let three: ThreeNodes
+    private var cluster: SimulatedCluster { three.cluster }
+    private let client = ClientID(rawValue: 1)
+    private let homeShard: ShardID
+    /// The leader of the client's home shard at the start.
+    private let home: SimulatedNode
+
+    init(seed: UInt64, fault: PlantedFault?) throws {
+        three = try ThreeNodes(seed: seed, fault: fault)
+        // A link that timed out would drop the messages that it holds.
+        three.cluster.latencies.linkTimeout = 60_000...60_000
+        homeShard = three.cluster.nodes[0].identity.placement(.client(client))
+        home = try three.leader(of: homeShard)
+    }
+
+    /// A long poll stays at a node that no longer leads the client's home. Its grant is held back while an operator
     /// resets the client through the new leader.
-    @Test("a grant that its cancellation has overtaken is refused", arguments: [nil, PlantedFault.forgetCancel])
-    func cancelBeforeGrant(fault: PlantedFault?) throws {
-        let three = try ThreeNodes(seed: 1, fault: fault)
-        let cluster = three.cluster
-        let client = ClientID(rawValue: 1)
-        let homeShard = cluster.nodes[0].identity.placement(.client(client))
-        let home = try three.leader(of: homeShard)
+    func cancelBeforeGrant() throws -> [String] {
         let shard = try #require(try ShardID.all(count: 4).first { try three.leader(of: $0) !== home })
         let owner = try three.leader(of: shard)
-        let third = try #require(cluster.nodes.first { $0 !== home && $0 !== owner })
-        _ = cluster.submit(try three.register(client, waitSeconds: 20), at: home)
+        let third = try node(otherThan: home, owner)
+        cluster.submit(try three.register(client, waitSeconds: 20), at: home)
         _ = try three.answer(to: .moveShard(ThreeNodes.caller, homeShard, to: third.identity.name), at: third).get()
-        try #require(try cluster.run(within: .seconds(10)) { third.serves(homeShard) })
+        try wait("the home shard has moved") { third.serves(homeShard) }
 
-        var order: [String] = []
+        var grant: Outcome?
         cluster.onApply = { _, node, entry, batch in
-            guard node === owner, let bytes = entry.command else { return }
-            switch (try? CommandEnvelope(encoded: bytes).command, batch.outcomes.first?.outcome) {
-            case (.cancel, _): order.append("cancelled")
-            case (.grant, .granted): order.append("granted")
-            case (.grant, _): order.append("refused")
-            default: break
-            }
+            guard node === owner, let bytes = entry.command, case .grant = try? CommandEnvelope(encoded: bytes).command
+            else { return }
+            grant = batch.outcomes.first?.outcome
         }
-        var isGrantSent = false
-        cluster.onEffect = { effect, _ in
-            guard case .send(_, let messages) = effect else { return }
-            for case .call(_, .command(_, .grant, _)) in messages { isGrantSent = true }
+        let isCut = cut(from: [home], to: owner) {
+            if case .call(_, .command(_, .grant, _)) = $0 { true } else { false }
         }
-        cluster.stall(home, owner, by: 300...300)
         try three.addWork(to: shard)
-        try #require(try cluster.run(within: .seconds(2)) { isGrantSent })
+        try wait("the grant is sent", until: isCut)
         _ = try three.answer(to: .reset(ThreeNodes.caller, client), at: third).get()
-        try cluster.run(for: .seconds(1))
+        try #require(grant == nil, "the grant is still held back")
+        cluster.repairCuts()
+        try wait("the grant is applied") { grant != nil }
 
-        // With the fault, a client holds a lease after its reset was acknowledged.
-        #expect(order == ["cancelled", fault == nil ? "refused" : "granted"])
+        guard case .granted = grant else { return [] }
+        return ["a client got a lease after its reset was acknowledged"]
+    }
+
+    /// The last step of an unregistration is held back. Meanwhile a second call completes the unregistration, and the
+    /// client registers again and gets a lease.
+    func lateUnregistration() throws -> [String] {
+        // Clients register at the first node, so its links must stay open.
+        let late = try node(otherThan: home, cluster.nodes[0])
+        let unregister = Request.unregister(ThreeNodes.caller, client)
+        let id = RequestID(rawValue: .max)
+        _ = try three.register(client)
+        let isCut = cut(from: [late], to: home) {
+            if case .call(_, .command(_, .finishUnregister, _)) = $0 { true } else { false }
+        }
+        // The request is not forwarded, as if the node had lost the leadership while it read the request.
+        late.feed([.request(id, unregister)])
+        try wait("the last step is sent", until: isCut)
+        _ = try three.answer(to: unregister, at: home).get()
+        let request = try three.register(client, waitSeconds: 20)
+        try three.addWork(to: homeShard)
+        guard case .leased(let answer) = try three.answer(to: request, at: home).get(), let lease = answer.leases.first
+        else { throw ThreeNodes.Unexpected(answer: "no lease") }
+
+        var reply: Result<Response, Refusal>?
+        cluster.onEffect = { effect, _ in
+            if case .reply(id, let answer) = effect { reply = answer }
+        }
+        cluster.repairCuts()
+        try wait("the first call is answered") { reply != nil }
+        _ = try reply?.get()
+
+        let renewal = try three.answer(to: .renew(.client(client, .simulated(1)), lease.id), at: home)
+        if case .failure(.leaseGone) = renewal { return ["an old unregistration ended a lease of a new registration"] }
+        _ = try renewal.get()
+        return []
+    }
+
+    /// A leader hands a shard over and hears nothing afterwards. It is asked for a user that its successor has added.
+    func readAtOldLeader() throws -> [String] {
+        let successor = try node(otherThan: home)
+        let isCut = cut(from: cluster.nodes.filter { $0 !== home }, to: home) { [homeShard] message in
+            guard case .raft(let messages) = message else { return false }
+            return messages.contains { $0.group == .shard(homeShard) && $0.message.body == .campaignNow }
+        }
+        cluster.submit(.moveShard(ThreeNodes.caller, homeShard, to: successor.identity.name), at: successor)
+        try wait("the transfer begins", until: isCut)
+        try wait("the successor serves") { successor.serves(homeShard) }
+        let user = try three.user(in: homeShard, at: home)
+        _ = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: successor).get()
+        try #require(home.serves(homeShard), "the old leader does not know of its successor")
+
+        switch try three.answer(to: .user(ThreeNodes.caller, user.screenName, asOf: nil), at: home) {
+        case .failure(.notFound): return ["a read missed a user that was acknowledged before it"]
+        case .failure(.unavailable): return []
+        case let answer: throw ThreeNodes.Unexpected(answer: "\(answer)")
+        }
+    }
+
+    // MARK: Steps
+
+    private func node(otherThan others: SimulatedNode...) throws -> SimulatedNode {
+        try #require(cluster.nodes.first { node in !others.contains { $0 === node } })
+    }
+
+    private func wait(_ what: Comment, until condition: () -> Bool) throws {
+        let isMet = try cluster.run(within: .seconds(10), until: condition)
+        try #require(isMet, what)
+    }
+
+    /// Cuts the links from `senders` to `receiver` just before the first matching message is sent on any link. Returns
+    /// a function that tells whether this has happened.
+    private func cut(
+        from senders: [SimulatedNode], to receiver: SimulatedNode, at matches: @escaping (PeerMessage) -> Bool
+    ) -> () -> Bool {
+        var isCut = false
+        cluster.onEffect = { [unowned cluster] effect, _ in
+            guard !isCut, case .send(_, let messages) = effect, messages.contains(where: matches) else { return }
+            isCut = true
+            for sender in senders { cluster.cut(sender, receiver, oneWay: true) }
+        }
+        return { isCut }
     }
 }
