@@ -41,7 +41,7 @@ package struct PublicKey: Hashable, Sendable {
             EVP_PKEY_free(key)
             return nil
         }
-        guard let parsed else { throw CryptographyError("the bytes are no public key") }
+        guard let parsed else { throw CryptographyError("the bytes are not a public key") }
         return parsed
     }
 }
@@ -77,7 +77,7 @@ package struct PrivateKey: Sendable {
 
     private init(_ key: OpaquePointer) throws(CryptographyError) {
         guard EVP_PKEY_get_base_id(key) == EVP_PKEY_EC, let info = EVP_PKEY2PKCS8(key) else {
-            throw CryptographyError("the key is not one of an elliptic curve")
+            throw CryptographyError("the key is not an elliptic curve key")
         }
         defer { PKCS8_PRIV_KEY_INFO_free(info) }
         der = written { i2d_PKCS8_PRIV_KEY_INFO(info, $0) }
@@ -99,7 +99,7 @@ package struct PrivateKey: Sendable {
             var position = bytes.baseAddress
             return d2i_AutoPrivateKey(nil, &position, bytes.count)
         }
-        guard let key else { throw CryptographyError("the bytes are no private key") }
+        guard let key else { throw CryptographyError("the bytes are not a private key") }
         return key
     }
 }
@@ -114,9 +114,9 @@ enum PEM {
     }
 
     static func write(_ body: (OpaquePointer) -> Bool) -> String {
-        guard let bio = BIO_new(BIO_s_mem()) else { preconditionFailure("no memory for a text") }
+        guard let bio = BIO_new(BIO_s_mem()) else { preconditionFailure("no memory for a PEM text") }
         defer { BIO_free(bio) }
-        guard body(bio) else { preconditionFailure("what was read before can be written") }
+        guard body(bio) else { preconditionFailure("a parsed value can be written as PEM") }
         var text = [UInt8](repeating: 0, count: Int(BIO_ctrl_pending(bio)))
         BIO_read(bio, &text, Int32(text.count))
         return String(decoding: text, as: UTF8.self)
@@ -126,7 +126,7 @@ enum PEM {
 /// The DER form of what `encode` (an `i2d` function) writes.
 func written(_ encode: (UnsafeMutablePointer<UnsafeMutablePointer<UInt8>?>?) -> Int32) -> [UInt8] {
     let length = Int(encode(nil))
-    precondition(length > 0, "what was read or made before can be written")
+    precondition(length > 0, "a parsed or generated value can be written as DER")
     return [UInt8](unsafeUninitializedCapacity: length) { buffer, count in
         var position = buffer.baseAddress
         count = Int(encode(&position))

@@ -14,7 +14,7 @@ package enum SealedBox {
     ///   - context: bytes that are not part of the result and must be the same when it is opened.
     package static func seal(_ plain: [UInt8], key: [UInt8], nonce: [UInt8], context: [UInt8]) -> [UInt8] {
         guard let sealed = run(plain, key, nonce, context, encrypts: true, tag: []) else {
-            preconditionFailure("a key of 32 bytes and a nonce of 12 seal anything")
+            preconditionFailure("sealing cannot fail with a valid key and nonce")
         }
         return sealed
     }
@@ -30,7 +30,8 @@ package enum SealedBox {
     private static func run(
         _ input: [UInt8], _ key: [UInt8], _ nonce: [UInt8], _ context: [UInt8], encrypts: Bool, tag: [UInt8]
     ) -> [UInt8]? {
-        precondition(key.count == keyByteCount && nonce.count == nonceByteCount, "a key or nonce of another length")
+        precondition(
+            key.count == keyByteCount && nonce.count == nonceByteCount, "the key or the nonce has the wrong length")
         guard let cipher = EVP_CIPHER_CTX_new() else { return nil }
         defer { EVP_CIPHER_CTX_free(cipher) }
         let direction: Int32 = encrypts ? 1 : 0

@@ -5,7 +5,7 @@ import ArgumentParser
 struct Chaos: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmcheck-chaos",
-        abstract: "Faults against a real local cluster under load, then a check of what must always be true.",
+        abstract: "Injects faults into a real local cluster under load, and checks the invariants.",
         discussion: "Scripts/chaos calls this, in network namespaces of its own where that is permitted.",
         subcommands: [RunCommand.self, CheckCommand.self],
         defaultSubcommand: RunCommand.self

@@ -17,11 +17,11 @@ package enum ChaosError: Error, CustomStringConvertible {
             "no such faults: \(names.joined(separator: ", ")); there are "
                 + (FaultKind.allCases.map(\.rawValue) + FaultKind.families.keys.sorted()).joined(separator: ", ")
         case .noAddress(let node, let why): "no address for n\(node): \(why)"
-        case .noFaults(let list): "'\(list)' names no faults: nothing would be done, and everything hold"
+        case .noFaults(let list): "'\(list)' names no faults, so the run would test nothing"
         case .nothingPermitted(let shortcomings):
-            "this machine permits none of these faults, and without one everything would hold; "
+            "this machine permits none of these faults, so the run would test nothing; "
                 + shortcomings.joined(separator: "; ")
-        case .nobodyRuns: "no node runs that something could be done to"
+        case .nobodyRuns: "no node is running, so no fault can be injected"
         case .folderExists(let folder): "\(folder) exists; name another with --dir"
         case .unreadable(let file, let why): "cannot read \(file): \(why)"
         case .stopped: "the run was stopped"

@@ -259,7 +259,7 @@ struct InvariantTests {
         var call = Call.on("l1", .renew, by: "1", at: 3, .done)
         history.calls.append(call)
         #expect(Checker.invariants(of: history) == [])
-        call.malformed = "yesterday is no time"
+        call.malformed = "yesterday is not a valid time"
         history.calls[history.calls.count - 1] = call
         #expect(Checker.invariants(of: history) == [.run])
     }
@@ -277,7 +277,7 @@ struct InvariantTests {
     @Test("an incident of the run is a violation")
     func incidents() {
         var history = History.clean
-        history.incidents = ["n1 ended by itself with status 139"]
+        history.incidents = ["n1 exited unexpectedly with status 139"]
         #expect(Checker.invariants(of: history) == [.run])
     }
 }

@@ -80,7 +80,7 @@ struct ReportTests {
         history.faults = [fault]
         history.calls += [call("n2", "l1", at: 12, .unknown), call("n2", "l1", at: 15)]
         let lines = Figures(history, []).lines
-        #expect(lines.contains("longest time without one from a node that was asked, worst: kill 3.1 s"))
+        #expect(lines.contains("longest time without one from a single node, worst: kill 3.1 s"))
         #expect(lines.contains("last failure after a fault, worst: kill 2.1 s"))
     }
 

@@ -177,7 +177,7 @@ struct AccountsTests {
         shards.advance(seconds: 1)
         #expect(try add(shards, "6", replacing: true).existing == 1)
         guard case .reported(let last) = try shards.report(one, lease, only: ["b"]) else { throw CancellationError() }
-        #expect(last.state == .done && last.remaining == 0, "the holder has done its part")
+        #expect(last.state == .done && last.remaining == 0, "the lease is complete")
         shards.advance(seconds: 86_400)
         try shards.apply(.purge)
         #expect(try shards.state("a") == .bucketed)

@@ -59,7 +59,7 @@ struct ChoosingTests {
             try shards.report(Volunteer(1), lease, only: [lease.users[0].screenName.folded], release: true)
             return try grant(shards, Volunteer(2), allowance: 1)?.users == [lease.users[1]]
         }
-        #expect(hits < 23, "chance is 10 of 100")
+        #expect(hits < 23, "a fair draw hits 10 times in 100")
     }
 
     @Test("the oldest epoch is emptied before a younger one is touched")

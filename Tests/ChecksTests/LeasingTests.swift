@@ -19,7 +19,7 @@ struct LeasingTests {
         #expect(leases.count == 1 && leases[0].users.count == 180 && leases[0].attempt == 1)
         #expect(try shards.counts().leased == 180)
         guard case .reported(let receipt) = try shards.report(one, leases[0]) else {
-            Issue.record("the report is taken")
+            Issue.record("the report was refused")
             return
         }
         #expect(receipt.accepted == 180 && receipt.remaining == 0 && receipt.state == .done)
@@ -65,7 +65,7 @@ struct LeasingTests {
         try shards.add(names(0..<10))
         let lease = try shards.lease(one)[0]
         guard case .reported(let receipt) = try shards.report(one, lease, only: ["user1", "user2"]) else {
-            Issue.record("the report is taken")
+            Issue.record("the report was refused")
             return
         }
         #expect(receipt.accepted == 2 && receipt.remaining == 8 && receipt.state == .open)
@@ -75,7 +75,7 @@ struct LeasingTests {
         }
         #expect(rest.users.count == 8 && rest.reported)
         guard case .reported(let released) = try shards.report(one, lease, only: ["user3"], release: true) else {
-            Issue.record("the report is taken")
+            Issue.record("the report was refused")
             return
         }
         #expect(released.accepted == 1 && released.remaining == 7 && released.state == .released)
@@ -97,7 +97,7 @@ struct LeasingTests {
             case .reported(let receipt) = try shards.apply(
                 .report(lease.id, one.id, one.secret, rows: rows, release: false))
         else {
-            Issue.record("the report is taken")
+            Issue.record("the report was refused")
             return
         }
         #expect(receipt.accepted == 1)
@@ -117,7 +117,7 @@ struct LeasingTests {
             case .reported(let other) = try shards.report(one, lease, .nonDM, only: ["user0"]),
             case .reported(let rest) = try shards.report(one, lease)
         else {
-            Issue.record("the reports are taken")
+            Issue.record("a report was refused")
             return
         }
         #expect(again.replayed == 1 && again.accepted == 0)
@@ -232,7 +232,7 @@ struct LeasingTests {
             case .reported(let receipt) = try shards.apply(
                 .report(lease.id, one.id, one.secret, rows: rows, release: false))
         else {
-            Issue.record("the report is taken")
+            Issue.record("the report was refused")
             return
         }
         #expect(receipt.accepted == 1 && receipt.rejected.map(\.reason) == [.malformedRow] && receipt.remaining == 1)

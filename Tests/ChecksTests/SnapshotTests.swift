@@ -174,7 +174,7 @@ struct SnapshotTests {
             { _ = try ShardMachine(snapshot: cut, shard: .first, keys: Shards.keys) },
         ] {
             guard case .corrupt? = #expect(throws: StoreError.self, performing: open) else {
-                Issue.record("half a file is damaged")
+                Issue.record("a truncated file was not reported as corrupt")
                 return
             }
         }
@@ -183,7 +183,7 @@ struct SnapshotTests {
             try ShardMachine(snapshot: bytes, shard: second, keys: Shards.keys)
         }
         let mine = try ShardMachine(snapshot: bytes, shard: .first, keys: Shards.keys, cluster: "c1")
-        #expect(try digest(mine) == digest(shards[1]), "whose it is is not part of the contents")
+        #expect(try digest(mine) == digest(shards[1]), "the digest does not cover the cluster's id")
         let theirs = try mine.snapshot()
         #expect(throws: StoreError.self) {
             try ShardMachine(snapshot: theirs, shard: .first, keys: Shards.keys, cluster: "c2")

@@ -69,7 +69,7 @@ final class Auditor {
         if index <= known { return compare(Record(entry: entry, outcome: outcome, node: node), at: index, of: shard) }
         guard index == known + 1 else {
             return findings.report(
-                "shard \(shard): \(node) applies entry \(index), and nobody has applied \(known + 1)")
+                "shard \(shard): \(node) applies entry \(index), but no replica has applied \(known + 1)")
         }
         logs[shard, default: []].append(Record(entry: entry, outcome: outcome, node: node))
         entries += 1
@@ -104,8 +104,8 @@ final class Auditor {
             findings.report("I8: entry \(index) of shard \(shard) differs between \(first.node) and \(record.node)")
         } else if first.outcome != record.outcome {
             findings.report(
-                "I8: entry \(index) of shard \(shard) came to \(String(describing: first.outcome)) at \(first.node), "
-                    + "to \(String(describing: record.outcome)) at \(record.node)")
+                "I8: entry \(index) of shard \(shard) had the outcome \(String(describing: first.outcome)) at \(first.node), "
+                    + "but \(String(describing: record.outcome)) at \(record.node)")
         }
     }
 

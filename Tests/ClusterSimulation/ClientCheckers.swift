@@ -39,10 +39,10 @@ struct StatisticsChecker {
             ("ended leases", statistics.bucketsDone + statistics.bucketsReleased, known.endings),
             ("results", results, known.results),
         ] where home > own || isSettled && home != own {
-            found.append("I4: client \(record.id) has \(own) \(what), and its home counts \(home)")
+            found.append("I4: client \(record.id) has \(own) \(what), but its home counts \(home)")
         }
         if statistics.bucketsHeld < 0 || isSettled && statistics.bucketsHeld != held {
-            found.append("I4: client \(record.id) holds \(held) leases, and its home counts \(statistics.bucketsHeld)")
+            found.append("I4: client \(record.id) holds \(held) leases, but its home counts \(statistics.bucketsHeld)")
         }
         return found
     }
@@ -89,7 +89,7 @@ struct SlotChecker {
         case (.reserve(let reservation), .reserved(let answer)): open(answer.slots, for: reservation, at: entry.shard)
         case (.ask(let slot, let last, _), .asked(let ask)):
             if wasGranted(last) {
-                findings.report("I4: \(last) was granted, and its slot asks elsewhere as \(ask.lease)")
+                findings.report("I4: \(last) was granted, but its slot now asks for \(ask.lease)")
             }
             slots[SlotKey(home: entry.shard, slot: slot)]?.lease = ask.lease
         case (.granted(let slot, let lease, _, _), _): count(slot, lease, at: entry.shard)
@@ -161,7 +161,7 @@ struct SlotChecker {
             return findings.report("I4: \(order.lease) was granted for a slot that its home never opened")
         }
         if slot.lease != order.lease {
-            findings.report("I4: \(order.lease) was granted, and its slot stands for \(slot.lease)")
+            findings.report("I4: \(order.lease) was granted, but its slot belongs to \(slot.lease)")
         } else if slot.isClosed {
             findings.report("I4: \(order.lease) was granted after its slot had been closed")
         }

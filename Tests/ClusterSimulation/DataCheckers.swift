@@ -27,10 +27,10 @@ struct UserChecker {
         case (.deleteUser(let name), _) where Island.contains(name.folded): break
         case (.deleteUser(let name), .done), (.deleteUser(let name), .nameDeleted):
             if present.remove(name) == nil {
-                findings.report("I5: \(name) was there when it was deleted, and nobody had added it")
+                findings.report("I5: \(name) existed when it was deleted, but was never added")
             }
         case (.deleteUser(let name), .refused(.unknownUser)), (.deleteUser(let name), .refused(.possiblyListed)):
-            if present.contains(name) { findings.report("I2: \(name) was added, and is not there to be deleted") }
+            if present.contains(name) { findings.report("I2: \(name) was added, but its deletion did not find it") }
         default: break
         }
     }
@@ -76,7 +76,7 @@ struct ReplicaChecker {
         case .registryChanged(let registry):
             for replica in registry.replicas where registry.member(replica.node) == nil && registry.version > 0 {
                 findings.report(
-                    "\(node.cluster.name(of: replica.node)) was removed, and still has a replica of \(replica.group)")
+                    "\(node.cluster.name(of: replica.node)) was removed, but still has a replica of \(replica.group)")
             }
         default: break
         }

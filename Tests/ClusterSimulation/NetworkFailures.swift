@@ -36,20 +36,20 @@ extension SimulatedCluster {
             network.failures.links[direction] = milliseconds
             network.failures.datagrams[direction] = milliseconds
         }
-        onEvent("\(one.identity.name) and \(other.identity.name) hear each other \(milliseconds) ms late")
+        onEvent("messages between \(one.identity.name) and \(other.identity.name) are delayed by \(milliseconds) ms")
     }
 
     /// Delays messages on the link from `one` to `other`. Datagrams are not affected.
     package func stall(_ one: SimulatedNode, _ other: SimulatedNode, by milliseconds: ClosedRange<Int>) {
         network.failures.links[Direction(from: one.number, to: other.number)] = milliseconds
-        onEvent("what \(one.identity.name) sends \(other.identity.name) on its link is \(milliseconds) ms late")
+        onEvent("the link from \(one.identity.name) to \(other.identity.name) is delayed by \(milliseconds) ms")
     }
 
     /// Reorders datagrams and duplicates many of them.
     func reorderDatagrams(within milliseconds: ClosedRange<Int>, duplicateOneIn times: Int) {
         network.failures.reordering = milliseconds
         network.duplicateOneIn = times
-        onEvent("datagrams take \(milliseconds) ms more, one in \(times) comes twice")
+        onEvent("datagrams are delayed by \(milliseconds) ms, one in \(times) is duplicated")
     }
 
     /// Ends all extra delay, reordering and duplication.
@@ -66,7 +66,7 @@ extension SimulatedCluster {
     /// the node's certificate.
     func refuseLinks(of node: SimulatedNode) {
         guard network.failures.refused.insert(node.number).inserted else { return }
-        onEvent("nobody lets \(node.identity.name) in")
+        onEvent("the links of \(node.identity.name) are refused")
         for link in network.links.values.sorted(by: { $0.direction.sortKey < $1.direction.sortKey })
         where link.direction.from == node.number || link.direction.to == node.number {
             guard link.state == .up || link.state == .stalled else { continue }
@@ -77,7 +77,7 @@ extension SimulatedCluster {
     /// Undoes ``refuseLinks(of:)``.
     func admitLinks(of node: SimulatedNode) {
         network.failures.refused.remove(node.number)
-        onEvent("\(node.identity.name) is let in again")
+        onEvent("the links of \(node.identity.name) are accepted again")
     }
 }
 

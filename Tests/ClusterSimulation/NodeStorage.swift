@@ -75,15 +75,15 @@ extension SimulatedNode {
         // A mismatch is expected on a damaged disk. On an intact disk it is a bug.
         if isDamaged {
             if !matchesLog {
-                refuseToStart("shard \(shard)'s file is missing, empty, or of another moment than its log")
+                refuseToStart("shard \(shard)'s file is missing, empty, or does not match its log")
             }
             return matchesLog
         }
         if applied < log.base.index.rawValue {
-            report("shard \(shard): the file ends at \(applied), and its log begins behind \(log.base)")
+            report("shard \(shard): the file ends at \(applied), but its log begins after \(log.base)")
         }
         if applied > log.last.rawValue {
-            report("I2: shard \(shard): the file holds entry \(applied), and its log ends at \(log.last)")
+            report("I2: shard \(shard): the file holds entry \(applied), but its log ends at \(log.last)")
         }
         return matchesLog
     }
@@ -186,7 +186,7 @@ extension SimulatedNode {
             return nil
         case .apply, .query, .takeSnapshot:
             guard let machine = process?.appliers[shard]?.machine else {
-                report("shard \(shard) has no file open, and is to do \(job)")
+                report("shard \(shard) has no open file for the job \(job)")
                 return nil
             }
             return try perform(job, on: machine, of: shard)
@@ -212,7 +212,7 @@ extension SimulatedNode {
         var whole = AppliedBatch(outcomes: [], emitted: [], leases: [], summary: try machine.summary())
         for entry in entries {
             if entry.index.rawValue > machine.appliedIndex + 1 {
-                report("shard \(shard): entry \(entry.index) is applied behind \(machine.appliedIndex)")
+                report("shard \(shard): entry \(entry.index) is applied after \(machine.appliedIndex)")
             }
             let batch = try machine.apply([(entry.index.rawValue, entry.term.rawValue, entry.command)])
             cluster.onApply(shard, self, entry, batch)

@@ -249,7 +249,7 @@ final class ScenarioRun {
             let current = verdicts.count { $0.validTo == nil }
             if current > 1 { report("I7: \(name) has \(current) verdicts at once") }
             for (earlier, later) in zip(verdicts, verdicts.dropFirst()) where earlier.validTo != later.validFrom {
-                report("I7: \(name) was given a verdict at \(later.validFrom), and the one before did not end then")
+                report("I7: \(name) got a verdict at \(later.validFrom), but the previous one did not end then")
             }
         }
     }

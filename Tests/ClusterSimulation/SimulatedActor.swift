@@ -36,7 +36,7 @@ extension SecretHash {
     /// A secret hash for a simulated caller.
     package static func simulated(_ byte: UInt8) -> SecretHash {
         guard let hash = SecretHash([UInt8](repeating: byte, count: 32)) else {
-            preconditionFailure("32 bytes make a hash")
+            preconditionFailure("a hash has 32 bytes")
         }
         return hash
     }

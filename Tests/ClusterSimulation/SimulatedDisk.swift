@@ -41,7 +41,7 @@ struct SimulatedDisk {
         if let install = write.install { try place(install, of: write.group, received: &received) }
         if let image = write.registry { self.image = image }
         guard var log = logs[write.group] else {
-            throw InvalidWrite("\(write.group) is written, and this node has no replica of it")
+            throw InvalidWrite("\(write.group) is written, but this node has no replica of it")
         }
         try log.write(write)
         logs[write.group] = log
@@ -112,7 +112,7 @@ struct SimulatedLog: Sendable {
         if let from = write.truncateFrom { entries.removeAll { $0.index >= from } }
         for entry in write.entries {
             guard entry.index == last.next else {
-                throw InvalidWrite("\(write.group): entry \(entry.index) is written behind \(last)")
+                throw InvalidWrite("\(write.group): entry \(entry.index) is written after \(last)")
             }
             entries.append(entry)
         }

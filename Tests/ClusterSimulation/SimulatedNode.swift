@@ -100,7 +100,7 @@ package final class SimulatedNode {
     package func crash(losingPower: Bool = false) {
         guard let process else { return }
         crashes += 1
-        cluster.onEvent("\(identity.name) ends, losing power: \(losingPower)")
+        cluster.onEvent("\(identity.name) crashes, losing power: \(losingPower)")
         let most = diskFailure == .full ? 0 : process.writes.count
         for job in process.writes.prefix(Int.random(in: 0...most, using: &cluster.random)) {
             _ = write(job)
@@ -115,7 +115,7 @@ package final class SimulatedNode {
     package func pause() {
         guard let boot = process?.boot, !isPaused else { return }
         process?.isPaused = true
-        cluster.onEvent("\(identity.name) stands still")
+        cluster.onEvent("\(identity.name) is paused")
         cluster.network.handlePause(self, boot: boot)
     }
 
@@ -123,7 +123,7 @@ package final class SimulatedNode {
     package func resume() throws {
         guard isPaused, let waiting = process?.postponed else { return }
         process?.isPaused = false
-        cluster.onEvent("\(identity.name) goes on")
+        cluster.onEvent("\(identity.name) is resumed")
         process?.postponed = []
         for action in waiting { try perform(action) }
     }
@@ -203,13 +203,13 @@ package final class SimulatedNode {
         alarms.append(alarm)
         guard case .forgotten(let group, _) = alarm else { return }
         disk.unreadable = "node.db"
-        cluster.onEvent("\(identity.name) lacks what it has confirmed of \(group), and ends")
+        cluster.onEvent("\(identity.name) has lost acknowledged entries of \(group), and exits")
         cluster.after(.zero) { [unowned self] in crash() }
     }
 
     private func send(_ transfer: TransferID, to target: NodeID, _ header: SnapshotHeader) {
         guard let contents = process?.snapshots[transfer] else {
-            return report("snapshot \(transfer.rawValue) is to be sent, and was not taken")
+            return report("snapshot \(transfer.rawValue) is sent before it was taken")
         }
         cluster.network.send(contents, as: transfer, header, from: self, to: target)
     }

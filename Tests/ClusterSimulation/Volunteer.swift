@@ -255,7 +255,7 @@ final class Volunteer: SimulatedActor {
             drop(lease)
         case (_, .failure(.unauthenticated)):
             if isRegistered, !hasEverUnregistered {
-                findings.report("I2: client \(id) is registered and was not known")
+                findings.report("I2: client \(id) is registered but was refused as unknown")
             }
             isRegistered = false
         case (_, .failure(.leaseNotYours)):

@@ -48,7 +48,7 @@ private struct Browsers {
         for _ in 0..<20 {
             if try browse(5) == 0 { return }
         }
-        Issue.record("there is no end to it: \(shown.count) users")
+        Issue.record("the budget did not stop the clients after \(shown.count) users")
     }
 }
 

@@ -19,7 +19,7 @@ struct ForgottenLogTests {
         for _ in 0..<5 {
             let user = try three.user(in: shard, at: one)
             guard case .success = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: one) else {
-                Issue.record("seed \(seed): nothing is written")
+                Issue.record("seed \(seed): the write failed")
                 return
             }
         }
@@ -36,7 +36,7 @@ struct ForgottenLogTests {
         try three.cluster.run(for: .seconds(5))
         let user = try three.user(in: shard, at: two)
         guard case .success = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: two) else {
-            Issue.record("seed \(seed): the others do not go on")
+            Issue.record("seed \(seed): the other nodes accept no write")
             return
         }
     }

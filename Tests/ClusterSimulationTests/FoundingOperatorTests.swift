@@ -29,13 +29,15 @@ struct FoundingOperatorTests {
             case .failure(.conflict) = try three.answer(
                 to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", nil))), at: other)
         else {
-            Issue.record("seed \(seed): the one that stays is revoked while the other leaves")
+            Issue.record("seed \(seed): revoking the remaining operator was not refused")
             return
         }
         let isGone = try three.cluster.run(within: .seconds(120)) {
             let registry = other.registry
             let isMember = registry?.member(founder.identity.node) != nil
-            #expect(registry?.operators.count == (isMember ? 2 : 1), "seed \(seed): in one step")
+            #expect(
+                registry?.operators.count == (isMember ? 2 : 1),
+                "seed \(seed): the node and its operator are removed together")
             return !isMember
         }
         #expect(isGone, "seed \(seed)")
@@ -44,7 +46,7 @@ struct FoundingOperatorTests {
             return
         }
         guard case .success = try three.answer(to: .readRegistry(ann), at: other) else {
-            Issue.record("seed \(seed): nobody can run the cluster")
+            Issue.record("seed \(seed): the remaining operator has no access")
             return
         }
     }

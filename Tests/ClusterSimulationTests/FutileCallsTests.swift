@@ -67,7 +67,7 @@ struct FutileCallsTests {
         let answer = try report(strangers + [own], at: three.node("n1"))
         guard case .success(.reported(let receipt)) = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
         #expect(receipt.accepted == 1 && receipt.rejected.count == 1000 && receipt.state == .done)
-        #expect(entries.bytes < 11 * 200, "seed \(seed): ten times a fault, and one result")
+        #expect(entries.bytes < 11 * 200, "seed \(seed): only ten faults and one result are logged")
 
         let before = entries.count
         for node in three.cluster.endpoints {

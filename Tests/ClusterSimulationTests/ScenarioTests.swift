@@ -29,7 +29,7 @@ struct ScenarioTests {
         if !result.violations.isEmpty {
             try fail("\(result.violations)")
         } else if result.grants < floor.grants || result.reports < floor.reports {
-            try fail("\(result.grants) leases and \(result.reports) results, and \(floor) are the least")
+            try fail("\(result.grants) leases and \(result.reports) results, but the minimum is \(floor)")
         }
         return result
     }

@@ -93,7 +93,7 @@ struct StrangerTests {
             Issue.record("seed \(seed): the client itself is answered \(own)")
             return
         }
-        #expect(entries.count > 0, "what the client itself sends is written")
+        #expect(entries.count > 0, "the calls of the real client are logged")
     }
 
     @Test("after a reset the old secret is refused, and the old lease is gone for the new one", arguments: seeds)
@@ -126,7 +126,7 @@ struct StrangerTests {
         }
         guard case .success(.client(let record)) = try three.answer(to: .client(new, Self.client), at: three.node("n2"))
         else { throw ThreeNodes.Unexpected(answer: "no client") }
-        #expect(record.statistics.unknownBucket == 0, "a late call on a lease that was its own is no fault")
+        #expect(record.statistics.unknownBucket == 0, "a late call on its own former lease is not a fault")
     }
 
     @Test("an honest client causes no authentication query, except at new leaders", arguments: seeds)

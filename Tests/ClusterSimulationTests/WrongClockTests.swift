@@ -44,7 +44,7 @@ struct WrongClockTests {
         try three.cluster.run(for: .seconds(5))
         for round in 0..<200 {
             if round == 100 {
-                #expect(try three.view(at: right).balanced, "seed \(seed): nothing is left to be moved")
+                #expect(try three.view(at: right).balanced, "seed \(seed): the cluster is balanced")
                 gone.crash()
             }
             try three.cluster.run(for: .milliseconds(100))

@@ -34,7 +34,7 @@ struct SingleVoterTests {
         #expect(ready.committed.isEmpty)
         group.persisted(persist.id, now: .zero)
         let after = try take(&group)
-        #expect(after.persist == nil, "a commit index that moved is no reason to write")
+        #expect(after.persist == nil, "a new commit index alone causes no write")
         #expect(after.committed.map(\.index) == [LogIndex(1)])
         group.applied(through: LogIndex(1), now: .zero)
         let isQuiet = isQuiet(&group)

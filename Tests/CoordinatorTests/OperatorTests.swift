@@ -32,7 +32,7 @@ struct OperatorTests {
             "the answer was lost")
         #expect(try operators(of: test).map(\.name) == ["root"])
         let again = try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(2)))))
-        #expect(again.refusal?.isConflict == true, "a change that was kept comes after the revocation")
+        #expect(again.refusal?.isConflict == true, "a repeated creation does not undo the revocation")
         #expect(try test.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(3))))).isDone)
     }
 
@@ -50,7 +50,7 @@ struct OperatorTests {
             case .notFound = try test.answer(to: .changeRegistry(root, .changeOperator(.revoke(name: "nobody", nil))))
                 .refusal
         else {
-            Issue.record("somebody was revoked")
+            Issue.record("the revocation was not refused")
             return
         }
     }
@@ -63,13 +63,14 @@ struct OperatorTests {
         }
         #expect(try make("ann", 2).isDone)
         #expect(try make("ann", 3).isDone)
-        #expect(try test.answer(to: .readRegistry(ann)).refusal == .unauthenticated, "the first token is worth nothing")
+        #expect(
+            try test.answer(to: .readRegistry(ann)).refusal == .unauthenticated, "the first token is no longer valid")
         #expect(try test.answer(to: .readRegistry(.operator(name: "ann", .simulated(3)))).refusal == nil)
         try test.node.run(for: .seconds(1))
-        #expect(try make("ann", 4).refusal?.isConflict == true, "it is in use")
+        #expect(try make("ann", 4).refusal?.isConflict == true, "a token that was used is not replaced")
         #expect(try make("safe", 5).isDone)
         try test.node.run(for: .seconds(601))
-        #expect(try make("safe", 6).refusal?.isConflict == true, "its token lies somewhere")
+        #expect(try make("safe", 6).refusal?.isConflict == true, "a token older than ten minutes is not replaced")
         #expect(try test.answer(to: .readRegistry(.operator(name: "safe", .simulated(5)))).refusal == nil)
     }
 

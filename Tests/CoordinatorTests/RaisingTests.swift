@@ -24,13 +24,13 @@ struct RaisingTests {
         #expect(mixed.stateVersion == 1)
         try apply(.putMember(member(3, program: 3)), to: &mixed)
         try apply(.raiseStateVersion(3), to: &mixed)
-        #expect(mixed.stateVersion == 1, "two programs know 2 only")
+        #expect(mixed.stateVersion == 1, "two members support only version 2")
         try apply(.raiseStateVersion(2), to: &mixed)
         #expect(mixed.stateVersion == 2)
         try apply(.raiseStateVersion(1), to: &mixed)
         #expect(mixed.stateVersion == 2)
         try apply(.putMember(member(3, program: 1)), to: &mixed)
-        #expect(mixed.members.map(\.stateVersion) == [2, 2, 3], "an older program is not a member's any more")
+        #expect(mixed.members.map(\.stateVersion) == [2, 2, 3], "a member cannot go back to an older program")
     }
 
     @Test("handles are refused until the upgrade is complete; then every shard knows the service for Bluesky")

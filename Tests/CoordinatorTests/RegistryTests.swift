@@ -112,7 +112,7 @@ struct RegistryTests {
         #expect(try register(1, nil).refusal == .inviteRequired)
         #expect(try register(1, "guessed").refusal == .inviteRequired)
         #expect(try register(1, text).refusal == nil)
-        #expect(try register(1, text).refusal == nil, "the same client again costs nothing")
+        #expect(try register(1, text).refusal == nil, "the same client does not use the invite twice")
         #expect(try register(2, text).refusal == .inviteRequired)
     }
 

@@ -21,7 +21,7 @@ struct StaleReadTests {
                 Issue.record("\(read)")
                 continue
             }
-            if case .stale = response { Issue.record("\(read) is answered in two envelopes") }
+            if case .stale = response { Issue.record("the answer to \(read) is wrapped as stale twice") }
         }
     }
 

@@ -19,7 +19,7 @@ struct WaitWatchTests {
             return .statistics(statistics)
         }
         try test.node.run(for: .seconds(70))
-        #expect(test.script.exchange.isEmpty, "nothing is written for it")
+        #expect(test.script.exchange.isEmpty, "the check writes nothing")
         return test.node.alarms
     }
 

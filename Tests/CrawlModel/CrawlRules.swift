@@ -39,7 +39,7 @@ package struct CrawlRules {
         let isWhole = open.isEmpty || ledger.reports(about: user, .lists).contains { certain($0.related) == open }
         return expect(
             isWhole || ledger.possiblyDeleted.contains(user), .wholeLists,
-            "\(user) is related to \(open), and nobody sent that list")
+            "\(user) is related to \(open), but no client sent that list")
             + expect(
                 ledger.deleted.isDisjoint(with: outgoing.map(\.other)), .deletion,
                 "\(user) is related to a name whose deletion was acknowledged: \(outgoing.map(\.other))")
@@ -141,7 +141,7 @@ package struct CrawlRules {
             let shown = relations.filter { $0.validFrom <= time && time < $0.validTo ?? .max }.map(\.other).sorted()
             found += expect(
                 shown == list, Set(shown) == Set(list) ? .exactlyOnce : .wholeLists,
-                "\(name) is related to \(shown) at \(time), and its list is \(list)")
+                "\(name) is related to \(shown) at \(time), but its list is \(list)")
         }
         for relation in relations {
             found += expect(

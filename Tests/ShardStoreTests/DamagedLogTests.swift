@@ -49,7 +49,7 @@ struct DamagedLogTests {
         try change(path) { $0[32 + frame * Self.frameBytes + 2000] ^= 0x10 }
         let before = try Data(contentsOf: URL(fileURLWithPath: path + "-wal"))
         guard case .corrupt(let file, let detail)? = storeError({ _ = try NodeLog(path: path) }) else {
-            Issue.record("damage in frame \(frame) of \(frames) is told")
+            Issue.record("damage in frame \(frame) of \(frames) was not reported")
             return
         }
         #expect(file.hasSuffix("-wal") && detail.contains("frame \(frame + 1) "))

@@ -82,7 +82,7 @@ struct ReplicaTests {
             ])
             #expect(try log.records(of: group, from: 1).map(\.term) == Array(repeating: replica, count: 50))
         }
-        #expect(try settle(log) == 11, "ten with records, and the founded one without")
+        #expect(try settle(log) == 11, "ten logs with records, and the empty one of the founding")
         #expect(try log.records(of: group, from: 1).count == 50)
         #expect(try log.records(of: GroupID(rawValue: 2), from: 1).isEmpty)
     }

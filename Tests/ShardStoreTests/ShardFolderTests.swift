@@ -79,7 +79,7 @@ struct ShardFolderTests {
             return
         }
         guard case .cannotOpen? = storeError({ try copy(file, into: folder.file("none/x.db")) }) else {
-            Issue.record("a missing folder is told")
+            Issue.record("a missing folder was not reported")
             return
         }
         try add(5, to: file)
@@ -103,7 +103,7 @@ struct ShardFolderTests {
         try #require(image.count > 20480)
         try Data(image.prefix(bytes)).write(to: URL(fileURLWithPath: path))
         guard case .corrupt? = storeError({ _ = try shard(path, creating: false) }) else {
-            Issue.record("\(bytes) bytes are no shard")
+            Issue.record("a file of \(bytes) bytes was not reported as corrupt")
             return
         }
         guard
@@ -111,11 +111,11 @@ struct ShardFolderTests {
                 _ = try ShardFile(image: Array(image.prefix(bytes)), shard: 1, migrations: steps)
             })
         else {
-            Issue.record("\(bytes) bytes are no shard in memory either")
+            Issue.record("an image of \(bytes) bytes was not reported as corrupt")
             return
         }
         guard case .cannotOpen? = storeError({ _ = try shard(folder.file("nothing"), creating: false) }) else {
-            Issue.record("a file that is not there is not made")
+            Issue.record("a missing file was not reported")
             return
         }
         #expect(try folder.names == ["part"])

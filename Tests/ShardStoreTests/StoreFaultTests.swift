@@ -57,7 +57,7 @@ struct StoreFaultTests {
             return
         }
         guard case .foreign? = error({ _ = try NodeLog(path: folder + "/1.db") }) else {
-            Issue.record("a shard's file is no log")
+            Issue.record("a shard's file was not refused as a log")
             return
         }
     }

@@ -56,8 +56,8 @@ struct ClusterReportTests {
         let report = ClusterReport(cluster)
         #expect(report.summary == ["moving: shard 5 to n3: copying 37 %", "healthy, not balanced"])
         let rows = report.nodes.split(separator: "\n").map { $0.split(separator: " ") }
-        #expect(rows[1][6] == "1", "n1 has a shard that it is to give up")
-        #expect(rows[3][5] == "1", "n3 is given one")
+        #expect(rows[1][6] == "1", "n1 must give up one shard")
+        #expect(rows[3][5] == "1", "n3 receives one shard")
         #expect(report.shards.contains("to n3: copying 37 %"))
     }
 

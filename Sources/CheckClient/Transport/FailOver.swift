@@ -42,7 +42,7 @@ package struct FailOver: Sendable {
 
     /// Starts with node `first`. Times are seconds of a monotonic clock.
     package init(nodes: Int, first: Int, now: Double, patience: Double) {
-        precondition(nodes > 0, "a client has a node to talk to")
+        precondition(nodes > 0, "a client needs at least one node")
         self.nodes = nodes
         node = first % nodes
         deadline = now + patience

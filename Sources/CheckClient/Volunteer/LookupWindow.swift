@@ -13,7 +13,7 @@ package struct LookupWindow: Sendable {
 
     /// The platform's window, `speed` times as fast: 180 look-ups in 900 s divided by `speed`.
     package init(speed: Double, capacity: Int = Limits.lookupsPerWindow) {
-        precondition(speed > 0 && capacity > 0, "a window lets something through")
+        precondition(speed > 0 && capacity > 0, "speed and capacity must be positive")
         self.capacity = capacity
         seconds = Limits.windowSeconds / speed
         moments.reserveCapacity(capacity)

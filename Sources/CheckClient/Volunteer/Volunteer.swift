@@ -109,7 +109,7 @@ package struct Volunteer: Sendable {
     var backlog: Int { leases.reduce(0) { $0 + $1.backlog } }
 
     package init(_ configuration: VolunteerConfiguration) {
-        precondition((1...Limits.workers).contains(configuration.workers), "the command line checks the workers")
+        precondition((1...Limits.workers).contains(configuration.workers), "the number of workers is out of range")
         self.configuration = configuration
         window = LookupWindow(speed: configuration.speed)
         budget = LookupBudget(perRun: configuration.limit, perDay: configuration.limitPerDay)

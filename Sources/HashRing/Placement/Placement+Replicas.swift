@@ -6,7 +6,7 @@ extension Placement {
     mutating func completeReplicas() {
         for shard in 0..<shardCount {
             while filled[shard] < shares.replicas, addReplica(to: shard) {}
-            assert(filled[shard] == shares.replicas, "every shard finds all its replicas")
+            assert(filled[shard] == shares.replicas, "every shard has all its replicas")
         }
     }
 

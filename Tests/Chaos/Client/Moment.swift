@@ -12,7 +12,7 @@ struct Moment: Decodable {
         let text = try container.decode(String.self)
         let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
         guard let time = try? style.parse(text) else {
-            throw DecodingError.dataCorruptedError(in: container, debugDescription: "\(text) is no time")
+            throw DecodingError.dataCorruptedError(in: container, debugDescription: "\(text) is not a valid time")
         }
         seconds = time.timeIntervalSince1970
     }

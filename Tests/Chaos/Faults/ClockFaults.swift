@@ -59,13 +59,13 @@ extension Injector {
         while ContinuousClock.now - began < .seconds(seconds) {
             let member = await operate.view()?.members.first { $0.name == name }
             if let member, member.leaders == 0, abs(member.clockOffsetSeconds) > 1 {
-                return "led nothing after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
+                return "gave up leadership after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
             }
             // Other nodes learn of the change with a delay.
             try? await Task.sleep(for: .milliseconds(200))
         }
         await cluster.incident(
-            "\(name) still led, or its clock was not seen to be off, \(Int(seconds)) s after its jump")
+            "\(name) still led, or its skew was not reported, \(Int(seconds)) s after its clock jumped")
         return "still led"
     }
 

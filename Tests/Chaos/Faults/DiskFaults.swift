@@ -27,7 +27,7 @@ extension Injector {
         await cluster.expectExit(name)
         if let ended = await cluster.endsAtStart(name) {
             if ended.status != 1 || !ended.words.contains(node.data) {
-                await cluster.incident("\(name), damaged, ended with status \(ended.status): \(ended.words)")
+                await cluster.incident("the damaged node \(name) exited with status \(ended.status): \(ended.words)")
             }
             return "it refused (\(ended.words)); " + (try await replace(name))
         }
@@ -35,12 +35,13 @@ extension Injector {
         // From now on an exit is checked, even one that has already happened.
         await cluster.forbidExit(name)
         switch comparison {
-        case .same: return "it serves, and holds what the others hold"
-        case .ended: return "it served, and then ended"
+        case .same: return "it serves, and its digests match"
+        case .ended: return "it served, and then exited"
         case .unknown:
             await cluster.incident(
-                "\(name), damaged, serves, and digests could not be compared in \(Int(Limits.digestSeconds)) s")
-            return "it serves; what it holds is not known"
+                "the damaged node \(name) serves, but its digests could not be compared in \(Int(Limits.digestSeconds)) s"
+            )
+            return "it serves, but its digests are unknown"
         case .different(let shards):
             return "it served, and digests show that it differs in shards \(shards.joined(separator: ", ")); "
                 + (try await replace(name))
@@ -132,20 +133,20 @@ extension Injector {
         try throttle.slow(process, name, perSecond: rate)
         defer { throttle.release(process, name) }
         try await Task.sleep(for: .seconds(seconds))
-        return "its disk is as it was"
+        return "its disk is fast again"
     }
 
     /// A node that cannot write must log the reason and exit with status 1.
     private func expectEnd(of name: String, saying word: String) async -> String {
         let began = ContinuousClock.now
         guard let ended = await cluster.end(of: name, within: Limits.endSeconds) else {
-            await cluster.incident("\(name) had not ended \(Int(Limits.endSeconds)) s after its writes began to fail")
+            await cluster.incident("\(name) had not exited \(Int(Limits.endSeconds)) s after its writes began to fail")
             await cluster.kill(name)
-            return "it did not end"
+            return "it did not exit"
         }
         if ended.status != 1 || !ended.words.contains(word) {
-            await cluster.incident("\(name), which could not write, ended with status \(ended.status): \(ended.words)")
+            await cluster.incident("\(name) could not write and exited with status \(ended.status): \(ended.words)")
         }
-        return "it ended after \(tenths((ContinuousClock.now - began) / .seconds(1))) s (\(ended.words))"
+        return "it exited after \(tenths((ContinuousClock.now - began) / .seconds(1))) s (\(ended.words))"
     }
 }

@@ -64,7 +64,7 @@ struct Injector {
             if running.count <= size { ending = try await add() + "; " }
             ending += await remove(victim.name)
         case .wipeNode:
-            tell("kill -9 \(victim.text), its disk is lost; a new node comes in its place")
+            tell("kill -9 \(victim.text), its disk is lost; a new node replaces it")
             ending = try await replace(victim.name)
         case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader:
             let cuts = cuts(step.kind, victim.name, running, &random)
@@ -84,14 +84,14 @@ struct Injector {
             tell("the disk of \(victim.text) is full, \(length) and more")
             ending = try await fillDisk(of: victim.name, step.seconds)
         case .writeError:
-            tell("no write of \(victim.text) succeeds any more")
+            tell("all writes of \(victim.text) fail")
             ending = try await failWrites(of: victim.name)
         case .slowDisk:
             let rate = Int.random(in: Limits.slowWrites, using: &random)
             tell("the disk of \(victim.text) takes \(rate) writes a second, \(length)")
             ending = try await slowDisk(of: victim.name, rate, step.seconds)
         case .stutter:
-            tell("\(victim.text) stops and goes on several times a second, \(length)")
+            tell("\(victim.text) is paused and resumed several times a second, \(length)")
             ending = try await stutter(victim.name, step.seconds, &random)
         case .clockJump, .clockDrift:
             ending = try await moveClock(step, of: victim.name, &random, tell)
@@ -100,12 +100,12 @@ struct Injector {
             tell("by the clock of \(victim.text) its certificate is \(days) days old, of 90, \(length)")
             ending = try await ageCertificate(of: victim.name, days: days, step.seconds)
         case .rotateKeys:
-            tell("the keys of gossip change twice while \(victim.text) is down")
+            tell("the gossip keys change twice while \(victim.text) is down")
             ending = try await rotateKeys(without: victim.name)
         case .delay, .loss, .reorder:
             ending = try await disturb(step, victim.name, running, &random, tell)
         case .flood:
-            tell("one client asks as fast as it can, \(Limits.floodAtOnce) times at once, \(length)")
+            tell("one client floods a node with \(Limits.floodAtOnce) parallel requests, \(length)")
             ending = await flood(step)
         }
         await remedies.forget()
@@ -234,10 +234,10 @@ extension Injector {
     /// The volunteers' behaviour during this fault, and its description.
     func misconduct(_ kind: FaultKind) -> (Misconduct, String) {
         switch kind {
-        case .volunteersDie: (.dying, "ends in the middle of each submit and comes again")
+        case .volunteersDie: (.dying, "crashes during each report and restarts")
         case .lateSubmits: (.late, "keeps its results until the lease has expired")
         case .strangers: (.stranger, "reports under the leases of others")
-        default: (.lying, "says that it is another and names leases and users that it was not given")
+        default: (.lying, "uses another client's id, and names leases and users that it was not given")
         }
     }
 
@@ -245,15 +245,15 @@ extension Injector {
         board.misconduct = misconduct
         defer { board.misconduct = nil }
         try await Task.sleep(for: .seconds(seconds))
-        return "they behave again"
+        return "they behave correctly again"
     }
 
     /// The flood must be throttled, and other clients must keep most of their throughput.
     func flood(_ step: Schedule.Step) async -> String {
         var flood = Flood(caller: operate.caller, directory: operate.directory, seed: step.draw)
         guard await flood.register() else {
-            await cluster.incident("nobody took the client in that was to flood a node")
-            return "nobody took the client in"
+            await cluster.incident("the client for the flood could not register")
+            return "the client could not register"
         }
         let began = Date().timeIntervalSince1970
         let answers = await flood.run(seconds: step.seconds)
@@ -264,7 +264,7 @@ extension Injector {
         if Double(sent) > allowed, answers[429] == nil {
             await cluster.incident("a flood of \(sent) requests in \(tenths(step.seconds)) s was never refused")
         }
-        let shares = "the others \(tenths(flooded)) acknowledgements a second, \(tenths(calm)) before it"
+        let shares = "the others \(tenths(flooded)) acknowledgements a second (\(tenths(calm)) before)"
         if flooded < Limits.shareInFlood * calm { await cluster.incident("a flood of one client left \(shares)") }
         let shown = answers.sorted { $0.key < $1.key }.map {
             "\($0.value) \($0.key == 0 ? "unanswered" : "with \($0.key)")"

@@ -60,7 +60,7 @@ extension Injector {
             words = "are lost, \(conduct.loss) of 100"
         default:
             conduct.reordered = Int.random(in: Limits.packetsReordered, using: &random)
-            words = "are overtaken by others, \(conduct.reordered) of 100"
+            words = "are reordered, \(conduct.reordered) of 100"
         }
         tell("packets between \(victim) and all others \(words), for \(tenths(step.seconds)) s")
         fates.behave(conduct, seed: random.next())

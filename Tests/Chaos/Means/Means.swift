@@ -31,7 +31,7 @@ struct Means: Sendable {
     func skipReasons(of kinds: [FaultKind]) -> [String] {
         let missing = Dictionary(grouping: kinds.filter { !permit($0) }, by: { $0.need?.rawValue ?? "" })
         return missing.sorted { $0.key < $1.key }.map { need, kinds in
-            "left out for want of \(need): \(kinds.map(\.rawValue).joined(separator: ", "))"
+            "skipped for lack of \(need): \(kinds.map(\.rawValue).joined(separator: ", "))"
         }
     }
 }
@@ -39,7 +39,7 @@ struct Means: Sendable {
 /// A fault's requirement beyond processes and signals. The raw value is shown if it is missing.
 enum Need: String, Sendable {
     case cuts = "network namespaces, or loopback addresses and /proc for a proxy (Linux)"
-    case mounts = "a mount table of its own"
+    case mounts = "a mount namespace"
     case throttle = "the blkio controller of version 1 control groups, as root"
     case fakeClock = "libfaketime"
 }

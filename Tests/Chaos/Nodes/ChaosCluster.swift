@@ -114,11 +114,11 @@ actor ChaosCluster {
         guard let child = nodes[name]?.askToStop() else { return nil }
         let began = ContinuousClock.now
         guard let status = await child.ended(within: Limits.stopSeconds) else {
-            incident("\(name) did not end \(Int(Limits.stopSeconds)) s after SIGTERM")
+            incident("\(name) had not exited \(Int(Limits.stopSeconds)) s after SIGTERM")
             child.kill()
             return nil
         }
-        if status != 0 { incident("\(name) ended with status \(status) after SIGTERM") }
+        if status != 0 { incident("\(name) exited with status \(status) after SIGTERM") }
         return (ContinuousClock.now - began) / .seconds(1)
     }
 
@@ -128,7 +128,7 @@ actor ChaosCluster {
         damagedNodes.remove(name)
         guard let node = nodes.removeValue(forKey: name) else { return }
         node.child?.kill()
-        for folder in removed.keep(node) { narrator.say("  \(folder) makes room for what comes after it") }
+        for folder in removed.keep(node) { narrator.say("  the data of \(folder) is deleted to free space") }
     }
 
     /// Clients stop asking a node that is about to leave.
@@ -163,11 +163,11 @@ actor ChaosCluster {
                 // Damage excuses an exit only if the node gives its files as the reason.
                 if node.isSuspect, status == 1, words.contains(node.data) {
                     damagedNodes.insert(name)
-                    narrator.say("  \(name), whose files were damaged, has noticed: \(words)")
+                    narrator.say("  \(name) has detected its damaged files: \(words)")
                     continue
                 }
                 let signal = status > 128 ? " (signal \(status - 128))" : ""
-                incident("\(name) ended by itself with status \(status)\(signal): \(words)")
+                incident("\(name) exited unexpectedly with status \(status)\(signal): \(words)")
                 do {
                     try start(name)
                 } catch {
@@ -215,7 +215,7 @@ actor ChaosCluster {
             if let ended = await end(of: name, within: 0.2) { return ended }
             if await isReady(node.endpoint, within: 0.2) { return nil }
         }
-        incident("\(name) neither ended nor was ready \(Int(Limits.readySeconds)) s after its start")
+        incident("\(name) had neither exited nor become ready \(Int(Limits.readySeconds)) s after its start")
         return nil
     }
 

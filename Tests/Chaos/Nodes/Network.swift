@@ -132,18 +132,20 @@ extension Network {
     static func choose(basePort: Int, isolated: Bool, isProxied: Bool) async -> (Network, PacketFates?) {
         let reason: String
         if isProxied {
-            reason = "as was asked for"
+            reason = "as requested"
         } else if !isolated {
             reason = "network namespaces are not permitted here"
         } else if await Namespaces.arePermitted() {
             if let tunnel = await Tunnel.open() { return (.namespaces, tunnel.fates) }
             reason =
-                "there are network namespaces, but no tunnel devices (/dev/net/tun) for what is late, lost or overtaken"
+                "there are network namespaces, but no tunnel device (/dev/net/tun) to delay, drop or reorder packets"
         } else {
             reason = "network namespaces are not permitted here"
         }
         guard await PeerProxy.isPossible(at: "127.\(firstProxied).0.1") else {
-            return (.loopback(basePort: basePort, because: "\(reason); nor are addresses for a proxy"), nil)
+            return (
+                .loopback(basePort: basePort, because: "\(reason); addresses for a proxy are not available either"), nil
+            )
         }
         let proxy = PeerProxy()
         return (.proxy(proxy, basePort: basePort, because: reason), proxy.fates)

@@ -26,7 +26,7 @@ struct FinalStateReader {
         var final = FinalState()
         guard let export = await operate.ask(.GET, "/v1/export?format=ndjson", patience: 60), export.outcome == .done
         else {
-            throw ChaosError.notSettled("the export did not come")
+            throw ChaosError.notSettled("the export was not answered")
         }
         for line in export.body.split(separator: UInt8(ascii: "\n")) {
             let name = try JSONDecoder().decode(Exported.self, from: Data(line)).screenName

@@ -37,9 +37,9 @@ struct Run: Sendable {
         var signal: Int32?
         switch ending {
         case .complete: break
-        case .nothing(let why): narrator.incident("the run came to nothing: \(why)")
+        case .nothing(let why): narrator.incident("the run failed: \(why)")
         case .stopped(let number):
-            narrator.incident("the run was stopped by a signal (\(number)): nothing more is healed, or waited for")
+            narrator.incident("the run was stopped by a signal (\(number)): skipping repairs and the remaining work")
             signal = number
         }
         let judgement = chronicle.judged(seed: seed)
@@ -94,14 +94,14 @@ extension Run {
         }
         crawl.end()
         await heal(injector)
-        chronicle.faults.end("broken off, then undone")
+        chronicle.faults.end("interrupted, then undone")
         board.end()
-        narrator.say("the faults are over; the work goes on to its end")
+        narrator.say("the faults are over; finishing the remaining work")
         await drain(operate, injector, crawl)
         board.stop()
         await load.value
         for complaint in board.complaints { await cluster.incident(complaint) }
-        narrator.say("the work has ended; reading everything")
+        narrator.say("the work is finished; reading the final state")
         await read(operate, chronicle, crawl.record)
         watch.cancel()
         await watch.value
@@ -145,7 +145,7 @@ extension Run {
         let settings = await operate.ask(.PATCH, "/v1/settings", body: ClusterSettings())
         guard service?.outcome == .done, settings?.outcome == .done else {
             throw ChaosError.notSettled(
-                "the settings were not taken: \(service?.detail ?? "") \(settings?.detail ?? "")")
+                "the settings were refused: \(service?.detail ?? "") \(settings?.detail ?? "")")
         }
     }
 

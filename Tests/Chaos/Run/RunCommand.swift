@@ -5,24 +5,24 @@ import Foundation
 /// Executes a run with the given options and determines the exit status.
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Makes a run; the command that is meant when none is named.")
+        commandName: "run", abstract: "Execute a run. This is the default command.")
 
     @Option(help: "The dmcheck program.")
     var program: String
 
-    @Option(help: "A new folder for the cluster and for what the run leaves behind.")
+    @Option(help: "A new folder for the cluster and the run's files.")
     var dir: String
 
     @Option(help: "How long faults are injected.")
     var minutes = 3.0
 
-    @Option(help: "The seed of the schedule and of every actor; drawn if not said.")
+    @Option(help: "The seed of the schedule and of every client; random by default.")
     var seed: UInt64?
 
     @Option(help: "How many nodes: 3 or 5.")
     var nodes = 3
 
-    @Option(help: "Which faults, separated by commas; all if not said.")
+    @Option(help: "Which faults, separated by commas; all by default.")
     var faults: String?
 
     @Option(help: "The base port, where the nodes are at loopback addresses.")
@@ -31,16 +31,16 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "This process is in a network namespace of its own.")
     var isolated = false
 
-    @Flag(help: "Nodes reach each other through a proxy in this program, although there may be namespaces.")
+    @Flag(help: "Connect the nodes through a proxy in this program, even if namespaces are available.")
     var proxy = false
 
     @Flag(help: "Stop when a line of the standard input says INT or TERM, or when it ends.")
     var attended = false
 
-    @Option(help: "How many seconds the work may take to its end, once the faults are over.")
+    @Option(help: "The timeout in seconds for the work that is left after the last fault.")
     var patience = Limits.drainSeconds
 
-    @Flag(help: "Keep the nodes' data folders although everything held.")
+    @Flag(help: "Keep the nodes' data folders even if no invariant is violated.")
     var keep = false
 
     func validate() throws {

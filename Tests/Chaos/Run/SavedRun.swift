@@ -24,7 +24,7 @@ struct SavedRun {
         let faults = try Self.read([FaultRecord].self, "\(folder)/\(Artefacts.faults)")
         if faults == nil { remarks.append("no \(Artefacts.faults): none are known") }
         let final = try Self.read(FinalState.self, "\(folder)/\(Artefacts.final)")
-        if final == nil { remarks.append("no \(Artefacts.final): the run did not come to its end") }
+        if final == nil { remarks.append("no \(Artefacts.final): the run did not finish") }
         history = History(
             seed: circumstances.seed, settings: circumstances.settings, calls: calls, faults: faults ?? [],
             final: final ?? FinalState(), incidents: circumstances.incidents)

@@ -6,7 +6,7 @@ enum Digests {
         var found: [Violation] = []
         if shards.count != history.settings.shards {
             found.append(
-                Violation(.i8, "\(shards.count) of \(history.settings.shards) shards have said what they hold"))
+                Violation(.i8, "\(shards.count) of \(history.settings.shards) shards have reported their digests"))
         }
         for (shard, replicas) in shards.sorted(by: { $0.key < $1.key }) {
             if replicas.count < history.settings.replicas {

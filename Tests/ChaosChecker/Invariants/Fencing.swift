@@ -8,7 +8,7 @@ enum Fencing {
         calls.filter { $0.kind == .report && $0.accepted > 0 }.compactMap { call in
             guard let id = call.lease else { return nil }
             guard let lease = book.leases[id] else {
-                return Violation(.i3, "\(call.accepted) results were accepted under \(id), which nobody was granted")
+                return Violation(.i3, "\(call.accepted) results were accepted under \(id), which was never granted")
             }
             return lease.client == call.client
                 ? nil

@@ -30,7 +30,7 @@ enum SilentLeases {
     private static func held(_ final: FinalState) -> [Violation] {
         guard final.hasEnded else { return [] }
         return final.clients.sorted { $0.key < $1.key }.filter { $0.value.held > 0 }.map { id, client in
-            Violation(.i10, "client \(id) holds \(client.held) leases, and none can live any more")
+            Violation(.i10, "client \(id) holds \(client.held) leases, but all should have expired")
         }
     }
 }

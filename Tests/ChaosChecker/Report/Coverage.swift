@@ -33,7 +33,7 @@ package struct Coverage: Sendable {
             .i8: Extent(
                 compared: final.shards.count,
                 text: "\(final.shards.values.reduce(0) { $0 + $1.count }) replicas of \(final.shards.count) shards"),
-            .i10: Extent(compared: silent, text: "\(silent) leases that nobody ended"),
+            .i10: Extent(compared: silent, text: "\(silent) abandoned leases"),
             .relations: Extent(
                 compared: relations, text: "\(relations) relations, \(lists), \(tally.deletions) deletions"),
             .revert: Extent(compared: tally.reverts, text: "\(tally.reverts) reverts, \(tally.undos) undone"),

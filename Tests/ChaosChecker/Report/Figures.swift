@@ -36,7 +36,7 @@ package struct Figures: Sendable {
         let figures: [(String, (Recovery) -> Double)] = [
             ("first acknowledged write after a fault", { $0.firstWrite ?? .infinity }),
             ("longest time without an acknowledged write", \.longestGap),
-            ("longest time without one from a node that was asked", { $0.nodeOutage?.seconds ?? 0 }),
+            ("longest time without one from a single node", { $0.nodeOutage?.seconds ?? 0 }),
             ("longest time without one for a shard's leases", { $0.shardOutage?.seconds ?? 0 }),
             ("last failure after a fault", { $0.lastFailure ?? 0 }),
         ]

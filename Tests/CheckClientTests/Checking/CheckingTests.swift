@@ -36,7 +36,7 @@ struct CheckingTests {
             (#"{"screenName":"a","verdict":"dm","checkedAt":"2026-11-24T02:08:11.042"}"#, "with a time zone"),
         ] {
             guard case .remark(let text) = CheckerLine(line) else {
-                Issue.record("\(line) is no result")
+                Issue.record("\(line) is not read as a remark")
                 continue
             }
             #expect(text.contains(fault))

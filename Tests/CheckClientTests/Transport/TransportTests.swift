@@ -71,7 +71,7 @@ struct TransportTests {
     private func expectUntrusted(_ body: () async throws -> Void) async {
         do {
             try await body()
-            Issue.record("it must not be trusted")
+            Issue.record("the certificate was trusted")
         } catch ClientError.untrusted {
             // The expected error.
         } catch {
@@ -118,7 +118,7 @@ struct TransportTests {
             try await ClusterClient.with(client([node.address])) { client in
                 do {
                     _ = try await client.send(.health)
-                    Issue.record("it is refused")
+                    Issue.record("the call was not refused")
                 } catch ClientError.refused(let problem) {
                     #expect(problem.retryAfterSeconds == 600)
                     #expect(problem.slug == "rate-limited")
@@ -147,7 +147,7 @@ struct TransportTests {
             try await ClusterClient.with(client([node.address, gone], patience: 0)) { client in
                 do {
                     _ = try await client.send(.health)
-                    Issue.record("it is refused")
+                    Issue.record("the call was not refused")
                 } catch ClientError.refused(let problem) {
                     #expect(problem.retryAfterSeconds == 7)
                 }
@@ -188,7 +188,7 @@ struct TransportTests {
             try await ClusterClient.with(client([node.address])) { client in
                 do {
                     _ = try await client.send(.register("42", Registration(screenName: "a", secret: "b")))
-                    Issue.record("it is refused")
+                    Issue.record("the call was not refused")
                 } catch let error as ClientError {
                     #expect(error.slug == "identity-taken")
                     #expect(error.description.hasPrefix("Identity taken; known under another secret; use another"))

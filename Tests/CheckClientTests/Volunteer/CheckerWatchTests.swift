@@ -30,11 +30,11 @@ struct CheckerWatchTests {
         world.deliver("a", users: 180)
         world.pass(began + 901 - world.now)
         world.answer(world.grant(world.lease("b", users: 180)))
-        #expect(world.begun.last == "a", "within a minute all of them may be looked up")
+        #expect(world.begun.last == "a", "the limit allows all of them within a minute")
         world.pass(60)
         #expect(world.inChecker["b"]?.count == 180)
         world.pass(700)
-        #expect(world.abandoned.isEmpty, "it may answer at the end")
+        #expect(world.abandoned.isEmpty, "a checker may send all answers at the end")
         world.check("b")
         world.deliver("b", users: 180)
         #expect(world.volunteer.totals.accepted == 360)
@@ -86,7 +86,7 @@ struct CheckerWatchTests {
         world.check("a")
         world.deliver("a", users: 180)
         #expect(
-            world.volunteer.totals.accepted == 164, "only those that the failed run did not answer for have to wait")
+            world.volunteer.totals.accepted == 164, "only the users without a result have to wait")
     }
 
     @Test("a checker that never answers is stopped when its lease cannot be renewed, and its users are released")
@@ -95,7 +95,7 @@ struct CheckerWatchTests {
         world.pass(801)
         world.answer(VolunteerWorld.refusal("conflict", 409), to: .renew)
         world.pass(390)
-        #expect(world.abandoned.isEmpty, "it may be one that answers at the end")
+        #expect(world.abandoned.isEmpty, "the checker may still send all answers at the end")
         world.pass(5)
         #expect(world.abandoned == ["a"])
         #expect(world.notices.contains(.leaseOver(users: 10)))

@@ -102,7 +102,9 @@ struct LeasingTests {
             deadline: Date(timeIntervalSince1970: nodeNow + 1200), users: [UserReference(screenName: "x")])
         world.answer(world.grant(lease))
         world.pass(700)
-        #expect(!world.waitingCalls.contains(.renew(lease: "a")), "an hour's difference does not make it dead")
+        #expect(
+            !world.waitingCalls.contains(.renew(lease: "a")),
+            "a clock that differs by an hour does not expire the lease")
         world.pass(110)
         #expect(world.waitingCalls.contains(.renew(lease: "a")))
     }

@@ -19,7 +19,7 @@ struct LookupWindowTests {
         for (place, moment) in moments.enumerated() where place >= 180 {
             #expect(moment - moments[place - 180] >= 900, "seed \(seed)")
         }
-        #expect(moments.count > 180 * 20, "it lets through what is allowed")
+        #expect(moments.count > 180 * 20, "the whole limit is used")
     }
 
     @Test("speed makes the window shorter", arguments: [(1.0, 900.0), (10.0, 90.0), (1000.0, 0.9)])

@@ -58,7 +58,7 @@ struct RegisteringTests {
         }
         let pauses = zip(moments.dropFirst(), moments).map { $0 - $1 }
         #expect(zip(pauses.dropFirst(), pauses).allSatisfy { $0 > $1 })
-        #expect(world.notices.count == 1, "that nothing has changed is told once")
+        #expect(world.notices.count == 1, "the repeated failure is reported once")
         #expect(world.outcome == nil)
     }
 
@@ -80,7 +80,7 @@ struct RegisteringTests {
     func untrusted() {
         var world = VolunteerWorld()
         world.give(.start)
-        world.answer(.failed(.untrusted("its authority is another one")))
+        world.answer(.failed(.untrusted("it is signed by another authority")))
         #expect(world.outcome != nil)
     }
 
@@ -95,7 +95,7 @@ struct RegisteringTests {
         world.calls.removeAll { $0.call != .register }
         world.answer(.registered)
         world.answer(.leases([world.lease("a", users: 2)]))
-        #expect(world.reports.map(\.lease) == ["a"], "what was found is not lost")
+        #expect(world.reports.map(\.lease) == ["a"], "the results are not lost")
         #expect(world.abandoned == ["b"], "a lease that is gone is dropped")
         #expect(world.outcome == nil)
     }

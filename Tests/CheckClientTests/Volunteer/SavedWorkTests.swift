@@ -58,7 +58,7 @@ struct SavedWorkTests {
         world.answer(.registered)
         world.answer(listed(secondsLeft: 1200, isSlow: false))
         #expect(world.waits == [.others])
-        #expect(world.leaseRequests.count == 1, "it takes work of its own")
+        #expect(world.leaseRequests.count == 1, "it requests its own lease")
         world.pass(1199)
         #expect(!world.waitingCalls.contains(.listLeases))
         world.pass(14)
@@ -102,7 +102,8 @@ struct SavedWorkTests {
             files[1].save(SavedWork(leases: ["c"]))
             files = []
             #expect(try SavedWorkFile(beside: profile).found.leases == ["a", "b", "c"])
-            #expect(try SavedWorkFile(beside: profile).found.leases == ["a", "b", "c"], "from one file now")
+            #expect(
+                try SavedWorkFile(beside: profile).found.leases == ["a", "b", "c"], "the files are merged into one")
         }
     }
 

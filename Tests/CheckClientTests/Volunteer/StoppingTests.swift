@@ -15,7 +15,7 @@ struct StoppingTests {
         #expect(world.abandoned == ["a", "b"])
         world.answer(.received(Receipt(accepted: 3, remaining: 0, state: "released")))
         world.answer(.givenBack)
-        #expect(world.outcome == nil, "a lease that was asked for may still come")
+        #expect(world.outcome == nil, "a lease request is still open")
         world.answer(world.grant())
         #expect(world.outcome == .stopped)
     }
@@ -44,7 +44,7 @@ struct StoppingTests {
         var world = VolunteerWorld.working(holding: [VolunteerWorld().lease("a", users: 5)])
         world.give(.stop)
         world.give(.stop)
-        #expect(world.outcome == nil, "the same wish told twice at once is one")
+        #expect(world.outcome == nil, "two simultaneous requests to stop count as one")
         world.pass(2)
         world.give(.stop)
         #expect(world.outcome == .stopped)

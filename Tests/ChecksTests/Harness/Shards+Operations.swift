@@ -7,7 +7,7 @@ func name(_ text: String) -> ScreenName {
 }
 
 func secret(_ byte: UInt8) -> SecretHash {
-    guard let hash = SecretHash([UInt8](repeating: byte, count: 32)) else { preconditionFailure("32 bytes are a hash") }
+    guard let hash = SecretHash([UInt8](repeating: byte, count: 32)) else { preconditionFailure("a hash has 32 bytes") }
     return hash
 }
 

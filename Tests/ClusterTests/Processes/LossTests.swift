@@ -65,7 +65,7 @@ extension RealNodes {
                 let users: [JSON] = (0..<40).map { ["screenName": .string("user\($0)")] }
                 _ = try await api.operate(.POST, "/v1/users", ["users": .array(users)])
                 // Wait until the node has caught up on all shards.
-                try await eventually("n1 holds what was added") {
+                try await eventually("n1 has the added users") {
                     try await api.operate(.GET, "/v1/counts?consistency=stale").json["unmarked"].int == users.count
                 }
                 let well = try await api.operate(.GET, "/v1/counts?consistency=stale")
@@ -86,7 +86,9 @@ extension RealNodes {
                 }
                 let counts = try await api.operate(.GET, "/v1/counts?consistency=stale")
                 #expect(counts.json["unmarked"].int == users.count)
-                print("alone for \((ContinuousClock.now - killed).seconds) s: says \(try bound(of: counts)) s")
+                print(
+                    "alone for \((ContinuousClock.now - killed).seconds) s: reports a staleness of \(try bound(of: counts)) s"
+                )
             }
         }
 

@@ -56,7 +56,7 @@ struct Simulation {
             let isIdle = !step()
             if isIdle || steps % 8 == 0, isWhole() { break }
             guard now < deadline, steps < limit, !isIdle || !queue.isEmpty else {
-                oracle.fail("Liveness: not whole again within 60 election timeouts of healing")
+                oracle.fail("Liveness: not recovered within 60 election timeouts after healing")
                 break
             }
         }

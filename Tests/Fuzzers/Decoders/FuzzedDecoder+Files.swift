@@ -15,14 +15,14 @@ extension FuzzedDecoder {
         }
         defer { try? FileManager.default.removeItem(atPath: file) }
         guard let (manifest, size) = try? BackupReader.check(file) else { return }
-        try expect((1...1024).contains(manifest.shards), "a backup is of as many shards as a cluster can have")
-        try expect(size <= bytes.count, "what was read is in the file")
+        try expect((1...1024).contains(manifest.shards), "a backup has a valid number of shards")
+        try expect(size <= bytes.count, "the backup is not larger than its file")
     }
 
     /// The registry in a backup, or as a peer sends it.
     static let registry = FuzzedDecoder("registry") { bytes throws(BrokenPromise) in
         guard let registry = try? Registry(encoded: bytes) else { return }
-        try expect((0...1024).contains(registry.shardCount), "a registry is of as many shards as a cluster can have")
+        try expect((0...1024).contains(registry.shardCount), "a registry has a valid number of shards")
     }
 
     /// An in-memory folder, if the machine has one.

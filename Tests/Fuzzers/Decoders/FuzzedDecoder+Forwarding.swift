@@ -12,9 +12,9 @@ extension FuzzedDecoder {
         try expect(number.bytes + call.encoded() == bytes, "a call is written as it was read")
         guard let head = call.head else { return }
         try expect(head.method.rawValue == call.method, "a call keeps its method")
-        try expect(head.headerFields.count <= call.headers.count, "a call gets no headers that it had not")
+        try expect(head.headerFields.count <= call.headers.count, "a call gains no headers")
         try expect(
-            head.headerFields.allSatisfy { HTTPField.isValidValue($0.value) }, "no header of a call ends before its end"
+            head.headerFields.allSatisfy { HTTPField.isValidValue($0.value) }, "every header value is valid"
         )
         _ = try? RequestTarget(head.path ?? "/")
     }
@@ -26,6 +26,6 @@ extension FuzzedDecoder {
         }
         try expect(number.bytes + answer.encoded() == bytes, "an answer is written as it was read")
         guard case .answered(let status, _, _, _) = answer else { return }
-        try expect((200...599).contains(status), "an answer is a final one")
+        try expect((200...599).contains(status), "an answer has a final status")
     }
 }

@@ -13,11 +13,11 @@ extension FuzzedDecoder {
     static let sealedDatagram = FuzzedDecoder("sealed-datagram") { bytes throws(BrokenPromise) in
         var receiver = DatagramSeal(cluster: 3, sender: 2, boot: 1, keyring: keyring, salt: 1)
         guard let (sender, plain) = try? receiver.open(bytes) else {
-            try expect(receiver.senderCount == 0, "nothing is remembered of what is refused")
+            try expect(receiver.senderCount == 0, "a refused datagram changes no state")
             return
         }
-        try expect(sender == 1 && plain.count == bytes.count - DatagramSeal.overhead, "what is opened was sealed")
-        try expect((try? receiver.open(bytes)) == nil, "what was opened is not opened again")
+        try expect(sender == 1 && plain.count == bytes.count - DatagramSeal.overhead, "only a sealed datagram opens")
+        try expect((try? receiver.open(bytes)) == nil, "a datagram opens only once")
     }
 
     /// A decoder of values that have exactly one encoding.

@@ -16,9 +16,9 @@ extension FuzzedDecoder {
     private static func walk(_ value: JSONValue) throws(BrokenPromise) {
         switch value.kind {
         case .null: break
-        case .true, .false: try expect(value.boolean != nil, "a boolean is one")
-        case .number: try expect(value.number != nil, "a number is one")
-        case .string: try expect(value.string != nil, "a string is one")
+        case .true, .false: try expect(value.boolean != nil, "a boolean has a value")
+        case .number: try expect(value.number != nil, "a number has a value")
+        case .string: try expect(value.string != nil, "a string has a value")
         case .array:
             var count = 0
             for element in value.elements {
@@ -80,7 +80,7 @@ extension FuzzedDecoder {
             try expect(token.text == text, "a token is read in the one spelling that is written")
         }
         if let trace = TraceContext(traceparent: text) {
-            try expect(TraceContext(traceparent: trace.traceparent) == trace, "a trace goes on as it was")
+            try expect(TraceContext(traceparent: trace.traceparent) == trace, "a trace context survives a round trip")
         }
         if let decoded = Base64URL.decode(text) {
             try expect(Base64URL.encode(decoded) == text, "base64 has one spelling")

@@ -13,7 +13,7 @@ extension FuzzedDecoder {
             let whole = read(content, by: decoder, inChunksOf: max(content.count, 1))
             let pieces = read(content, by: decoder, inChunksOf: Int(size) + 1)
             try expect(whole.batch == pieces.batch, "the chunks do not matter")
-            try expect(whole.error == pieces.error, "the chunks do not matter to what is wrong")
+            try expect(whole.error == pieces.error, "the errors do not depend on the chunks")
         }
     }
 

@@ -18,10 +18,10 @@ extension FuzzedDecoder {
             [newcomer.http, newcomer.peer].allSatisfy { HostPort($0)?.description == $0 },
             "an address has one spelling")
         guard let certificate = try? authority.issue(node: request.node, hosts: request.hosts, now: now).certificate
-        else { throw BrokenPromise(description: "whoever may become a member can be given a certificate") }
+        else { throw BrokenPromise(description: "every valid newcomer can get a certificate") }
         try expect(
             PeerIdentity(certificate) == PeerIdentity(cluster: cluster, node: newcomer.node),
-            "a certificate says who its node is, whatever hosts it asked for")
+            "a certificate names its node, whatever hosts were requested")
     }
 
     static let joinAnswer = FuzzedDecoder("join-answer") { bytes throws(BrokenPromise) in
@@ -29,9 +29,9 @@ extension FuzzedDecoder {
         let written = try? answer.encoded()
         try expect(written.flatMap { JoinAnswer(encoded: $0) } == answer, "an answer is read as it is written")
         guard let welcome = try? answer.welcome() else { return }
-        try expect(Base64URL.encode(welcome.image) == answer.registry, "the registry is kept as it came")
+        try expect(Base64URL.encode(welcome.image) == answer.registry, "the registry's bytes are unchanged")
         try expect(
-            (0...1024).contains(welcome.registry.shardCount), "a registry is of as many shards as a cluster can have")
+            (0...1024).contains(welcome.registry.shardCount), "a registry has a valid number of shards")
     }
 
     private static let cluster = "fuzzed"

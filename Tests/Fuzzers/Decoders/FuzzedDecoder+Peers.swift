@@ -41,7 +41,7 @@ extension FuzzedDecoder {
         let whole = frames(of: stream, inPiecesOf: max(stream.count, 1))
         try expect(frames(of: stream, inPiecesOf: Int(piece) + 1) == whole, "the pieces do not matter")
         let total = whole.reduce(0) { $0 + FrameDecoder.headBytes + $1.readableBytes }
-        try expect(total <= stream.count, "no frame is longer than what came")
+        try expect(total <= stream.count, "the frames are not longer than the input")
     }
 
     private static func frames(of stream: ArraySlice<UInt8>, inPiecesOf size: Int) -> [ByteBuffer] {
@@ -68,9 +68,9 @@ extension FuzzedDecoder {
             guard let value = try? read(bytes) else { return }
             let written = write(value)
             guard let again = try? read(written) else {
-                throw BrokenPromise(description: "what is written can be read: \(value)")
+                throw BrokenPromise(description: "an encoded value can be decoded: \(value)")
             }
-            try expect(write(again) == written, "what is read back is written the same: \(value)")
+            try expect(write(again) == written, "a decoded value encodes to the same bytes: \(value)")
         }
     }
 }

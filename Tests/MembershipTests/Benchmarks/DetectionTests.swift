@@ -62,7 +62,9 @@ struct DetectionTests {
     ) {
         let reports = cluster.reports.filter { $0.event == .dead(SimulatedCluster.id(of: victim)) && $0.time >= at }
         let observers = Set(reports.map(\.observer))
-        #expect(cluster.running.allSatisfy(observers.contains), "seed \(seed): \(victim) is not dead for everyone")
+        #expect(
+            cluster.running.allSatisfy(observers.contains), "seed \(seed): not every member has declared \(victim) dead"
+        )
         let running = Set(cluster.running)
         let times = reports.filter { running.contains($0.observer) }.map { Double($0.time - at) / 1e9 }
         first.append(times.min() ?? .infinity)
@@ -85,7 +87,7 @@ struct DetectionTests {
         ]
         print((heading + ([reference] + table).map(\.row)).joined(separator: "\n"))
 
-        #expect((5...6.4).contains(reference.first.median), "the simulation gives what was measured: 5.7 s")
+        #expect((5...6.4).contains(reference.first.median), "the reference matches its measured median of 5.7 s")
         #expect(table[0].first.median < 5.7 / 2)
         #expect(table.allSatisfy { $0.loadPerMember < 1.02 * reference.loadPerMember })
         for (measured, bounds) in zip(table, [(2.8, 2.8), (4.0, 4.0), (5.0, 5.4), (5.6, 6.2)]) {

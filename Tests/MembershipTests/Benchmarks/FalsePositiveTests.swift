@@ -87,6 +87,6 @@ struct FalsePositiveTests {
         table.append(reference.row)
         print(table.joined(separator: "\n"))
         let ours = try Self.measure(loss: 10, pausing: false, hours: 6)
-        #expect(ours.load < 1.05 * reference.load, "second opinions cost next to nothing")
+        #expect(ours.load < 1.05 * reference.load, "second opinions add less than 5 % of load")
     }
 }

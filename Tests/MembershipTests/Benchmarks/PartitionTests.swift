@@ -73,7 +73,7 @@ struct PartitionTests {
             times[outcome.buried, default: []].append(outcome.seconds)
         }
         var table = ["agreement after healing, seconds"]
-        table.append("somebody was buried  schedules      p50      p99      max")
+        table.append("a death is declared  schedules      p50      p99      max")
         for buried in [false, true] {
             let distribution = Distribution(times[buried] ?? [])
             table.append(
@@ -81,7 +81,7 @@ struct PartitionTests {
                     + distribution.median.text(2) + distribution.p99.text(2) + distribution.maximum.text(2))
         }
         print(table.joined(separator: "\n"))
-        #expect((times[true]?.count ?? 0) > 3000, "the schedules are worth their name")
+        #expect((times[true]?.count ?? 0) > 3000, "enough schedules declare a member dead")
         #expect(Distribution(times[true] ?? []).median < 10)
     }
 }

@@ -27,7 +27,9 @@ struct PauseToleranceTests {
 
     @Test("pauses below two seconds are tolerated; the reference tolerates five, but detects a crash later")
     func pauses() throws {
-        var table = ["share of pauses taken for death, 20 members", "pause, s     ours  reference"]
+        var table = [
+            "share of pauses after which the member is declared dead, 20 members", "pause, s     ours  reference",
+        ]
         for seconds in [1, 2, 3, 4, 5, 7, 10] as [Int64] {
             let ours = try share(seconds: seconds, parameters: .lan)
             let reference = try share(seconds: seconds, parameters: .reference)

@@ -7,11 +7,11 @@ struct HealthTests {
     func silentRelays() throws {
         var scene = try Scene(others: 6)
         _ = scene.passUntil { if case .event(.suspected) = $0 { true } else { false } }
-        #expect(scene.membership.healthScore == 3, "three relays said nothing")
+        #expect(scene.membership.healthScore == 3, "three relays did not answer")
         let before = scene.membership.counters.probes
         _ = scene.pass(.seconds(20))
         #expect(scene.membership.healthScore > 3)
-        #expect(scene.membership.counters.probes - before < 15, "a healthy one starts twenty and asks more")
+        #expect(scene.membership.counters.probes - before < 15, "a healthy member would start twenty probes")
     }
 
     @Test("negative acknowledgements from relays leave its health unchanged")

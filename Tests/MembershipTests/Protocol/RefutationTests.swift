@@ -14,7 +14,7 @@ struct RefutationTests {
             let effects = try scene.hear(from: 1, [lie])
             #expect(scene.membership.own.incarnation == (try Incarnation(5)))
             let first = try #require(effects.datagrams.first)
-            #expect(first.address == (try Scene.address(1)), "whoever is wrong hears it at once")
+            #expect(first.address == (try Scene.address(1)), "the sender of the rumor gets the refutation first")
             #expect(first.datagram.rumors.contains(.alive(try Scene.record(0, incarnation: 5))))
             #expect(scene.membership.healthScore == 1, "being suspected is a sign of bad health")
         }

@@ -81,7 +81,9 @@ struct RumorTests {
         }
         effects += scene.pass(.seconds(20))
         #expect(effects.datagrams.allSatisfy { $0.datagram.encodedSize <= Limits.plainBytes })
-        #expect(effects.datagrams.contains { $0.datagram.rumors.count >= 3 }, "three of the longest fit")
+        #expect(
+            effects.datagrams.contains { $0.datagram.rumors.count >= 3 },
+            "three of the longest rumors fit into a datagram")
         #expect(Set(effects.rumors.map(\.subject)).count >= 40)
     }
 

@@ -88,7 +88,9 @@ struct OwnerAccessTests {
                 guard case .stopped(let node) = try OwnedNode.find(folder) else { throw Stopped() }
                 return try body(node)
             }
-            #expect(throws: (any Error).self, "its token would be none") { try stopped { try $0.create("Ann Lee") } }
+            #expect(throws: (any Error).self, "a name with a blank cannot be part of a token") {
+                try stopped { try $0.create("Ann Lee") }
+            }
             #expect(throws: (any Error).self, "the last one") { try stopped { try $0.revoke("admin") } }
             let ann = try token(try stopped { try $0.create("ann") })
             #expect(throws: (any Error).self, "nobody") { try stopped { try $0.revoke("bob") } }

@@ -16,7 +16,7 @@ struct ForwardedAnswerTests {
             case .answered(200, let headers, "application/json", body)? = try? ForwardedAnswer(
                 encoded: answer.encoded())
         else {
-            Issue.record("it is another")
+            Issue.record("a different answer was decoded")
             return
         }
         #expect(headers.map(\.name) == ["traceparent", "a"])
@@ -27,7 +27,7 @@ struct ForwardedAnswerTests {
     func noContent() {
         let answer = ForwardedAnswer.answered(status: 204, headers: [], contentType: nil, body: [])
         guard case .answered(204, _, nil, [])? = try? ForwardedAnswer(encoded: answer.encoded()) else {
-            Issue.record("it is another")
+            Issue.record("a different answer was decoded")
             return
         }
     }
@@ -46,7 +46,7 @@ struct ForwardedAnswerTests {
     func elsewhere() {
         #expect(ForwardedAnswer.elsewhere.encoded() == [1])
         guard case .elsewhere? = try? ForwardedAnswer(encoded: [1]) else {
-            Issue.record("it is not read")
+            Issue.record("the answer was not decoded")
             return
         }
         for bytes: [UInt8] in [[1, 0], [0], [3], [255]] { #expect((try? ForwardedAnswer(encoded: bytes)) == nil) }

@@ -14,7 +14,7 @@ struct ForwardedCallsTests {
     @Test("a call without a link is not applied", .timeLimit(.minutes(1)))
     func noLink() async {
         guard case .elsewhere = await forward(15, send: { _ in false }) else {
-            Issue.record("it is something else")
+            Issue.record("the call had another result")
             return
         }
     }
@@ -87,7 +87,7 @@ struct ForwardedCallsTests {
         task.cancel()
         open.finish()
         guard case .lost = await task.value else {
-            Issue.record("it is something else")
+            Issue.record("the call had another result")
             return
         }
         #expect(said.all.contains(.call) && said.all.last == .cancel, "\(said.all)")

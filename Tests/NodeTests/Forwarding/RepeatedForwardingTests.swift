@@ -55,7 +55,7 @@ struct RepeatedForwardingTests {
                 return try await server.send(
                     "DELETE", "/v1/leases/\(Self.lease)", token: StandInCoordinator.clientToken)
             })
-        #expect(answer?.status == 503, "the lease is gone: perhaps by this very call")
+        #expect(answer?.status == 503, "the earlier attempt may have ended the lease")
         #expect(answer?.text.contains(#""outcome":"unknown""#) == true)
     }
 

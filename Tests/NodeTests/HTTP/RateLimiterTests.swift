@@ -52,7 +52,7 @@ struct RateLimiterTests {
         #expect(limiter.count == 3)
         #expect(!limiter.take(1, policy: Self.policy, at: 1).isAllowed, "1 was used after 2 and stays")
         #expect(!limiter.take(3, policy: Self.policy, at: 1).isAllowed)
-        #expect(limiter.take(2, policy: Self.policy, at: 1).remaining == 2, "2 was forgotten and starts anew")
+        #expect(limiter.take(2, policy: Self.policy, at: 1).remaining == 2, "2 was evicted and gets a full bucket")
     }
 
     @Test("a flood of keys does not grow the table")

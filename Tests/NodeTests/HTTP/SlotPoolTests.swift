@@ -19,7 +19,7 @@ struct SlotPoolTests {
         places.set(1, isIdle: false)
         #expect(places.enter(4, of: "c") == .instead(of: 2))
         places.set(1, isIdle: true)
-        #expect(places.enter(5, of: "d") == .instead(of: 3), "1 has only just begun to idle")
+        #expect(places.enter(5, of: "d") == .instead(of: 3), "3 has been idle for longer than 1")
     }
 
     @Test("a busy slot is never evicted")

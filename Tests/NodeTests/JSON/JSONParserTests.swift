@@ -103,7 +103,7 @@ struct JSONParserTests {
         for length in 0...text.count where (try? JSONDocument(parsing: Array(text.prefix(length)))) != nil {
             accepted += 1
         }
-        #expect(accepted == 1, "only the whole is a text, seed \(seed)")
+        #expect(accepted == 1, "only the complete text is valid, seed \(seed)")
         for _ in 0..<20_000 {
             var changed = text
             for _ in 0..<Int.random(in: 1...3, using: &random) {

@@ -53,7 +53,7 @@ struct PeerPlacesTests {
             try await newcomer.send([0, 0, 0, 1, 7])
             _ = try await newcomer.closed()
             #expect(one.count("join_requests_total") == 1)
-            #expect(one.count("handshakes_refused_total{busy}") > 0, "the oldest silent ones made room")
+            #expect(one.count("handshakes_refused_total{busy}") > 0, "the oldest silent connections were closed")
             for channel in held { channel.close(promise: nil) }
         }
     }

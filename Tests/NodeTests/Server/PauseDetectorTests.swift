@@ -70,12 +70,12 @@ struct PauseDetectorTests {
                 }
             }
             guard case .answered(204, _, _, _) = await answer() else {
-                Issue.record("it is not carried out")
+                Issue.record("the call was not executed")
                 return
             }
             clock.set { $0 += .seconds(3) }
             guard case .elsewhere = await answer() else {
-                Issue.record("it is carried out")
+                Issue.record("the call was not returned to its sender")
                 return
             }
         }

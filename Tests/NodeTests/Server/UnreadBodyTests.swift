@@ -173,7 +173,7 @@ struct UnreadBodyTests {
                 #expect(try await connection.answer()?.status == 200)
             }
             let later = try await server.send("POST", "/v1/marks", token: token, body: Self.marks(Self.large))
-            #expect(later?.status == 200, "what was held is given back")
+            #expect(later?.status == 200, "the budget was released")
         }
     }
 

@@ -55,7 +55,8 @@ package final class PersistentCaller: Sendable {
             // Retry quickly, so that gaps measure the cluster and not the client's back-off.
             try await Task.sleep(for: .milliseconds(20))
         }
-        try #require(Bool(false), "no answer within \(limit), at last: \(last)", sourceLocation: sourceLocation)
+        try #require(
+            Bool(false), "no answer within \(limit); the last attempt: \(last)", sourceLocation: sourceLocation)
         throw CancellationError()
     }
 

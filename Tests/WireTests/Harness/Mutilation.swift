@@ -46,6 +46,6 @@ enum Mutilation {
                 Issue.record("seed \(seed), round \(round): \(input) became \(again)")
             }
         }
-        #expect(decoded > count / 50, "some of what is altered is still a value")
+        #expect(decoded > count / 50, "some altered inputs still decode")
     }
 }

@@ -59,7 +59,7 @@ struct SealTests {
                 try bob.open(Array(sealed.prefix(count)))
             }
         }
-        #expect(bob.senderCount == 0, "nothing is remembered of what was refused")
+        #expect(bob.senderCount == 0, "a refused datagram changes no state")
         #expect(try bob.open(sealed).plain == [1, 2, 3])
     }
 
@@ -99,7 +99,7 @@ struct SealTests {
         #expect(throws: SealError.unknownKey) { try bob.open(second) }
         bob.adopt(both)
         #expect(try bob.open(second).plain == [2])
-        #expect(try bob.open(first).plain == [1], "what was under way still opens")
+        #expect(try bob.open(first).plain == [1], "a datagram sealed with the old key still opens")
         #expect(throws: SealError.replayed) { try bob.open(first) }
         bob.adopt(try Keyring([Self.key(2)], primary: 2))
         alice.adopt(old)

@@ -82,7 +82,7 @@ extension RealNodes {
                 #expect(kept.complaint.contains("after its next start"))
                 let late = try token(kept, "late")
                 try await cluster.start("n2")
-                try await eventually("the operator that was asked for before the start is there") {
+                try await eventually("the operator that was queued before the start exists") {
                     let list = try await CommandRun.of(["operator", "list"] + far + [late], scratch: cluster.folder)
                     return list.status == 0 && list.output.contains("late") && !list.output.contains("near")
                 }

@@ -84,7 +84,7 @@ struct FolderNode: Sendable {
             try #require(piece.status == 200 && !piece.body.isEmpty)
             bytes += piece.body
         }
-        #expect(try await call("GET", "/v1/backup/shards/\(shard)/\(name)").status == 404, "it is let go")
+        #expect(try await call("GET", "/v1/backup/shards/\(shard)/\(name)").status == 404, "the snapshot is deleted")
         return Snapshot(bytes: bytes, sha256: try #require(taken["sha256"]?.string))
     }
 
