@@ -19,7 +19,7 @@ struct Chaos: AsyncParsableCommand {
 
     /// Prints why the command cannot run.
     static func refusal(_ error: some Error) -> ExitCode {
-        complain("\(error)")
+        printError("\(error)")
         return ExitCode(2)
     }
 }

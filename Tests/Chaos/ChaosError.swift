@@ -6,7 +6,7 @@ package enum ChaosError: Error, CustomStringConvertible {
     case noAddress(node: Int, String)
     case noFaults(String)
     case nothingPermitted([String])
-    case nobodyRuns
+    case noNodeRuns
     case unreadable(String, String)
     case stopped
 
@@ -18,10 +18,10 @@ package enum ChaosError: Error, CustomStringConvertible {
                 + (FaultKind.allCases.map(\.rawValue) + FaultKind.families.keys.sorted()).joined(separator: ", ")
         case .noAddress(let node, let why): "no address for n\(node): \(why)"
         case .noFaults(let list): "'\(list)' names no faults, so the run would test nothing"
-        case .nothingPermitted(let shortcomings):
+        case .nothingPermitted(let skipReasons):
             "this machine permits none of these faults, so the run would test nothing; "
-                + shortcomings.joined(separator: "; ")
-        case .nobodyRuns: "no node is running, so no fault can be injected"
+                + skipReasons.joined(separator: "; ")
+        case .noNodeRuns: "no node is running, so no fault can be injected"
         case .folderExists(let folder): "\(folder) exists; name another with --dir"
         case .unreadable(let file, let why): "cannot read \(file): \(why)"
         case .stopped: "the run was stopped"

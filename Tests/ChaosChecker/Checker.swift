@@ -10,20 +10,20 @@ package enum Checker {
             + AcknowledgedWrites.check(history)
             + Registrations.check(history)
             + Rechecks.check(history)
-            + Recollections.check(history.calls, book)
+            + LeaseListings.check(history.calls, book)
             + Fencing.check(history, book)
             + Holders.check(history.calls, book)
             + ClientAccounts.check(history, book)
             + ClientResults.check(history)
             + SilentLeases.check(history, book)
             + Deletions.check(history)
-            + Endings.check(history.final)
-            + Overwriting.check(history.final)
+            + FinishedTasks.check(history.final)
+            + VerdictHistory.check(history.final)
             + Digests.check(history)
             + crawl
-            + LoneNodes.check(history)
+            + IsolatedNodes.check(history)
             + InternalErrors.check(history.calls)
-            + Substance.check(history.calls, book)
+            + EnoughWork.check(history.calls, book)
             + history.incidents.map { Violation(.run, $0) }
     }
 }

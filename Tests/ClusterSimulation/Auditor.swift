@@ -104,7 +104,7 @@ final class Auditor {
             findings.report("I8: entry \(index) of shard \(shard) differs between \(first.node) and \(record.node)")
         } else if first.outcome != record.outcome {
             findings.report(
-                "I8: entry \(index) of shard \(shard) had the outcome \(String(describing: first.outcome)) at \(first.node), "
+                "I8: entry \(index) of shard \(shard) gave \(String(describing: first.outcome)) at \(first.node), "
                     + "but \(String(describing: record.outcome)) at \(record.node)")
         }
     }

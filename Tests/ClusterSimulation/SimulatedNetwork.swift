@@ -210,7 +210,7 @@ final class SimulatedNetwork {
     func repair(_ direction: Direction) {
         guard cuts.remove(direction) != nil else { return }
         cluster.onEvent(
-            "repaired from \(cluster.nodes[direction.from].identity.name) to \(cluster.nodes[direction.to].identity.name)"
+            "repair from \(cluster.nodes[direction.from].identity.name) to \(cluster.nodes[direction.to].identity.name)"
         )
         guard let link = links[direction], link.state == .stalled else { return }
         link.state = .up

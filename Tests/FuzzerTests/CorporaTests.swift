@@ -17,7 +17,7 @@ struct CorporaTests {
         #expect(!files.isEmpty)
         for file in files {
             let input = Array(try Data(contentsOf: folder.appendingPathComponent(file)))
-            do throws(BrokenPromise) {
+            do throws(ViolatedGuarantee) {
                 switch decoder.run {
                 case .atOnce(let run): try run(input)
                 case .asynchronously(let run): try await run(input)

@@ -93,7 +93,7 @@ private final class ProcessorTime: TaskExecutor {
     static func spent(by decoder: FuzzedDecoder, on input: [UInt8]) async -> Double {
         let measured = ProcessorTime()
         let task = Task(executorPreference: measured) {
-            do throws(BrokenPromise) {
+            do throws(ViolatedGuarantee) {
                 switch decoder.run {
                 case .atOnce(let run): try run(input)
                 case .asynchronously(let run): try await run(input)

@@ -62,7 +62,7 @@ package actor PeerProxy {
     package func cut(from sender: Int, to receiver: Int) { cuts.insert(Path(sender: sender, receiver: receiver)) }
 
     /// Repairs the cut. Stalled connections resume.
-    package func mend(from sender: Int, to receiver: Int) {
+    package func repair(from sender: Int, to receiver: Int) {
         cuts.remove(Path(sender: sender, receiver: receiver))
         for id in relays.keys { pump(id) }
     }

@@ -13,7 +13,7 @@ enum Body {
         var capability = Capability()
     }
 
-    struct Wish: Encodable { var count: Int }
+    struct LeaseRequest: Encodable { var count: Int }
 
     struct Leases: Decodable { var leases: [Lease] }
 

@@ -10,9 +10,9 @@ extension Injector {
     func moveClock(
         _ step: Schedule.Step, of name: String, _ random: inout SplitMix64, _ tell: (String) -> Void
     ) async throws -> String {
-        guard let clocks = means.clocks, let folder = await cluster.nodes[name]?.folder else { return "" }
+        guard let clocks = tools.clocks, let folder = await cluster.nodes[name]?.folder else { return "" }
         let file = "\(folder)/clock"
-        await remedies.add("the clock of \(name)") { await kill(name, forgetting: clocks) }
+        await undoActions.add("the clock of \(name)") { await kill(name, forgetting: clocks) }
         try clocks.set(file, ahead: 0)
         _ = await cluster.stop(name)
         try await cluster.start(name, through: clocks.entry(file))
@@ -72,9 +72,9 @@ extension Injector {
     /// Sets the node's clock ahead until its certificate is due or expired, and expects a renewal. Then corrects the
     /// clock. The new certificate is now not yet valid, so the node must renew it again.
     func ageCertificate(of name: String, days: Int, _ seconds: Double) async throws -> String {
-        guard let clocks = means.clocks, let node = await cluster.nodes[name] else { return "" }
+        guard let clocks = tools.clocks, let node = await cluster.nodes[name] else { return "" }
         let file = "\(node.folder)/clock"
-        await remedies.add("the clock of \(name)") { await kill(name, forgetting: clocks) }
+        await undoActions.add("the clock of \(name)") { await kill(name, forgetting: clocks) }
         try clocks.set(file, ahead: 86400 * Double(days))
         _ = await cluster.stop(name)
         try await cluster.start(name, through: clocks.entry(file))

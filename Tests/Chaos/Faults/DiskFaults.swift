@@ -39,7 +39,7 @@ extension Injector {
         case .ended: return "it served, and then exited"
         case .unknown:
             await cluster.incident(
-                "the damaged node \(name) serves, but its digests could not be compared in \(Int(Limits.digestSeconds)) s"
+                "the damaged node \(name) serves, but gave no digests to compare in \(Int(Limits.digestSeconds)) s"
             )
             return "it serves, but its digests are unknown"
         case .different(let shards):
@@ -88,7 +88,7 @@ extension Injector {
         _ = await cluster.stop(name)
         guard let node = await cluster.nodes[name] else { return "" }
         let disk = SmallDisk(path: node.data)
-        await remedies.add("the full disk of \(name)") {
+        await undoActions.add("the full disk of \(name)") {
             disk.free()
             await cluster.kill(name)
             try await disk.putBack()
@@ -114,7 +114,7 @@ extension Injector {
     func failWrites(of name: String) async throws -> String {
         _ = await cluster.stop(name)
         guard let log = await cluster.nodes[name]?.log else { return "" }
-        await remedies.add("the limit on the files of \(name)") { await cluster.kill(name) }
+        await undoActions.add("the limit on the files of \(name)") { await cluster.kill(name) }
         try await cluster.start(name, through: FileLimit.entry(log: log))
         var parts = [await back([name])]
         await cluster.expectExit(name)
@@ -126,10 +126,10 @@ extension Injector {
     }
 
     func slowDisk(of name: String, _ rate: Int, _ seconds: Double) async throws -> String {
-        guard let throttle = means.throttle, let process = await cluster.nodes[name]?.child?.identifier else {
+        guard let throttle = tools.throttle, let process = await cluster.nodes[name]?.child?.identifier else {
             return ""
         }
-        await remedies.add("the slow disk of \(name)") { throttle.release(process, name) }
+        await undoActions.add("the slow disk of \(name)") { throttle.release(process, name) }
         try throttle.slow(process, name, perSecond: rate)
         defer { throttle.release(process, name) }
         try await Task.sleep(for: .seconds(seconds))

@@ -36,7 +36,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case reorder
 
     /// The support that it needs from the machine.
-    var need: Need? {
+    var need: Requirement? {
         switch self {
         case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .delay, .loss, .reorder: .cuts
         case .fullDisk: .mounts

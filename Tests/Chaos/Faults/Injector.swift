@@ -9,20 +9,20 @@ struct Injector {
     let cluster: ChaosCluster
     let operate: Operator
     let board: Board
-    let means: Means
+    let tools: FaultTools
     /// The number of members between membership changes.
     let size: Int
     /// The calls that clients made.
     let recorder: Recorder
     let journal: FaultJournal
-    let remedies: Remedies
+    let undoActions: UndoActions
 
     /// - Returns: its record, which is in the journal too.
     func perform(_ step: Schedule.Step, say: @escaping (String) -> Void) async throws -> FaultRecord? {
         try await replaceDamaged(say)
         var random = SplitMix64(seed: step.draw)
         let running = await cluster.running.map(\.name)
-        guard !running.isEmpty else { throw ChaosError.nobodyRuns }
+        guard !running.isEmpty else { throw ChaosError.noNodeRuns }
         let victim = await victim(of: step.kind, among: running, &random)
         let length = "for \(tenths(step.seconds)) s"
         let number = journal.begin(step.kind)
@@ -108,7 +108,7 @@ struct Injector {
             tell("one client floods a node with \(Limits.floodAtOnce) parallel requests, \(length)")
             ending = await flood(step)
         }
-        await remedies.forget()
+        await undoActions.forget()
         say("  healed: \(ending)")
         return journal.end(ending)
     }
@@ -280,7 +280,7 @@ extension Injector {
 
 /// Actions that undo the active faults if the injector fails or is stopped. They may stop processes, but never start
 /// one.
-actor Remedies {
+actor UndoActions {
     private var inForce: [(name: String, undo: @Sendable () async throws -> Void)] = []
 
     func add(_ name: String, _ undo: @escaping @Sendable () async throws -> Void) { inForce.append((name, undo)) }
@@ -290,14 +290,14 @@ actor Remedies {
 
     /// Undoes the active faults in reverse order. Returns a line for each failure.
     func apply() async -> [String] {
-        var complaints: [String] = []
+        var failures: [String] = []
         while let (name, undo) = inForce.popLast() {
             do {
                 try await undo()
             } catch {
-                complaints.append("\(name) could not be undone: \(error)")
+                failures.append("\(name) could not be undone: \(error)")
             }
         }
-        return complaints
+        return failures
     }
 }

@@ -27,7 +27,7 @@ extension Injector {
         }
         return try await cluster.network.during(
             numbers, begin: { network, pair in try await network.cut(from: pair.0, to: pair.1) },
-            end: { network, pair in try await network.mend(from: pair.0, to: pair.1) }
+            end: { network, pair in try await network.repair(from: pair.0, to: pair.1) }
         ) {
             let from = Date().timeIntervalSince1970
             try await Task.sleep(for: .seconds(seconds))
@@ -42,7 +42,7 @@ extension Injector {
         _ step: Schedule.Step, _ victim: String, _ running: [String], _ random: inout SplitMix64,
         _ tell: (String) -> Void
     ) async throws -> String {
-        guard let fates = means.fates else { return "" }
+        guard let fates = tools.fates else { return "" }
         let nodes = await cluster.nodes
         let pairs = running.filter { $0 != victim }.flatMap { [(victim, $0), ($0, victim)] }
         let numbers = pairs.compactMap { pair in

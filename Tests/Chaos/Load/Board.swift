@@ -8,7 +8,7 @@ final class Board: Sendable {
         var users: [String] = []
         var leases: [(client: String, grant: Call.Grant)] = []
         var misconduct: Misconduct?
-        var complaints: [String] = []
+        var wrongAnswers: [String] = []
         var isEnding = false
         var isOver = false
     }
@@ -29,8 +29,8 @@ final class Board: Sendable {
     }
 
     /// Records an answer that the API does not allow.
-    func complain(_ text: String) { state.withLock { $0.complaints.append(text) } }
-    var complaints: [String] { state.withLock { $0.complaints } }
+    func noteWrongAnswer(_ text: String) { state.withLock { $0.wrongAnswers.append(text) } }
+    var wrongAnswers: [String] { state.withLock { $0.wrongAnswers } }
 
     func added(_ users: [String]) { state.withLock { $0.users += users } }
 

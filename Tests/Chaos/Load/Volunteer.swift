@@ -15,7 +15,7 @@ struct Volunteer {
     var late: [(due: Double, grant: Call.Grant)] = []
     /// Leases that it renews but never reports on, with the time of the next renewal and the number left.
     var silent: [(due: Double, lease: String, renewals: Int)] = []
-    private var wishes = 0
+    private var leaseRequests = 0
 
     init(number: Int, seed: UInt64, caller: Caller, directory: Directory, recorder: Recorder, board: Board) {
         self.number = number
@@ -110,7 +110,7 @@ struct Volunteer {
     }
 
     mutating func lease(_ count: Int) async -> [Call.Grant] {
-        wishes += 1
+        leaseRequests += 1
         var grants = await wish(count).grants
         if random.happens(5) {
             // Repeat the request, like a client that crashed before it stored the answer.
@@ -122,7 +122,7 @@ struct Volunteer {
 
     private mutating func wish(_ count: Int) async -> Call {
         let call = await callWithRetries(
-            .lease, .POST, "/v1/leases", body: Body.Wish(count: count), key: "v\(number)-\(wishes)"
+            .lease, .POST, "/v1/leases", body: Body.LeaseRequest(count: count), key: "v\(number)-\(leaseRequests)"
         ) { reply, call in
             call.asked = count
             call.grants = reply.read(Body.Leases.self, into: &call)?.leases.map(\.grant) ?? []
@@ -321,7 +321,7 @@ extension Volunteer {
     {
         let reply = await caller.send(method, path, to: directory.draw(&random), token: token, body: body)
         if reply.outcome == .done {
-            board.complain("\(method) \(path) of \(actor) in another's name was answered \(reply.status ?? 0)")
+            board.noteWrongAnswer("\(method) \(path) of \(actor) in another's name was answered \(reply.status ?? 0)")
         }
     }
 

@@ -10,7 +10,7 @@ actor ChaosCluster {
     let network: Network
     let shards: Int
     let directory = Directory()
-    let narrator: Narrator
+    let runLog: RunLog
     var nodes: [String: Node] = [:]
     private var lastNumber = 0
     private(set) var operate: Operator?
@@ -20,11 +20,11 @@ actor ChaosCluster {
     /// Nodes that found damage in their files and must be replaced.
     private(set) var damagedNodes: Set<String> = []
 
-    init(program: String, folder: String, network: Network, narrator: Narrator) {
+    init(program: String, folder: String, network: Network, runLog: RunLog) {
         self.program = program
         self.folder = folder
         self.network = network
-        self.narrator = narrator
+        self.runLog = runLog
         shards = Limits.shards
     }
 
@@ -33,7 +33,7 @@ actor ChaosCluster {
     var ordered: [Node] { nodes.values.sorted { $0.number < $1.number } }
     var running: [Node] { ordered.filter { $0.state == .running } }
 
-    func incident(_ text: String) { narrator.incident(text) }
+    func incident(_ text: String) { runLog.incident(text) }
 
     private func checkOpen() throws(ChaosError) { if isClosed { throw .stopped } }
 
@@ -128,7 +128,7 @@ actor ChaosCluster {
         damagedNodes.remove(name)
         guard let node = nodes.removeValue(forKey: name) else { return }
         node.child?.kill()
-        for folder in removed.keep(node) { narrator.say("  the data of \(folder) is deleted to free space") }
+        for folder in removed.keep(node) { runLog.say("  the data of \(folder) is deleted to free space") }
     }
 
     /// Clients stop asking a node that is about to leave.
@@ -163,7 +163,7 @@ actor ChaosCluster {
                 // Damage excuses an exit only if the node gives its files as the reason.
                 if node.isSuspect, status == 1, words.contains(node.data) {
                     damagedNodes.insert(name)
-                    narrator.say("  \(name) has detected its damaged files: \(words)")
+                    runLog.say("  \(name) has detected its damaged files: \(words)")
                     continue
                 }
                 let signal = status > 128 ? " (signal \(status - 128))" : ""

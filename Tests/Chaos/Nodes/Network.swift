@@ -99,10 +99,10 @@ enum Network: Sendable {
         }
     }
 
-    func mend(from sender: Int, to receiver: Int) async throws {
+    func repair(from sender: Int, to receiver: Int) async throws {
         switch self {
         case .loopback: break
-        case .proxy(let proxy, _, _): await proxy.mend(from: sender, to: receiver)
+        case .proxy(let proxy, _, _): await proxy.repair(from: sender, to: receiver)
         case .namespaces: try await Namespaces.rule("delete", from: host(sender), to: host(receiver), Namespaces.cut)
         }
     }

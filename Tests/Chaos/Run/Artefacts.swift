@@ -6,24 +6,24 @@ struct Artefacts {
     let folder: String
 
     static let history = "history.jsonl"
-    static let circumstances = "run.json"
+    static let runSummary = "run.json"
     static let faults = "faults.json"
     static let final = "final.json"
 
     /// The history and the nodes' logs are on disk already.
-    func write(_ judgement: Judgement, log: [String]) throws {
-        let history = judgement.history
+    func write(_ checked: CheckedHistory, log: [String]) throws {
+        let history = checked.history
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
-        try encoder.encode(judgement.violations).write(to: file("violations.json"))
-        let circumstances = Circumstances(
+        try encoder.encode(checked.violations).write(to: file("violations.json"))
+        let runSummary = RunSummary(
             seed: history.seed, settings: history.settings, incidents: history.incidents)
-        try encoder.encode(circumstances).write(to: file(Self.circumstances))
+        try encoder.encode(runSummary).write(to: file(Self.runSummary))
         try encoder.encode(history.faults).write(to: file(Self.faults))
-        if judgement.isComplete { try encoder.encode(history.final).write(to: file(Self.final)) }
-        let lines = log + [""] + judgement.lines
+        if checked.isComplete { try encoder.encode(history.final).write(to: file(Self.final)) }
+        let lines = log + [""] + checked.lines
         try (lines.joined(separator: "\n") + "\n").write(to: file("timeline.txt"), atomically: true, encoding: .utf8)
-        try TimelinePage(history, judgement.violations, log: log).html.write(
+        try TimelinePage(history, checked.violations, log: log).html.write(
             to: file("timeline.html"), atomically: true, encoding: .utf8)
     }
 

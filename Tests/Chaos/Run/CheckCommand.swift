@@ -18,8 +18,8 @@ struct CheckCommand: AsyncParsableCommand {
             throw Chaos.refusal(error)
         }
         for remark in saved.remarks { print(remark) }
-        let judgement = Judgement(saved.history, isComplete: saved.isComplete)
-        print(judgement.lines.joined(separator: "\n"))
-        if !judgement.violations.isEmpty { throw ExitCode.failure }
+        let checked = CheckedHistory(saved.history, isComplete: saved.isComplete)
+        print(checked.lines.joined(separator: "\n"))
+        if !checked.violations.isEmpty { throw ExitCode.failure }
     }
 }

@@ -27,18 +27,18 @@ enum Interruption {
     ///
     /// - Parameter attended: whether to watch standard input too.
     static func watch(attended: Bool, _ first: @escaping @Sendable (Int32) -> Void) {
-        let wish = Wish(first)
+        let request = StopRequest(first)
         Thread.detachNewThread {
             var set = Self.set
             while true {
                 var number: Int32 = 0
-                if sigwait(&set, &number) == 0 { wish.utter(number) }
+                if sigwait(&set, &number) == 0 { request.receive(number) }
             }
         }
         guard attended else { return }
         Thread.detachNewThread {
-            while let line = readLine() { wish.utter(line == "INT" ? SIGINT : SIGTERM) }
-            wish.utter(SIGTERM)
+            while let line = readLine() { request.receive(line == "INT" ? SIGINT : SIGTERM) }
+            request.receive(SIGTERM)
         }
     }
 
@@ -48,17 +48,17 @@ enum Interruption {
         _exit(status)
     }
 
-    private final class Wish: Sendable {
+    private final class StopRequest: Sendable {
         private let first: @Sendable (Int32) -> Void
-        private let uttered = Mutex<ContinuousClock.Instant?>(nil)
+        private let firstReceived = Mutex<ContinuousClock.Instant?>(nil)
 
         init(_ first: @escaping @Sendable (Int32) -> Void) { self.first = first }
 
-        func utter(_ signal: Int32) {
+        func receive(_ signal: Int32) {
             let now = ContinuousClock.now
-            let before = uttered.withLock { uttered in
-                defer { uttered = uttered ?? now }
-                return uttered
+            let before = firstReceived.withLock { firstReceived in
+                defer { firstReceived = firstReceived ?? now }
+                return firstReceived
             }
             guard let before else {
                 Thread.detachNewThread {

@@ -12,10 +12,10 @@ struct Run: Sendable {
     let minutes: Double
     let size: Int
     let kinds: [FaultKind]
-    let means: Means
+    let tools: FaultTools
     /// Timeout for the remaining work, in seconds.
     let patience: Double
-    let narrator: Narrator
+    let runLog: RunLog
 
     private enum Ending: Sendable {
         case complete
@@ -28,29 +28,29 @@ struct Run: Sendable {
     ///
     /// - Parameter attended: whether standard input can stop the run.
     /// - Returns: the findings, and the signal that stopped the run, if any.
-    func execute(attended: Bool) async throws -> (judgement: Judgement, signal: Int32?) {
-        let cluster = ChaosCluster(program: program, folder: folder, network: means.network, narrator: narrator)
-        let chronicle = try Chronicle(folder: folder, narrator: narrator)
-        let (board, remedies) = (Board(), Remedies())
-        let ending = await ending(attended: attended) { try await proceed(cluster, chronicle, board, remedies) }
+    func execute(attended: Bool) async throws -> (checked: CheckedHistory, signal: Int32?) {
+        let cluster = ChaosCluster(program: program, folder: folder, network: tools.network, runLog: runLog)
+        let runRecord = try RunRecord(folder: folder, runLog: runLog)
+        let (board, undoActions) = (Board(), UndoActions())
+        let ending = await ending(attended: attended) { try await proceed(cluster, runRecord, board, undoActions) }
         board.stop()
         var signal: Int32?
         switch ending {
         case .complete: break
-        case .nothing(let why): narrator.incident("the run failed: \(why)")
+        case .nothing(let why): runLog.incident("the run failed: \(why)")
         case .stopped(let number):
-            narrator.incident("the run was stopped by a signal (\(number)): skipping repairs and the remaining work")
+            runLog.incident("the run was stopped by a signal (\(number)): skipping repairs and the remaining work")
             signal = number
         }
-        let judgement = chronicle.judged(seed: seed)
-        let written = Result { try Artefacts(folder: folder).write(judgement, log: narrator.all) }
-        print(judgement.lines.joined(separator: "\n"))
+        let checked = runRecord.check(seed: seed)
+        let written = Result { try Artefacts(folder: folder).write(checked, log: runLog.all) }
+        print(checked.lines.joined(separator: "\n"))
         let files = "timeline: \(folder)/timeline.html, \(folder)/timeline.txt; history: \(folder)/\(Artefacts.history)"
         print("\(files); logs: \(folder)/n*/log")
         await cluster.stopAll(within: signal == nil ? Limits.stopSeconds : Limits.hurriedStopSeconds)
-        for complaint in await remedies.apply() { narrator.say(complaint) }
+        for failure in await undoActions.apply() { runLog.say(failure) }
         try written.get()
-        return (judgement, signal)
+        return (checked, signal)
     }
 
     /// Waits until the run ends or a signal arrives. Work in progress can then start no node, and ends with this
@@ -74,50 +74,50 @@ struct Run: Sendable {
 extension Run {
     /// - Throws: if the cluster cannot be started. Later failures are recorded as incidents.
     func proceed(
-        _ cluster: ChaosCluster, _ chronicle: Chronicle, _ board: Board, _ remedies: Remedies
+        _ cluster: ChaosCluster, _ runRecord: RunRecord, _ board: Board, _ undoActions: UndoActions
     ) async throws {
         let operate = try await cluster.found()
         try await cluster.join(size - 1)
         guard let took = await cluster.settled() else { throw ChaosError.notSettled("the cluster was not settled") }
-        narrator.say("\(size) nodes, settled after \(tenths(took)) s: \(means.network.text)")
+        runLog.say("\(size) nodes, settled after \(tenths(took)) s: \(tools.network.text)")
         try await configure(operate)
         let watch = Task { await cluster.watch() }
         let crawl = CrawlLoad(operate: operate, seed: seed)
-        let load = Task { await work(operate, cluster, chronicle.recorder, board, crawl) }
+        let load = Task { await work(operate, cluster, runRecord.recorder, board, crawl) }
         let injector = Injector(
-            cluster: cluster, operate: operate, board: board, means: means, size: size, recorder: chronicle.recorder,
-            journal: chronicle.faults, remedies: remedies)
+            cluster: cluster, operate: operate, board: board, tools: tools, size: size, recorder: runRecord.recorder,
+            journal: runRecord.faults, undoActions: undoActions)
         do {
             try await injectFaults(injector, crawl)
         } catch {
-            narrator.incident("the injector stopped: \(error)")
+            runLog.incident("the injector stopped: \(error)")
         }
         crawl.end()
         await heal(injector)
-        chronicle.faults.end("interrupted, then undone")
+        runRecord.faults.end("interrupted, then undone")
         board.end()
-        narrator.say("the faults are over; finishing the remaining work")
+        runLog.say("the faults are over; finishing the remaining work")
         await drain(operate, injector, crawl)
         board.stop()
         await load.value
-        for complaint in board.complaints { await cluster.incident(complaint) }
-        narrator.say("the work is finished; reading the final state")
-        await read(operate, chronicle, crawl.record)
+        for answer in board.wrongAnswers { await cluster.incident(answer) }
+        runLog.say("the work is finished; reading the final state")
+        await read(operate, runRecord, crawl.record)
         watch.cancel()
         await watch.value
         try await operate.caller.http.shutdown()
     }
 
-    private func read(_ operate: Operator, _ chronicle: Chronicle, _ crawl: CrawlRecord) async {
-        let calls = chronicle.recorder.all
+    private func read(_ operate: Operator, _ runRecord: RunRecord, _ crawl: CrawlRecord) async {
+        let calls = runRecord.recorder.all
         let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
         let clients = Set(calls.compactMap(\.client))
         do {
             var final = try await FinalStateReader(operate: operate).read(users: users, clients: clients)
             final.crawl = crawl
-            chronicle.came(to: final)
+            runRecord.setFinalState(final)
         } catch {
-            narrator.incident("the final state was not read: \(error)")
+            runLog.incident("the final state was not read: \(error)")
         }
     }
 
@@ -184,21 +184,21 @@ extension Run {
             // The fault is meant to hit a revert that has just begun.
             crawl.requestRevert()
             try await Task.sleep(for: .milliseconds(step.draw % Limits.revertLeadMilliseconds))
-            guard let fault = try await injector.perform(step, say: { narrator.say($0) }) else { continue }
+            guard let fault = try await injector.perform(step, say: { runLog.say($0) }) else { continue }
             // Late answers still count for this fault.
             let seen = Recovery(fault, injector.recorder.all, until: Date().timeIntervalSince1970)
-            narrator.say("  clients: \(seen.summary)")
+            runLog.say("  clients: \(seen.summary)")
         }
     }
 
     /// Undoes the remaining faults and restarts all stopped nodes.
     private func heal(_ injector: Injector) async {
         let cluster = injector.cluster
-        for complaint in await injector.remedies.apply() { await cluster.incident(complaint) }
-        await injector.replaceDamagedOrReport { narrator.say($0) }
+        for failure in await injector.undoActions.apply() { await cluster.incident(failure) }
+        await injector.replaceDamagedOrReport { runLog.say($0) }
         await cluster.recover()
         if let took = await cluster.settled() {
-            narrator.say("healed: settled after \(tenths(took)) s")
+            runLog.say("healed: settled after \(tenths(took)) s")
         } else {
             await cluster.incident("the cluster was not settled \(Int(Limits.settleSeconds)) s after the last fault")
         }
@@ -209,7 +209,7 @@ extension Run {
         let deadline = ContinuousClock.now + .seconds(patience)
         var empty = 0
         while ContinuousClock.now < deadline {
-            await injector.replaceDamagedOrReport { narrator.say($0) }
+            await injector.replaceDamagedOrReport { runLog.say($0) }
             empty = await operate.counts()?.waiting == 0 ? empty + 1 : 0
             if empty >= 3, crawl.isFinished { return }
             try? await Task.sleep(for: .milliseconds(500))

@@ -58,25 +58,25 @@ struct RunCommand: AsyncParsableCommand {
         guard !FileManager.default.fileExists(atPath: dir) else { throw ChaosError.folderExists(dir) }
         try FileManager.default.createDirectory(
             atPath: dir, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        let means = await Means.find(
+        let tools = await FaultTools.find(
             basePort: basePort, isolated: isolated, isProxied: proxy, folder: dir)
-        let kinds = wanted.filter { means.permit($0) }
-        let shortcomings = means.skipReasons(of: wanted)
+        let kinds = wanted.filter { tools.permit($0) }
+        let skipReasons = tools.skipReasons(of: wanted)
         guard !kinds.isEmpty else {
             rmdir(dir)
-            throw Chaos.refusal(ChaosError.nothingPermitted(shortcomings))
+            throw Chaos.refusal(ChaosError.nothingPermitted(skipReasons))
         }
-        let narrator = Narrator()
+        let runLog = RunLog()
         let seed = seed ?? UInt64.random(in: 1...999_999)
-        narrator.say("seed \(seed), \(nodes) nodes, \(tenths(minutes)) minutes, in \(dir)")
-        for shortcoming in shortcomings { narrator.say(shortcoming) }
+        runLog.say("seed \(seed), \(nodes) nodes, \(tenths(minutes)) minutes, in \(dir)")
+        for shortcoming in skipReasons { runLog.say(shortcoming) }
         let run = Run(
-            program: program, folder: dir, seed: seed, minutes: minutes, size: nodes, kinds: kinds, means: means,
-            patience: patience, narrator: narrator)
-        let (judgement, signal) = try await run.execute(attended: attended)
-        if judgement.violations.isEmpty && !keep { Artefacts(folder: dir).removeData() }
+            program: program, folder: dir, seed: seed, minutes: minutes, size: nodes, kinds: kinds, tools: tools,
+            patience: patience, runLog: runLog)
+        let (checked, signal) = try await run.execute(attended: attended)
+        if checked.violations.isEmpty && !keep { Artefacts(folder: dir).removeData() }
         if let signal { throw ExitCode(128 + signal) }
-        if !judgement.violations.isEmpty { throw ExitCode.failure }
+        if !checked.violations.isEmpty { throw ExitCode.failure }
     }
 
     /// Throws if no fault is selected, because such a run would pass without testing anything.

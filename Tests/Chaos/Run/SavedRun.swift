@@ -12,13 +12,13 @@ struct SavedRun {
     init(folder: String) throws(ChaosError) {
         var remarks: [String] = []
         let calls = try Self.calls(in: "\(folder)/\(Artefacts.history)", &remarks)
-        let circumstances: Circumstances
-        if let known = try Self.read(Circumstances.self, "\(folder)/\(Artefacts.circumstances)") {
-            circumstances = known
+        let runSummary: RunSummary
+        if let known = try Self.read(RunSummary.self, "\(folder)/\(Artefacts.runSummary)") {
+            runSummary = known
         } else {
-            circumstances = Circumstances(seed: 0)
+            runSummary = RunSummary(seed: 0)
             remarks.append(
-                "no \(Artefacts.circumstances), as after runs of older programs: seed and incidents are not known, a grace period "
+                "no \(Artefacts.runSummary) (an older run): seed and incidents are unknown, a grace period "
                     + "of \(Limits.graceSeconds) s is assumed")
         }
         let faults = try Self.read([FaultRecord].self, "\(folder)/\(Artefacts.faults)")
@@ -26,8 +26,8 @@ struct SavedRun {
         let final = try Self.read(FinalState.self, "\(folder)/\(Artefacts.final)")
         if final == nil { remarks.append("no \(Artefacts.final): the run did not finish") }
         history = History(
-            seed: circumstances.seed, settings: circumstances.settings, calls: calls, faults: faults ?? [],
-            final: final ?? FinalState(), incidents: circumstances.incidents)
+            seed: runSummary.seed, settings: runSummary.settings, calls: calls, faults: faults ?? [],
+            final: final ?? FinalState(), incidents: runSummary.incidents)
         isComplete = final != nil
         self.remarks = remarks
     }

@@ -28,13 +28,13 @@ struct LeaseBook {
     init(_ history: History) {
         let calls = history.calls
         let horizon = Horizon(history)
-        var wishes: [Wish: Double] = [:]
+        var requests: [RequestKey: Double] = [:]
         for call in calls where call.kind == .lease {
-            wishes[Wish(call)] = min(wishes[Wish(call)] ?? .infinity, call.start)
+            requests[RequestKey(call)] = min(requests[RequestKey(call)] ?? .infinity, call.start)
         }
         for call in calls {
             // An answer may show a lease that an earlier call with the same key created.
-            let asked = call.kind == .lease ? wishes[Wish(call)] ?? call.start : -.infinity
+            let asked = call.kind == .lease ? requests[RequestKey(call)] ?? call.start : -.infinity
             for grant in call.grants { enter(grant, of: call, asked: asked) }
         }
         for lease in leases.values { ofClient[lease.client, default: []].append(lease.id) }
@@ -52,7 +52,7 @@ struct LeaseBook {
     }
 
     /// Identifies a lease request. Calls with the same key are its attempts.
-    private struct Wish: Hashable {
+    private struct RequestKey: Hashable {
         var client: String?
         var key: String?
 

@@ -4,14 +4,14 @@ enum ClientAccounts {
         let known = Dictionary(grouping: book.leases.values, by: \.client).mapValues(\.count)
         /// Lease requests with an unknown outcome.
         var open: [String: Int] = [:]
-        let wishes = Dictionary(
+        let requests = Dictionary(
             grouping: history.calls.filter { $0.kind == .lease }, by: { "\($0.client ?? "")/\($0.key ?? "")" })
         var found: [Violation] = []
-        for (wish, calls) in wishes.sorted(by: { $0.key < $1.key }) {
+        for (request, calls) in requests.sorted(by: { $0.key < $1.key }) {
             let given = Set(calls.flatMap(\.grants).map(\.id)).count
             let asked = calls.map(\.asked).max() ?? 0
             if given > asked {
-                found.append(Violation(.i4, "\(wish): \(asked) leases were asked for with this key, \(given) given"))
+                found.append(Violation(.i4, "\(request): \(asked) leases were asked for with this key, \(given) given"))
             }
             if let answer = calls.first(where: { $0.outcome == .done }) {
                 // A slot whose shard loses its leader meanwhile is left to recovery, and its lease, if there is one, is not in

@@ -21,7 +21,7 @@ struct RevertModelTests {
 
 /// Random work on two shards, and a model that knows only each client's results.
 private final class RevertRun {
-    private struct Said {
+    private struct Reported {
         var client: ClientID
         var verdict: Verdict
         var isConditional: Bool
@@ -35,7 +35,7 @@ private final class RevertRun {
     private var random: SplitMix64
     private var held: [(Volunteer, LeaseRecord)] = []
     /// For each user, the results of each of its checks.
-    private var checks: [String: [[Said]]] = [:]
+    private var checks: [String: [[Reported]]] = [:]
     private var reverts: [(id: RevertID, client: ClientID, window: Range<Timestamp>)] = []
     /// For each user, its verdicts at earlier times.
     private var past: [String: [(at: Timestamp, verdicts: [Verdict])]] = [:]
@@ -93,7 +93,7 @@ private final class RevertRun {
                 continue
             }
             checks[user]?[count - 1].append(
-                Said(client: volunteer.id, verdict: verdict, isConditional: follows, at: shards.now))
+                Reported(client: volunteer.id, verdict: verdict, isConditional: follows, at: shards.now))
         }
         if lease.users.isEmpty || below(4) == 0 {
             try giveBack(volunteer, lease)
@@ -123,17 +123,17 @@ private final class RevertRun {
         #expect(try shards.progress(of: id).counts == dryRun)
     }
 
-    private func counts(_ said: Said) -> Bool {
-        !reverts.contains { $0.client == said.client && $0.window.contains(said.at) }
+    private func counts(_ reported: Reported) -> Bool {
+        !reverts.contains { $0.client == reported.client && $0.window.contains(reported.at) }
     }
 
-    private func verdict(of check: [Said]) -> Verdict? {
+    private func verdict(of check: [Reported]) -> Verdict? {
         var votes: [ClientID: Verdict] = [:]
         var verdict: Verdict?
-        for said in check where counts(said) {
-            votes[said.client] = said.isConditional ? nil : said.verdict
-            if !said.isConditional, votes.values.count(where: { $0 == said.verdict }) >= redundancy {
-                verdict = said.verdict
+        for reported in check where counts(reported) {
+            votes[reported.client] = reported.isConditional ? nil : reported.verdict
+            if !reported.isConditional, votes.values.count(where: { $0 == reported.verdict }) >= redundancy {
+                verdict = reported.verdict
             }
         }
         return verdict

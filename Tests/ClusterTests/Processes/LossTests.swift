@@ -87,7 +87,7 @@ extension RealNodes {
                 let counts = try await api.operate(.GET, "/v1/counts?consistency=stale")
                 #expect(counts.json["unmarked"].int == users.count)
                 print(
-                    "alone for \((ContinuousClock.now - killed).seconds) s: reports a staleness of \(try bound(of: counts)) s"
+                    "alone for \((ContinuousClock.now - killed).seconds) s: staleness \(try bound(of: counts)) s"
                 )
             }
         }

@@ -8,10 +8,10 @@ import struct API.Backup
 /// Decoders of files that an operator supplies.
 extension FuzzedDecoder {
     /// A backup, as a file.
-    static let backup = FuzzedDecoder("backup") { bytes throws(BrokenPromise) in
+    static let backup = FuzzedDecoder("backup") { bytes throws(ViolatedGuarantee) in
         let file = "\(folder)/dmcheck-fuzzed-\(UUID().uuidString)"
         guard FileManager.default.createFile(atPath: file, contents: Data(bytes)) else {
-            throw BrokenPromise(description: "no file can be made at \(file)")
+            throw ViolatedGuarantee(description: "no file can be made at \(file)")
         }
         defer { try? FileManager.default.removeItem(atPath: file) }
         guard let (manifest, size) = try? BackupReader.check(file) else { return }
@@ -20,7 +20,7 @@ extension FuzzedDecoder {
     }
 
     /// The registry in a backup, or as a peer sends it.
-    static let registry = FuzzedDecoder("registry") { bytes throws(BrokenPromise) in
+    static let registry = FuzzedDecoder("registry") { bytes throws(ViolatedGuarantee) in
         guard let registry = try? Registry(encoded: bytes) else { return }
         try expect((0...1024).contains(registry.shardCount), "a registry has a valid number of shards")
     }

@@ -5,7 +5,7 @@ import Node
 /// Decoders of forwarded calls and their answers.
 extension FuzzedDecoder {
     /// A call with its number. It must decode to a request that a client might have sent.
-    static let forwardedCall = FuzzedDecoder("forwarded-call") { bytes throws(BrokenPromise) in
+    static let forwardedCall = FuzzedDecoder("forwarded-call") { bytes throws(ViolatedGuarantee) in
         guard let (number, rest) = CallNumber.take(from: bytes), let call = try? ForwardedCall(encoded: rest) else {
             return
         }
@@ -20,7 +20,7 @@ extension FuzzedDecoder {
     }
 
     /// An answer with the number of its call.
-    static let forwardedAnswer = FuzzedDecoder("forwarded-answer") { bytes throws(BrokenPromise) in
+    static let forwardedAnswer = FuzzedDecoder("forwarded-answer") { bytes throws(ViolatedGuarantee) in
         guard let (number, rest) = CallNumber.take(from: bytes), let answer = try? ForwardedAnswer(encoded: rest) else {
             return
         }

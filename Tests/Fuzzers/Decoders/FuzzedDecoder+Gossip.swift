@@ -10,7 +10,7 @@ extension FuzzedDecoder {
     static let pushPull = binary("push-pull", PushPull.self)
 
     /// A datagram as it arrives: from a member, or from anyone.
-    static let sealedDatagram = FuzzedDecoder("sealed-datagram") { bytes throws(BrokenPromise) in
+    static let sealedDatagram = FuzzedDecoder("sealed-datagram") { bytes throws(ViolatedGuarantee) in
         var receiver = DatagramSeal(cluster: 3, sender: 2, boot: 1, keyring: keyring, salt: 1)
         guard let (sender, plain) = try? receiver.open(bytes) else {
             try expect(receiver.senderCount == 0, "a refused datagram changes no state")
@@ -22,7 +22,7 @@ extension FuzzedDecoder {
 
     /// A decoder of values that have exactly one encoding.
     static func binary<Value: FixedLayout & SendableMetatype>(_ name: String, _ type: Value.Type) -> FuzzedDecoder {
-        FuzzedDecoder(name) { bytes throws(BrokenPromise) in
+        FuzzedDecoder(name) { bytes throws(ViolatedGuarantee) in
             guard let value = try? Value(encoded: bytes) else { return }
             try expect(value.encoded() == bytes, "a value is written as it was read")
         }

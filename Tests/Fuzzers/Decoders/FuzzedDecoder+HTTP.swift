@@ -8,12 +8,12 @@ import Node
 /// Decoders of requests from clients and operators.
 extension FuzzedDecoder {
     /// Any JSON text, and all accessors of the parsed document.
-    static let json = FuzzedDecoder("json") { bytes throws(BrokenPromise) in
+    static let json = FuzzedDecoder("json") { bytes throws(ViolatedGuarantee) in
         guard let document = try? JSONDocument(parsing: bytes) else { return }
         try walk(document.root)
     }
 
-    private static func walk(_ value: JSONValue) throws(BrokenPromise) {
+    private static func walk(_ value: JSONValue) throws(ViolatedGuarantee) {
         switch value.kind {
         case .null: break
         case .true, .false: try expect(value.boolean != nil, "a boolean has a value")
@@ -40,7 +40,7 @@ extension FuzzedDecoder {
     /// A call: `METHOD target`, a line break and the body. Its answer must be one that the API allows.
     package static let calls = FuzzedDecoder(
         "calls",
-        asynchronously: { bytes throws(BrokenPromise) in
+        asynchronously: { bytes throws(ViolatedGuarantee) in
             let line = bytes.prefix { $0 != UInt8(ascii: "\n") }
             let words = line.split(separator: UInt8(ascii: " "), maxSplits: 1).map {
                 String(decoding: $0, as: UTF8.self)
@@ -74,7 +74,7 @@ extension FuzzedDecoder {
         })
 
     /// Join tokens, bearer tokens and the `traceparent` header.
-    static let tokens = FuzzedDecoder("tokens") { bytes throws(BrokenPromise) in
+    static let tokens = FuzzedDecoder("tokens") { bytes throws(ViolatedGuarantee) in
         let text = String(decoding: bytes, as: UTF8.self)
         if let token = JoinToken(text) {
             try expect(token.text == text, "a token is read in the one spelling that is written")
@@ -88,7 +88,7 @@ extension FuzzedDecoder {
         _ = Caller(authorization: text)
     }
 
-    static let timestamp = FuzzedDecoder("timestamp") { bytes throws(BrokenPromise) in
+    static let timestamp = FuzzedDecoder("timestamp") { bytes throws(ViolatedGuarantee) in
         guard let time = Timestamp(String(decoding: bytes, as: UTF8.self)) else { return }
         try expect(Timestamp(time.text).map(\.text) == time.text, "a time is read as it is written")
     }

@@ -7,7 +7,7 @@ extension FuzzedDecoder {
 
     /// A stream in chunks whose size is given by the first byte. It must give the same rows as in one piece.
     private static func stream(_ name: String, _ decoder: ImportDecoder) -> FuzzedDecoder {
-        FuzzedDecoder(name) { bytes throws(BrokenPromise) in
+        FuzzedDecoder(name) { bytes throws(ViolatedGuarantee) in
             guard let size = bytes.first else { return }
             let content = Array(bytes.dropFirst())
             let whole = read(content, by: decoder, inChunksOf: max(content.count, 1))

@@ -7,7 +7,7 @@ import Node
 extension FuzzedDecoder {
     /// A join request, which anyone can send. For every valid one it must be possible to issue a certificate that names
     /// the node.
-    static let joinRequest = FuzzedDecoder("join-request") { bytes throws(BrokenPromise) in
+    static let joinRequest = FuzzedDecoder("join-request") { bytes throws(ViolatedGuarantee) in
         guard let request = try? JoinRequest(encoded: bytes) else { return }
         let written = try? request.encoded()
         try expect(
@@ -18,13 +18,13 @@ extension FuzzedDecoder {
             [newcomer.http, newcomer.peer].allSatisfy { HostPort($0)?.description == $0 },
             "an address has one spelling")
         guard let certificate = try? authority.issue(node: request.node, hosts: request.hosts, now: now).certificate
-        else { throw BrokenPromise(description: "every valid newcomer can get a certificate") }
+        else { throw ViolatedGuarantee(description: "every valid newcomer can get a certificate") }
         try expect(
             PeerIdentity(certificate) == PeerIdentity(cluster: cluster, node: newcomer.node),
             "a certificate names its node, whatever hosts were requested")
     }
 
-    static let joinAnswer = FuzzedDecoder("join-answer") { bytes throws(BrokenPromise) in
+    static let joinAnswer = FuzzedDecoder("join-answer") { bytes throws(ViolatedGuarantee) in
         guard let answer = JoinAnswer(encoded: bytes) else { return }
         let written = try? answer.encoded()
         try expect(written.flatMap { JoinAnswer(encoded: $0) } == answer, "an answer is read as it is written")

@@ -7,7 +7,7 @@ import Node
 /// Decoders of the messages on links between nodes.
 extension FuzzedDecoder {
     /// The messages of consensus in one frame.
-    static let raft = FuzzedDecoder("raft") { bytes throws(BrokenPromise) in
+    static let raft = FuzzedDecoder("raft") { bytes throws(ViolatedGuarantee) in
         let frame = [1] + bytes
         guard let message = try? PeerMessage(encoded: frame) else { return }
         try expect(message.encoded() == frame, "messages are written as they were read")
@@ -25,7 +25,7 @@ extension FuzzedDecoder {
         $0.encoded()
     }
 
-    static let fileMessage = FuzzedDecoder("file-message") { bytes throws(BrokenPromise) in
+    static let fileMessage = FuzzedDecoder("file-message") { bytes throws(ViolatedGuarantee) in
         guard let message = FileMessage(ByteBuffer(bytes: bytes)) else { return }
         let framed = message.framed
         try expect(
@@ -35,7 +35,7 @@ extension FuzzedDecoder {
     }
 
     /// A stream in chunks whose size is given by the first byte. It must give the same frames as in one piece.
-    static let frames = FuzzedDecoder("frames") { bytes throws(BrokenPromise) in
+    static let frames = FuzzedDecoder("frames") { bytes throws(ViolatedGuarantee) in
         guard let piece = bytes.first else { return }
         let stream = bytes.dropFirst()
         let whole = frames(of: stream, inPiecesOf: max(stream.count, 1))
@@ -64,11 +64,11 @@ extension FuzzedDecoder {
         _ name: String, reading read: @escaping @Sendable ([UInt8]) throws -> Value,
         writing write: @escaping @Sendable (Value) -> [UInt8]
     ) -> FuzzedDecoder {
-        FuzzedDecoder(name) { bytes throws(BrokenPromise) in
+        FuzzedDecoder(name) { bytes throws(ViolatedGuarantee) in
             guard let value = try? read(bytes) else { return }
             let written = write(value)
             guard let again = try? read(written) else {
-                throw BrokenPromise(description: "an encoded value can be decoded: \(value)")
+                throw ViolatedGuarantee(description: "an encoded value can be decoded: \(value)")
             }
             try expect(write(again) == written, "a decoded value encodes to the same bytes: \(value)")
         }

@@ -5,20 +5,20 @@
 package struct FuzzedDecoder: Sendable {
     /// How a decoder is driven.
     package enum Run: Sendable {
-        case atOnce(@Sendable ([UInt8]) throws(BrokenPromise) -> Void)
-        case asynchronously(@Sendable ([UInt8]) async throws(BrokenPromise) -> Void)
+        case atOnce(@Sendable ([UInt8]) throws(ViolatedGuarantee) -> Void)
+        case asynchronously(@Sendable ([UInt8]) async throws(ViolatedGuarantee) -> Void)
     }
 
     /// Its name, and that of its folder in `Corpora`.
     package let name: String
     package let run: Run
 
-    init(_ name: String, _ run: @escaping @Sendable ([UInt8]) throws(BrokenPromise) -> Void) {
+    init(_ name: String, _ run: @escaping @Sendable ([UInt8]) throws(ViolatedGuarantee) -> Void) {
         self.name = name
         self.run = .atOnce(run)
     }
 
-    init(_ name: String, asynchronously run: @escaping @Sendable ([UInt8]) async throws(BrokenPromise) -> Void) {
+    init(_ name: String, asynchronously run: @escaping @Sendable ([UInt8]) async throws(ViolatedGuarantee) -> Void) {
         self.name = name
         self.run = .asynchronously(run)
     }
@@ -33,11 +33,11 @@ package struct FuzzedDecoder: Sendable {
 }
 
 /// A decoded value violates a guarantee of its decoder.
-package struct BrokenPromise: Error, CustomStringConvertible {
+package struct ViolatedGuarantee: Error, CustomStringConvertible {
     package let description: String
 }
 
 /// Checks a guarantee of a decoder.
-func expect(_ holds: Bool, _ promise: @autoclosure () -> String) throws(BrokenPromise) {
-    guard holds else { throw BrokenPromise(description: promise()) }
+func expect(_ holds: Bool, _ guarantee: @autoclosure () -> String) throws(ViolatedGuarantee) {
+    guard holds else { throw ViolatedGuarantee(description: guarantee()) }
 }

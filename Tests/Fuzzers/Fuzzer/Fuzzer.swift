@@ -47,11 +47,11 @@ struct Fuzzer {
     fileprivate static func run(_ input: [UInt8]) {
         switch decoder.run {
         case .atOnce(let run):
-            do throws(BrokenPromise) { try run(input) } catch { fatalError("\(error)") }
+            do throws(ViolatedGuarantee) { try run(input) } catch { fatalError("\(error)") }
         case .asynchronously(let run):
             let done = DispatchSemaphore(value: 0)
             Task {
-                do throws(BrokenPromise) { try await run(input) } catch { fatalError("\(error)") }
+                do throws(ViolatedGuarantee) { try await run(input) } catch { fatalError("\(error)") }
                 done.signal()
             }
             done.wait()

@@ -71,17 +71,17 @@ struct ForwardedCallsTests {
         "if the caller hangs up before the call is sent, a cancellation still follows the call",
         .timeLimit(.minutes(1)))
     func cancelledBefore() async {
-        enum Said { case call, cancel }
-        let said = Log<Said>()
+        enum Sent { case call, cancel }
+        let sent = Log<Sent>()
         let (gate, open) = AsyncStream.makeStream(of: Void.self)
         let task = Task { [calls] in
             // Begins once its task is cancelled.
             for await _ in gate {}
             return await calls.forward(to: "n2", within: .seconds(15)) { _ in
-                said.note(.call)
+                sent.note(.call)
                 return true
             } onCancel: { _ in
-                said.note(.cancel)
+                sent.note(.cancel)
             }
         }
         task.cancel()
@@ -90,7 +90,7 @@ struct ForwardedCallsTests {
             Issue.record("the call had another result")
             return
         }
-        #expect(said.all.contains(.call) && said.all.last == .cancel, "\(said.all)")
+        #expect(sent.all.contains(.call) && sent.all.last == .cancel, "\(sent.all)")
     }
 
     /// The sent messages, in order.

@@ -129,10 +129,10 @@ package final class TestCluster: Sendable {
         for candidate in names where candidate != name {
             if try await isReady(candidate) { return candidate }
         }
-        throw NobodyServes()
+        throw NoNodeServes()
     }
 
-    package struct NobodyServes: Error {}
+    package struct NoNodeServes: Error {}
 
     /// The view of one node, by default of any that serves.
     ///

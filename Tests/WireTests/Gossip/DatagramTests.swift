@@ -74,7 +74,7 @@ struct DatagramTests {
     }
 
     @Test("arbitrary bytes give a datagram or an error")
-    func assault() throws {
-        try Mutilation.assault(Datagram.self, seed: 0xDA7A) { try Samples.datagram(&$0) }
+    func fuzz() throws {
+        try DamagedInput.fuzz(Datagram.self, seed: 0xDA7A) { try Samples.datagram(&$0) }
     }
 }

@@ -31,7 +31,7 @@ struct PushPullTests {
     }
 
     @Test("arbitrary bytes give a part of a comparison or an error")
-    func assault() throws {
-        try Mutilation.assault(PushPull.self, seed: 0x5717) { try Samples.pushPull(rows: 3, &$0) }
+    func fuzz() throws {
+        try DamagedInput.fuzz(PushPull.self, seed: 0x5717) { try Samples.pushPull(rows: 3, &$0) }
     }
 }

@@ -63,9 +63,9 @@ struct RaftMessageTests {
     }
 
     @Test("arbitrary bytes give messages or an error")
-    func assault() throws {
-        try Mutilation.assault(Message.self, seed: 0x4AF7) { RaftSamples.message(&$0).message }
-        try Mutilation.assault(Batch.self, seed: 0xBA7C) { random in
+    func fuzz() throws {
+        try DamagedInput.fuzz(Message.self, seed: 0x4AF7) { RaftSamples.message(&$0).message }
+        try DamagedInput.fuzz(Batch.self, seed: 0xBA7C) { random in
             Batch(messages: (0..<3).map { _ in RaftSamples.message(&random).message })
         }
     }

@@ -127,7 +127,7 @@ struct SealTests {
     }
 
     @Test("arbitrary bytes are refused")
-    func assault() throws {
+    func fuzz() throws {
         var random = Chance(seed: 0x5EA1)
         var alice = try Self.seal(1)
         var bob = try Self.seal(2)
@@ -135,7 +135,7 @@ struct SealTests {
         var sealed = try alice.seal([1, 2, 3])
         for round in 0..<100_000 {
             if round % 64 == 0 { sealed = try alice.seal(Samples.bytes(upTo: 100, &random)) }
-            let input = round % 2 == 0 ? Mutilation.noise(&random) : Mutilation.mutilated(sealed, &random)
+            let input = round % 2 == 0 ? DamagedInput.noise(&random) : DamagedInput.damaged(sealed, &random)
             do {
                 _ = try bob.open(input)
                 #expect(input == sealed, "seed 0x5EA1, round \(round)")

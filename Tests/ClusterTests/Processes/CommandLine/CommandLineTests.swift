@@ -51,10 +51,10 @@ extension RealNodes {
                 #expect(counts["unmarked"].int == 4)
                 let invalid = try await add("screenName\nno name\n")
                 #expect(invalid.status == 1 && invalid.output.contains("invalidScreenName"))
-                #expect(invalid.complaint.contains("line 2"))
+                #expect(invalid.errorOutput.contains("line 2"))
                 for list in ["screenName\n", "", "city,year\nParis,2024\n", "[{\"screenName\":\"five\"}]"] {
                     let refused = try await add(list)
-                    #expect(refused.status == 1 && refused.complaint.split(separator: "\n").count == 1, "\(list)")
+                    #expect(refused.status == 1 && refused.errorOutput.split(separator: "\n").count == 1, "\(list)")
                 }
             }
         }
@@ -66,7 +66,7 @@ extension RealNodes {
                 let far = ["--url", first.base, "--ca", "\(first.data)/certs/ca.pem", "--token-file"]
                 func run(_ line: [String]) async throws -> CommandRun {
                     let run = try await CommandRun.of(line, scratch: cluster.folder)
-                    #expect(run.status == 0, "\(line): \(run.complaint)")
+                    #expect(run.status == 0, "\(line): \(run.errorOutput)")
                     return run
                 }
                 func token(_ run: CommandRun, _ name: String) throws -> String {
@@ -79,7 +79,7 @@ extension RealNodes {
                 _ = try await run(["operator", "revoke", "near"] + far + [other])
                 #expect(await second.terminate() == 0)
                 let kept = try await run(["operator", "create", "late", "--data", second.data])
-                #expect(kept.complaint.contains("after its next start"))
+                #expect(kept.errorOutput.contains("after its next start"))
                 let late = try token(kept, "late")
                 try await cluster.start("n2")
                 try await eventually("the operator that was queued before the start exists") {
@@ -96,14 +96,14 @@ extension RealNodes {
                 let founding = ["--data", first.data, "--url", second.base]
                 let remove = ["node", "remove", "n1", "--wait"] + founding
                 let refused = try await CommandRun.of(remove, scratch: cluster.folder)
-                #expect(refused.status == 1 && refused.complaint.contains("dmcheck operator create"))
+                #expect(refused.status == 1 && refused.errorOutput.contains("dmcheck operator create"))
                 _ = try await CommandRun.of(
                     ["operator", "create", "ann", "--data", second.data], scratch: cluster.folder)
                 let removed = try await CommandRun.of(remove, scratch: cluster.folder)
-                #expect(removed.status == 0, "\(removed.complaint)")
+                #expect(removed.status == 0, "\(removed.errorOutput)")
                 #expect(removed.output == "n1 is removed\n")
                 let after = try await CommandRun.of(["counts"] + founding, scratch: cluster.folder)
-                #expect(after.status == 1 && after.complaint.contains("Not authenticated"))
+                #expect(after.status == 1 && after.errorOutput.contains("Not authenticated"))
             }
         }
 
@@ -119,7 +119,7 @@ extension RealNodes {
                         try cluster.process("n1").data,
                     ]
                     let run = try await CommandRun.of(line, scratch: cluster.folder)
-                    #expect(run.status == 0, "\(name): \(run.complaint)")
+                    #expect(run.status == 0, "\(name): \(run.errorOutput)")
                 }
             }
         }
@@ -143,8 +143,8 @@ extension RealNodes {
                     }
                     volunteer.signal(signal)
                     let run = await volunteer.ended()
-                    #expect(run.status == 0, "\(run.complaint)")
-                    #expect(run.complaint.contains("registered"))
+                    #expect(run.status == 0, "\(run.errorOutput)")
+                    #expect(run.errorOutput.contains("registered"))
                 }
                 node.signal(SIGHUP)
                 #expect(await node.ended() == 0)
@@ -166,8 +166,8 @@ extension RealNodes {
 
         private func isDone(_ line: [String], in scratch: String) async throws {
             let run = try await CommandRun.of(line, scratch: scratch)
-            #expect(run.status == 0, "\(line): \(run.complaint)")
-            #expect(run.complaint.isEmpty, "\(line)")
+            #expect(run.status == 0, "\(line): \(run.errorOutput)")
+            #expect(run.errorOutput.isEmpty, "\(line)")
             #expect(!run.output.isEmpty, "\(line)")
             guard line.contains("--json") else { return }
             // Streamed output has one line per item. Other output is one value.
@@ -181,21 +181,21 @@ extension RealNodes {
 
         private func fails(_ line: [String], in scratch: String) async throws {
             let run = try await CommandRun.of(line, scratch: scratch)
-            #expect(run.status == 1, "\(line): \(run.complaint)")
+            #expect(run.status == 1, "\(line): \(run.errorOutput)")
             #expect(run.output.isEmpty, "\(line)")
-            #expect(run.complaint.split(separator: "\n").count == 1, "\(line): \(run.complaint)")
-            #expect(run.complaint.hasPrefix("dmcheck: "), "\(line): \(run.complaint)")
+            #expect(run.errorOutput.split(separator: "\n").count == 1, "\(line): \(run.errorOutput)")
+            #expect(run.errorOutput.hasPrefix("dmcheck: "), "\(line): \(run.errorOutput)")
         }
 
         /// - Parameter lines: the expected number of lines; `nil` if the usage is printed too.
         private func isWrong(_ line: [String], lines: Int? = nil, in scratch: String) async throws {
             let run = try await CommandRun.of(line, scratch: scratch)
-            #expect(run.status == 2, "\(line): \(run.complaint)")
+            #expect(run.status == 2, "\(line): \(run.errorOutput)")
             #expect(run.output.isEmpty, "\(line)")
             if let lines {
-                #expect(run.complaint.split(separator: "\n").count == lines, "\(line): \(run.complaint)")
+                #expect(run.errorOutput.split(separator: "\n").count == lines, "\(line): \(run.errorOutput)")
             } else {
-                #expect(run.complaint.contains("Usage:"), "\(line): \(run.complaint)")
+                #expect(run.errorOutput.contains("Usage:"), "\(line): \(run.errorOutput)")
             }
         }
     }

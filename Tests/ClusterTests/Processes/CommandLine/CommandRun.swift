@@ -7,7 +7,7 @@ import Testing
 struct CommandRun: Sendable {
     let status: Int32
     let output: String
-    let complaint: String
+    let errorOutput: String
 
     /// Runs the program to its end on a separate thread. It inherits no environment variable that could name a cluster.
     ///
@@ -39,7 +39,7 @@ struct CommandRun: Sendable {
             func text(_ end: String) -> String {
                 String(decoding: FileManager.default.contents(atPath: said + end) ?? Data(), as: UTF8.self)
             }
-            return CommandRun(status: status, output: text(".out"), complaint: text(".err"))
+            return CommandRun(status: status, output: text(".out"), errorOutput: text(".err"))
         }
     }
 }

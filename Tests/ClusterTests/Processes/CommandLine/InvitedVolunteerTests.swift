@@ -48,7 +48,7 @@ extension RealNodes {
                     }
                 }
                 let run = await volunteer.ended()
-                #expect(run.status == 0 && run.complaint.contains("made up"), "\(run.complaint)")
+                #expect(run.status == 0 && run.errorOutput.contains("made up"), "\(run.errorOutput)")
             }
 
             /// Writes a certificate for `localhost` from a new public authority. Returns the options that serve it.
@@ -83,7 +83,7 @@ extension RealNodes {
                 #expect(needsNoQuotes, "\(link)")
                 try await shell.work(link, checking: "first")
                 let second = try await shell.start(["work", link], home: "bob").ended()
-                #expect(second.status == 1 && second.complaint.contains("invit"), "\(second.complaint)")
+                #expect(second.status == 1 && second.errorOutput.contains("invit"), "\(second.errorOutput)")
 
                 let files = try ["n1", "n2"].map { try cluster.process($0).data + "/certs/ca.pem" }
                 let old = FileManager.default.contents(atPath: files[0])
@@ -94,7 +94,7 @@ extension RealNodes {
                 }
                 try await shell.work(link, checking: "second")
                 let late = try await shell.start(["work", link], home: "eve").ended()
-                #expect(late.status == 1 && late.complaint.contains("fingerprint"), "\(late.complaint)")
+                #expect(late.status == 1 && late.errorOutput.contains("fingerprint"), "\(late.errorOutput)")
             }
         }
 
@@ -113,7 +113,7 @@ extension RealNodes {
                 for home in ["ann", "bob"] {
                     let forged = link.replacing("127.0.0.1", with: "localhost")
                     let run = try await shell.start(["work", forged], home: home).ended()
-                    #expect(run.status == 1 && run.complaint.contains("authority"), "\(run.complaint)")
+                    #expect(run.status == 1 && run.errorOutput.contains("authority"), "\(run.errorOutput)")
                 }
                 let after = try await shell.operate("client list --json")
                 #expect(after == before)
@@ -135,7 +135,7 @@ extension RealNodes {
                 for (url, roots, status) in cases {
                     let line = ["counts", "--url", url, "--token-file", "\(node.data)/operator.token"]
                     let run = try await shell.start(line, roots: roots).ended()
-                    #expect(run.status == status, "\(url) with \(roots): \(run.complaint)")
+                    #expect(run.status == status, "\(url) with \(roots): \(run.errorOutput)")
                 }
                 _ = try shell.issuePublicCertificate()
                 try await shell.operate("counts --url \(byName)")

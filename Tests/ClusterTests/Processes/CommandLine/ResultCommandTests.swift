@@ -18,7 +18,7 @@ extension RealNodes {
                 try await eventually(within: .seconds(120), "\(line) succeeds") {
                     let run = try await CommandRun.of(
                         line.components(separatedBy: " ") + place, scratch: cluster.folder)
-                    try #require(run.status != 2, "\(run.complaint)")
+                    try #require(run.status != 2, "\(run.errorOutput)")
                     output = run.output
                     return run.status == 0
                 }

@@ -6,7 +6,7 @@ import Node
 import Testing
 
 @Suite("Silent connections do not keep members out", .timeLimit(.minutes(1)))
-struct PeerPlacesTests {
+struct SilentConnectionTests {
     /// Opens connections that send nothing or stall in the handshake. The last one is still open on return.
     private static func hold(_ count: Int, at port: Int, greeting: Bool = false) async throws -> [any Channel] {
         var tls = TLSConfiguration.makeClientConfiguration()
@@ -20,7 +20,7 @@ struct PeerPlacesTests {
                         channel.eventLoop.makeCompletedFuture {
                             guard greeting else { return }
                             try channel.pipeline.syncOperations.addHandlers([
-                                Deaf(), try NIOSSLClientHandler(context: context, serverHostname: nil),
+                                InputDropper(), try NIOSSLClientHandler(context: context, serverHostname: nil),
                             ])
                         }
                     }
@@ -30,7 +30,7 @@ struct PeerPlacesTests {
     }
 
     /// Drops everything that the other side sends.
-    private final class Deaf: ChannelInboundHandler {
+    private final class InputDropper: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
     }

@@ -1,7 +1,7 @@
 import PacketFaults
 
 /// The ways to inject faults that work on this machine. Each is tried once.
-struct Means: Sendable {
+struct FaultTools: Sendable {
     let network: Network
     /// Decides what happens to diverted packets; `nil` if packets cannot be diverted.
     let fates: PacketFates?
@@ -10,9 +10,9 @@ struct Means: Sendable {
     let canMount: Bool
 
     /// - Parameter isProxied: whether to use the proxy even if namespaces are available.
-    static func find(basePort: Int, isolated: Bool, isProxied: Bool, folder: String) async -> Means {
+    static func find(basePort: Int, isolated: Bool, isProxied: Bool, folder: String) async -> FaultTools {
         let (network, fates) = await Network.choose(basePort: basePort, isolated: isolated, isProxied: isProxied)
-        return Means(
+        return FaultTools(
             network: network, fates: fates, clocks: FakeClocks.find(), throttle: DiskThrottle.find(for: folder),
             canMount: isolated ? await SmallDisk.isPermitted(in: folder) : false)
     }
@@ -37,7 +37,7 @@ struct Means: Sendable {
 }
 
 /// A fault's requirement beyond processes and signals. The raw value is shown if it is missing.
-enum Need: String, Sendable {
+enum Requirement: String, Sendable {
     case cuts = "network namespaces, or loopback addresses and /proc for a proxy (Linux)"
     case mounts = "a mount namespace"
     case throttle = "the blkio controller of version 1 control groups, as root"

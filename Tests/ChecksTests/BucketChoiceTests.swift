@@ -4,7 +4,7 @@ import SeededRandom
 import Testing
 
 @Suite("Buckets are assigned randomly and fairly, and a client cannot choose")
-struct ChoosingTests {
+struct BucketChoiceTests {
     private func grant(_ shards: Shards, _ volunteer: Volunteer, allowance: Int = 1000, lane: Lane = .normal) throws
         -> LeaseRecord?
     {

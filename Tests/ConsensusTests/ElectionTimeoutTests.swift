@@ -2,7 +2,7 @@ import Consensus
 import Testing
 
 @Suite("The randomised election timeout")
-struct PatienceTests {
+struct ElectionTimeoutTests {
     private static func wait(seed: UInt64) -> Duration? {
         let configuration = Configuration(voters: (1...3).map { ReplicaID($0) })
         let group = RaftGroup(

@@ -1,5 +1,5 @@
 /// I7: a recheck adds a verdict. Earlier verdicts stay in the history with their times.
-enum Overwriting {
+enum VerdictHistory {
     static func check(_ final: FinalState) -> [Violation] {
         var found: [Violation] = []
         for (name, user) in final.users.sorted(by: { $0.key < $1.key }) where !user.verdicts.isEmpty {

@@ -6,7 +6,7 @@ import Testing
 
 /// Invariant I11 for registered clients: repeating a call that has no effect does not fill the logs.
 @Suite("Repeated calls without an effect do not fill the logs")
-struct FutileCallsTests {
+struct CallsWithoutEffectTests {
     private static let client = ClientID(rawValue: 1)
     private static let caller = Caller.client(client, .simulated(1))
 

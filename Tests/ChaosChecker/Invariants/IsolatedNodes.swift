@@ -1,5 +1,5 @@
 /// A node that is cut off from the majority must not acknowledge a write, because the others would not have it.
-enum LoneNodes {
+enum IsolatedNodes {
     static func check(_ history: History) -> [Violation] {
         history.faults.compactMap(\.isolation).flatMap { isolation in
             history.calls.filter { $0.isWrite && $0.outcome == .done && isolation.holds($0) }.map { call in

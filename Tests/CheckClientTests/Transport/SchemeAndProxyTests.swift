@@ -2,7 +2,7 @@ import CheckClient
 import Testing
 
 @Suite("URL schemes and proxies")
-struct WayThereTests {
+struct SchemeAndProxyTests {
     /// The error message of a call to `node`.
     private func complaint(
         _ node: NodeAddress, authority: String? = nil, proxies: ProxySettings = .none

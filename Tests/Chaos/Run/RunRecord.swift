@@ -3,30 +3,30 @@ import Foundation
 import Synchronization
 
 /// The record of a run so far. It is always consistent, so an interrupted run can still be checked.
-final class Chronicle: Sendable {
+final class RunRecord: Sendable {
     let recorder: Recorder
     let faults = FaultJournal()
-    private let narrator: Narrator
+    private let runLog: RunLog
     private let end = Mutex<FinalState?>(nil)
 
-    init(folder: String, narrator: Narrator) throws {
+    init(folder: String, runLog: RunLog) throws {
         recorder = try Recorder(file: "\(folder)/\(Artefacts.history)")
-        self.narrator = narrator
+        self.runLog = runLog
     }
 
-    func came(to final: FinalState) { end.withLock { $0 = final } }
+    func setFinalState(_ final: FinalState) { end.withLock { $0 = final } }
 
-    func judged(seed: UInt64) -> Judgement {
+    func check(seed: UInt64) -> CheckedHistory {
         let final = end.withLock { $0 }
         let history = History(
-            seed: seed, settings: Circumstances.settings, calls: recorder.all, faults: faults.all,
-            final: final ?? FinalState(), incidents: narrator.incidents)
-        return Judgement(history, isComplete: final != nil)
+            seed: seed, settings: RunSummary.settings, calls: recorder.all, faults: faults.all,
+            final: final ?? FinalState(), incidents: runLog.incidents)
+        return CheckedHistory(history, isComplete: final != nil)
     }
 }
 
 /// The settings and incidents of a run, which the checker needs besides calls, faults and final state.
-struct Circumstances: Codable {
+struct RunSummary: Codable {
     var seed: UInt64
     var settings: Settings
     var incidents: [String]
@@ -42,7 +42,7 @@ struct Circumstances: Codable {
 }
 
 /// Prints and stores the events of a run.
-final class Narrator: Sendable {
+final class RunLog: Sendable {
     private struct Kept {
         var lines: [String] = []
         var incidents: [String] = []
@@ -71,12 +71,12 @@ final class Narrator: Sendable {
 }
 
 /// Prints an error message.
-func complain(_ text: String) {
+func printError(_ text: String) {
     try? FileHandle.standardError.write(contentsOf: Data("dmcheck-chaos: \(text)\n".utf8))
 }
 
 /// A history and its violations.
-struct Judgement: Sendable {
+struct CheckedHistory: Sendable {
     let history: History
     /// Whether the final state was read.
     let isComplete: Bool

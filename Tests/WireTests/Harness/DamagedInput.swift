@@ -4,7 +4,7 @@ import Testing
 import Wire
 
 /// Invalid input: random bytes, or a valid encoding with a few mutations.
-enum Mutilation {
+enum DamagedInput {
     static func noise(_ random: inout Chance) -> [UInt8] {
         (0..<random.index(below: 200)).map { _ in
             // Small numbers are valid kinds and lengths, so they reach more of the decoder.
@@ -13,7 +13,7 @@ enum Mutilation {
         }
     }
 
-    static func mutilated(_ genuine: [UInt8], _ random: inout Chance) -> [UInt8] {
+    static func damaged(_ genuine: [UInt8], _ random: inout Chance) -> [UInt8] {
         var bytes = genuine
         for _ in 0...random.index(below: 3) {
             let place = random.index(below: bytes.count + 1)
@@ -30,7 +30,7 @@ enum Mutilation {
     }
 
     /// Decodes `count` inputs, half of them noise. Each gives a value that encodes to the same bytes, or an error.
-    static func assault<Value: FixedLayout>(
+    static func fuzz<Value: FixedLayout>(
         _ type: Value.Type, seed: UInt64, count: Int = 100_000, of sample: (inout Chance) throws -> Value
     ) throws {
         var random = Chance(seed: seed)
@@ -38,7 +38,7 @@ enum Mutilation {
         var genuine = try sample(&random).encoded()
         for round in 0..<count {
             if round % 16 == 0 { genuine = try sample(&random).encoded() }
-            let input = round % 2 == 0 ? noise(&random) : mutilated(genuine, &random)
+            let input = round % 2 == 0 ? noise(&random) : damaged(genuine, &random)
             guard let value = try? Value(encoded: input) else { continue }
             decoded += 1
             let again = value.encoded()

@@ -5,7 +5,7 @@ import HashRing
 import Testing
 
 @Suite("A call that may have taken effect is never reported as not applied")
-struct HonestOutcomeTests {
+struct UnknownOutcomeTests {
     private static let volunteer = ClientID(rawValue: 1)
     private static let caller = Caller.client(volunteer, .simulated(1))
 

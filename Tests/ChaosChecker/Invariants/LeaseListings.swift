@@ -1,6 +1,6 @@
 /// I2 for calls that end leases: a client's list shows no lease that had ended and no user that was reported before the
 /// request.
-enum Recollections {
+enum LeaseListings {
     static func check(_ calls: [Call], _ book: LeaseBook) -> [Violation] {
         var reported: [String: [String: Double]] = [:]
         for call in calls {

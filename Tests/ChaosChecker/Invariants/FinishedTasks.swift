@@ -1,5 +1,5 @@
 /// I6: every marked task ends done or failed.
-enum Endings {
+enum FinishedTasks {
     /// The minimum share of tasks that must be done rather than failed. Most tasks get done under any faults.
     private static let doneShare = 0.5
 
