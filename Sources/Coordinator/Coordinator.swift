@@ -28,7 +28,7 @@ package struct Coordinator: Sendable {
         let seeds = restored.groups.map { _ in random.next() as UInt64 }
         let node = NodeState(restored, rules: rules, seeds: seeds, gossipSeed: random.next(), now: now)
         leaders = LeaderTable(node.shards.map { _ in .unknown }, placement: node.identity.placement)
-        context = NodeContext(leasing: LeasingContext(node: node))
+        context = NodeContext(node)
     }
 
     /// Starts the node. It campaigns at once in groups where it is the only voter, and waits for a leader in the
@@ -88,11 +88,11 @@ package struct Coordinator: Sendable {
                 let id = context.node.agenda.current
                 context.node.agenda.entropy.fill(using: &random)
                 do throws(Refusal) {
-                    if case .finished = try operations[id]?.advance(event, in: &context) { operations[id] = nil }
+                    try operations[id]?.advance(event, in: &context)
                 } catch {
-                    context.reply(.failure(error))
-                    operations[id] = nil
+                    context.finish(with: .failure(error))
                 }
+                if exchange(&context.hasEnded, with: false) { operations[id] = nil }
             }
             context.node.flush(using: &random)
         } while context.node.agenda.hasWork
@@ -103,17 +103,24 @@ package struct Coordinator: Sendable {
     }
 }
 
-/// What an operation can know and do. The node's parts are out of its reach.
+/// What an operation can know and do. The node's parts are out of its reach. A verb that takes a ``Continuation`` causes
+/// one ``Reply``.
 ///
 /// The context stores the node's state, so handing it to an operation copies nothing. It is in this file because only
 /// the coordinator may look inside.
 struct NodeContext: Sendable {
     var leasing: LeasingContext
+    /// Whether the current operation has ended.
+    fileprivate var hasEnded = false
+
+    fileprivate init(_ node: NodeState) { leasing = LeasingContext(node: node) }
+
     fileprivate var node: NodeState {
         _read { yield leasing.node }
         _modify { yield &leasing.node }
     }
     private var current: OperationID { node.agenda.current }
+    private func ticket(_ next: Continuation) -> Ticket { Ticket(operation: current, next: next) }
 
     var now: Moment { node.now }
     var identity: NodeIdentity { node.identity }
@@ -131,34 +138,36 @@ struct NodeContext: Sendable {
 
     // MARK: Replying and waiting
 
-    /// Answers the operation's request, if it has one that is still open.
-    mutating func reply(_ answer: Result<Response, Refusal>) {
+    /// Ends the operation and answers its request, if it has one that is still open.
+    mutating func finish(with answer: Result<Response, Refusal>) {
         leasing.node.requests.reply(answer, from: current, in: &leasing.node.agenda)
+        end()
     }
 
-    /// Replies as the last step of an operation.
-    mutating func finish(_ response: Response) -> Progress {
-        reply(.success(response))
-        return .finished
-    }
+    mutating func finish(_ response: Response) { finish(with: .success(response)) }
+
+    /// Ends a duty.
+    mutating func end() { hasEnded = true }
 
     mutating func start(_ operation: any Operation) { node.agenda.start(operation) }
 
-    /// The operation receives ``Event/due``.
-    mutating func wake(after delay: Duration) { node.agenda.wake(after: delay) }
-    mutating func wakeNow() { node.agenda.send(.due, to: current) }
+    mutating func wake(after delay: Duration, _ next: Continuation) {
+        node.agenda.schedule(.operation(ticket(next)), after: delay)
+    }
 
-    /// The operation receives ``Event/drained`` when the pending events for `home` have been delivered.
-    mutating func drain(toward home: ShardID) { node.drain(toward: home) }
+    mutating func wakeNow(_ next: Continuation) { node.agenda.complete(ticket(next), with: .done) }
 
-    /// Returns how many shards may have jobs. The operation receives ``Event/ready`` for each when they have ended.
-    mutating func awaitJobs() -> Int {
+    /// Waits until the pending events for `home` have been delivered.
+    mutating func drain(toward home: ShardID, _ next: Continuation) { node.drain(toward: home, ticket: ticket(next)) }
+
+    /// Returns how many shards may have jobs. The operation resumes once for each, when its jobs have ended.
+    mutating func awaitJobs(_ next: Continuation) -> Int {
         let busy = shards.filter { !leads($0) || node.groups[$0.index + 1].summary?.jobs == true }
-        for shard in busy { node.duties[shard.index].awaitJobs(current) }
+        for shard in busy { node.duties[shard.index].awaitJobs(ticket(next)) }
         return busy.count
     }
 
-    /// Returns whether the shard lacks a reachable leader. The operation then receives ``Event/ready`` when it has one.
+    /// Returns whether the shard lacks a reachable leader. The operation then receives ``Notice/ready`` when it has one.
     mutating func awaitLeader(of shard: ShardID) -> Bool {
         if node.reaches(shard.index + 1) { return false }
         node.requests.awaitingLeader[shard.index + 1].insert(current)
@@ -171,50 +180,48 @@ struct NodeContext: Sendable {
 
     // MARK: Commands and queries
 
-    /// Proposes `command` to `shard`. The operation receives the outcome under `step`, if it names one.
-    mutating func propose(_ command: Command, to shard: ShardID, step: Int? = nil) {
-        node.propose(command, to: shard, ticket: step.map { Ticket(operation: current, step: $0) })
+    /// Without a continuation, the operation does not wait for the outcome.
+    mutating func propose(_ command: Command, to shard: ShardID, _ next: Continuation? = nil) {
+        node.propose(command, to: shard, ticket: next.map(ticket))
     }
 
-    /// Queries `shard`, linearizably unless the request allows stale reads. The operation receives the result
-    /// under `step`.
-    mutating func ask(_ query: Query, of shard: ShardID, step: Int = 0) {
-        node.ask(query, of: shard, ticket: node.agenda.ticket(step))
+    mutating func propose(_ command: RegistryCommand, _ next: Continuation? = nil) {
+        node.propose(command, ticket: next.map(ticket))
     }
 
-    /// Proposes `command` to the registry. The operation receives the outcome, unless `step` is `nil`.
-    mutating func propose(_ command: RegistryCommand, step: Int? = 0) {
-        node.propose(command, ticket: step.map { Ticket(operation: current, step: $0) })
+    /// Queries `shard`, linearizably unless the request allows stale reads.
+    mutating func ask(_ query: Query, of shard: ShardID, _ next: Continuation) {
+        node.ask(query, of: shard, ticket: ticket(next))
     }
 
     /// Waits until `registry` includes everything committed so far. A stale read uses the local copy without waiting.
-    mutating func refreshRegistry() {
+    mutating func refreshRegistry(_ next: Continuation) {
         if readsStale, node.staleness(of: 0) != nil {
             noteStaleness(of: [.registry])
-            node.agenda.send(.registry(0, .success(.current)), to: node.agenda.current)
+            node.agenda.complete(ticket(next), with: .registry(.current))
         } else {
-            node.refreshRegistry(ticket: node.agenda.ticket())
+            node.refreshRegistry(ticket: ticket(next))
         }
     }
 
     /// Proposes the first command of a request, unless the shard is overloaded or would refuse it. In both cases
-    /// nothing is logged and the operation receives the failure as the outcome.
+    /// nothing is logged and the operation receives the refusal or loss.
     ///
     /// A report that needs a preview is not proposed. The operation receives the ``ReportPreview`` and proposes the
     /// rows that must be written.
-    mutating func admit(_ command: Command, to shard: ShardID, step: Int = 0) {
-        node.admit(command, to: shard, ticket: node.agenda.ticket(step))
+    mutating func admit(_ command: Command, to shard: ShardID, _ next: Continuation) {
+        node.admit(command, to: shard, ticket: ticket(next))
     }
 
     /// Proposes an unauthenticated caller's registry command, unless a dry run on the local registry refuses it. A
-    /// refusal is not logged. Call ``refreshRegistry()`` first.
-    mutating func admit(_ command: RegistryCommand) {
+    /// refusal is not logged. Call ``refreshRegistry(_:)`` first.
+    mutating func admit(_ command: RegistryCommand, _ next: Continuation) {
         var trial = registry
         let outcome = trial.apply(command, at: now.wall)
         if case .refused = outcome {
-            node.agenda.send(.registry(0, .success(outcome)), to: node.agenda.current)
+            node.agenda.complete(ticket(next), with: .registry(outcome))
         } else {
-            propose(command)
+            propose(command, next)
         }
     }
 
@@ -241,19 +248,29 @@ struct NodeContext: Sendable {
         node.groups[group.position].leaderState.leadership?.term == term
     }
     mutating func note(_ result: DutyResult) { node.handleResult(result) }
+    mutating func end(with result: DutyResult) {
+        note(result)
+        end()
+    }
     mutating func raise(_ alarm: Alarm) { node.agenda.raise(alarm) }
-    /// The operation receives ``Event/ready`` once there is a registry.
-    mutating func awaitFounding() { node.registryReplica.awaitFounding(current) }
+    /// Waits until there is a registry.
+    mutating func awaitFounding(_ next: Continuation) { node.registryReplica.awaitFounding(ticket(next)) }
     func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? { node.outboxes.undelivered(on: pair) }
     func cachedEvents(on pair: OutboxPair) -> [OutboxEvent] { node.outboxes.cachedEvents(on: pair) }
-    mutating func send(_ tallies: [SourceTally], to shard: ShardID) { node.send(tallies, to: shard) }
+    mutating func send(_ tallies: [SourceTally], to shard: ShardID, _ next: Continuation) {
+        node.send(tallies, to: shard, ticket: ticket(next))
+    }
 
     // Calls of other nodes: see `ServedCall`.
-    mutating func begin(_ call: CallBody, from peer: NodeID) -> CallAnswer? { node.begin(call, from: peer) }
+    mutating func begin(_ call: CallBody, from peer: NodeID, _ next: Continuation) -> CallAnswer? {
+        node.begin(call, from: peer, ticket: Ticket(operation: current, next: next, isForwarded: true))
+    }
     func redirection(of call: CallBody) -> CallAnswer { node.redirection(of: call) }
     var replicatedVersion: UInt64 { node.registryReplica.state.version }
+    /// Ends the operation with this answer.
     mutating func answer(_ call: CallID, of peer: NodeID, with answer: CallAnswer) {
         node.peers.post(.answer(call, answer), to: peer)
+        end()
     }
 
     // MARK: The cluster
@@ -266,9 +283,8 @@ struct NodeContext: Sendable {
 
     var connectedPeers: [NodeID] { node.peers.nodes }
 
-    /// The operation receives the report or ``Event/silent``.
-    mutating func askForReport(of peer: NodeID) {
-        node.call(.report, at: peer, ticket: node.agenda.ticket(), within: Limits.reportTimeout)
+    mutating func askForReport(of peer: NodeID, _ next: Continuation) {
+        node.call(.report, at: peer, ticket: ticket(next), within: Limits.reportTimeout)
     }
 }
 
@@ -277,7 +293,7 @@ struct LeasingContext: Sendable {
     fileprivate var node: NodeState
     private var current: OperationID { node.agenda.current }
 
-    /// Whether a lease request may run now. Otherwise it receives ``Event/ready`` after the others with its key.
+    /// Whether a lease request may run now. Otherwise it receives ``Notice/ready`` after the others with its key.
     mutating func enterQueue(of client: ClientID, key: String?) -> Bool {
         node.requests.reservations.enter(current, client: client, key: key)
     }
@@ -323,7 +339,9 @@ struct LeasingContext: Sendable {
     mutating func wakeNextWaiter(_ service: ServiceName) { node.readiness.wake(1, for: service, in: &node.agenda) }
 
     // The budgets of networks: see `SourceCounts`.
-    mutating func askRoom(for users: Int, from source: Source) { node.askRoom(for: users, from: source) }
+    mutating func askRoom(for users: Int, from source: Source, _ next: Continuation) {
+        node.askRoom(for: users, from: source, ticket: node.agenda.ticket(next))
+    }
     mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
         node.roomWithoutCount(for: users, from: source)
     }

@@ -135,8 +135,7 @@ struct NodeState: Sendable {
         guard let asked = agenda.takeQuery(id) else { return }
         if result == nil { agenda.raise(.storeFault(asked.shard)) }
         if let command = asked.admitting { return handleAdmission(result, admitting: command, of: asked) }
-        let answer: Result<QueryResult, Loss> = result.map { .success($0) } ?? .failure(.fault)
-        agenda.complete(asked.ticket, answer: answer)
+        agenda.complete(asked.ticket, with: result.map(Reply.answer) ?? .lost(.fault))
     }
 
     mutating func handleTimer(_ work: TimedWork, operations: [OperationID: any Operation]) {
@@ -147,7 +146,7 @@ struct NodeState: Sendable {
             requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)
             // The caller may now make the opposite call, so the operation must start nothing new.
             agenda.send(.abandoned, to: id)
-        case .operation(let id): agenda.send(.due, to: id)
+        case .operation(let ticket): agenda.complete(ticket, with: .done)
         case .settlements(let home): sendSettlements(of: home)
         case .acknowledgement(let pair): acknowledge(pair)
         case .delivery(let pair): outboxes.deliver(pair, in: &agenda)

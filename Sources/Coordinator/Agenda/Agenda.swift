@@ -90,8 +90,6 @@ struct Agenda: Sendable {
     var nextDeadline: Duration? { timers.next }
     mutating func schedule(_ work: TimedWork, at due: Duration) { timers.add(work, due: due) }
     mutating func schedule(_ work: TimedWork, after delay: Duration) { timers.add(work, due: now.monotonic + delay) }
-    /// Sends ``Event/due`` to the current operation.
-    mutating func wake(after delay: Duration) { schedule(.operation(current), after: delay) }
     mutating func takeDue() -> TimedWork? { timers.takeDue(at: now.monotonic) }
 
     // MARK: Operations
@@ -102,26 +100,21 @@ struct Agenda: Sendable {
         last.operation += 1
         let id = OperationID(rawValue: last.operation)
         started.append((id, operation))
-        send(.begin, to: id)
+        events.append((id, .begin))
         return id
     }
 
-    /// The ticket with which the current operation receives an answer.
-    func ticket(_ step: Int = 0) -> Ticket { Ticket(operation: current, step: step) }
+    /// The ticket with which the current operation receives a reply.
+    func ticket(_ next: Continuation) -> Ticket { Ticket(operation: current, next: next) }
 
-    mutating func send(_ event: Event, to operation: OperationID) { events.append((operation, event)) }
+    mutating func send(_ notice: Notice, to operation: OperationID) { events.append((operation, .notice(notice))) }
 
-    mutating func complete(_ ticket: Ticket?, outcome: Result<Outcome, Loss>) {
-        if let ticket { send(.outcome(ticket.step, outcome), to: ticket.operation) }
+    /// Without a ticket, nobody waits for the reply.
+    mutating func complete(_ ticket: Ticket?, with reply: Reply) {
+        if let ticket { events.append((ticket.operation, .reply(reply, ticket.next))) }
     }
 
-    mutating func complete(_ ticket: Ticket?, answer: Result<QueryResult, Loss>) {
-        if let ticket { send(.answer(ticket.step, answer), to: ticket.operation) }
-    }
-
-    mutating func complete(_ ticket: Ticket?, registry: Result<RegistryOutcome, Loss>) {
-        if let ticket { send(.registry(ticket.step, registry), to: ticket.operation) }
-    }
+    mutating func fail(_ ticket: Ticket?, _ loss: Loss) { complete(ticket, with: .lost(loss)) }
 
     /// Returns the next event and makes its operation the current one. New operations are added to `operations` first.
     mutating func takeEvent(for operations: inout [OperationID: any Operation]) -> Event? {

@@ -3,13 +3,13 @@ import Consensus
 import HashRing
 
 /// The coordinator's timers.
-enum TimedWork: Hashable, Sendable {
+enum TimedWork: Sendable {
     /// Tick a Raft group.
     case group(GroupKey)
     /// A request has timed out.
     case request(RequestID)
-    /// Wake an operation.
-    case operation(OperationID)
+    /// Wake an operation. The ticket is boxed, so that the many other timers stay small.
+    indirect case operation(Ticket)
     /// Send the queued `granted` commands to this home shard.
     case settlements(ShardID)
     /// Acknowledge this pair's delivered events.

@@ -84,17 +84,18 @@ extension Registry {
 
 /// Reports this node's changed addresses to the registry.
 struct AddressReport: Duty {
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        switch event {
-        case .begin, .due:
-            guard let moved = node.registry.unreportedMove(of: node.identity) else { return .finished }
-            node.propose(.putMember(moved))
-            return .running
-        case .registry(_, .success): return .finished
-        case .registry(_, .failure):
-            node.wake(after: Limits.recoveryRetry)
-            return .running
-        default: return .running
+    enum Step { case proposed, rested }
+
+    func begin(in node: inout NodeContext) {
+        guard let moved = node.registry.unreportedMove(of: node.identity) else { return node.end() }
+        node.propose(.putMember(moved), then(.proposed))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .proposed:
+            if reply.loss == nil { node.end() } else { node.wake(after: Limits.recoveryRetry, then(.rested)) }
+        case .rested: begin(in: &node)
         }
     }
 }
@@ -103,12 +104,13 @@ struct AddressReport: Duty {
 struct MemberRemoval: Duty {
     let member: Registry.Member
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        guard case .begin = event,
-            let authority = node.identity.nextAuthority(node.registry.secrets, member.isCompromised, node.now.wall)
-        else { return .finished }
-        let gossipKey = node.random.key()
-        node.propose(.removeMember(member.node, gossipKey: gossipKey, authority: authority), step: nil)
-        return .finished
+    func begin(in node: inout NodeContext) {
+        if let authority = node.identity.nextAuthority(node.registry.secrets, member.isCompromised, node.now.wall) {
+            let gossipKey = node.random.key()
+            node.propose(.removeMember(member.node, gossipKey: gossipKey, authority: authority))
+        }
+        node.end()
     }
+
+    func resume(at _: Never, with _: Reply, in node: inout NodeContext) {}
 }

@@ -33,7 +33,7 @@ struct Outboxes: Sendable {
     /// The sources that have undelivered events for a target, in order.
     fileprivate private(set) var sources: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
-    fileprivate var draining: [OperationID: Int] = [:]
+    fileprivate var draining: [OperationID: (open: Int, ticket: Ticket)] = [:]
 
     /// The pairs of one source, in order of their targets.
     private func pairs(of source: ShardID) -> [OutboxPair] {
@@ -132,14 +132,14 @@ struct Outboxes: Sendable {
         if hasFailed { agenda.schedule(.delivery(pair), after: Limits.deliveryRetry) }
     }
 
+    /// Completes the ticket after `open` calls of ``finishDrain(of:in:)``.
+    mutating func awaitDrains(_ open: Int, ticket: Ticket, in agenda: inout Agenda) {
+        if open == 0 { agenda.complete(ticket, with: .done) } else { draining[ticket.operation] = (open, ticket) }
+    }
+
     mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
-        guard let open = draining[operation] else { return }
-        if open == 1 {
-            draining[operation] = nil
-            agenda.send(.drained, to: operation)
-        } else {
-            draining[operation] = open - 1
-        }
+        guard let (open, ticket) = draining.removeValue(forKey: operation) else { return }
+        awaitDrains(open - 1, ticket: ticket, in: &agenda)
     }
 }
 
@@ -198,22 +198,21 @@ extension NodeState {
         if let through { propose(.outboxDelivered(target: pair.target, through: through), to: pair.source) }
     }
 
-    /// Sends ``Event/drained`` to the current operation when all shards have delivered their pending events to
-    /// `target`. Unresponsive nodes are skipped after a short timeout and deliver when they return. A stale read does
-    /// not wait.
-    mutating func drain(toward target: ShardID) {
-        guard !requests.readsStale(agenda.current) else { return agenda.send(.drained, to: agenda.current) }
-        let open = drainLocal(toward: target) + drainRemote(toward: target)
-        if open == 0 { agenda.send(.drained, to: agenda.current) } else { outboxes.draining[agenda.current] = open }
+    /// Completes the ticket when all shards have delivered their pending events to `target`. Unresponsive nodes are
+    /// skipped after a short timeout and deliver when they return. A stale read does not wait.
+    mutating func drain(toward target: ShardID, ticket: Ticket) {
+        guard !requests.readsStale(ticket.operation) else { return agenda.complete(ticket, with: .done) }
+        let open = drainLocal(toward: target) + drainRemote(toward: target, ticket: ticket)
+        outboxes.awaitDrains(open, ticket: ticket, in: &agenda)
     }
 
     /// The same for the shards that are led here.
-    mutating func drainHere(toward target: ShardID) {
+    mutating func drainHere(toward target: ShardID, ticket: Ticket) {
         let open = drainLocal(toward: target)
-        if open == 0 { agenda.send(.drained, to: agenda.current) } else { outboxes.draining[agenda.current] = open }
+        outboxes.awaitDrains(open, ticket: ticket, in: &agenda)
     }
 
-    private mutating func drainRemote(toward target: ShardID) -> Int {
+    private mutating func drainRemote(toward target: ShardID, ticket: Ticket) -> Int {
         let leaders = Set(
             shards.compactMap { shard -> NodeID? in
                 guard let position = position(of: shard), case .elsewhere(let node) = route(to: position) else {
@@ -222,7 +221,6 @@ extension NodeState {
                 return node
             })
         for node in leaders.sorted() {
-            let ticket = agenda.ticket()
             call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
         }
         return leaders.count
@@ -250,42 +248,41 @@ extension NodeState {
 
 /// Delivers one pair's events in batches until none is left.
 private struct Delivery: Duty {
+    enum Step { case read, applied }
+
     let pair: OutboxPair
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        switch event {
-        case .begin: return deliverNext(in: &node)
-        case .answer(_, .success(.outbox(let first, let events))):
+    func begin(in node: inout NodeContext) {
+        guard let next = node.undelivered(on: pair)?.lowerBound else {
+            return node.end(with: .deliveryEnded(pair, hasFailed: false))
+        }
+        let events = node.cachedEvents(on: pair)
+        guard events.isEmpty else { return send(events, from: next, in: &node) }
+        let query = Query.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery)
+        node.ask(query, of: pair.source, then(.read))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .read:
+            guard case .answer(.outbox(let first, let events)) = reply else { return fail(in: &node) }
             guard events.isEmpty else { return send(events, from: first, in: &node) }
             // The outbox is empty, so all events were already acknowledged.
             if let open = node.undelivered(on: pair) { node.note(.delivered(pair, through: open.upperBound)) }
-            return deliverNext(in: &node)
-        case .outcome(_, .success(.inbox(_, let through))):
+        case .applied:
+            guard case .outcome(.inbox(_, let through)) = reply else { return fail(in: &node) }
             let hasAdvanced = node.undelivered(on: pair).map { through >= $0.lowerBound } ?? false
             node.note(.delivered(pair, through: through))
-            return hasAdvanced ? deliverNext(in: &node) : end(hasFailed: true, in: &node)
-        case .outcome, .answer: return end(hasFailed: true, in: &node)
-        default: return .running
+            guard hasAdvanced else { return fail(in: &node) }
         }
+        begin(in: &node)
     }
 
-    private func deliverNext(in node: inout NodeContext) -> Progress {
-        guard let next = node.undelivered(on: pair)?.lowerBound else { return end(hasFailed: false, in: &node) }
-        let events = node.cachedEvents(on: pair)
-        guard events.isEmpty else { return send(events, from: next, in: &node) }
-        node.ask(.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery), of: pair.source)
-        return .running
+    private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) {
+        node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, then(.applied))
     }
 
-    private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) -> Progress {
-        node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, step: 0)
-        return .running
-    }
-
-    private func end(hasFailed: Bool, in node: inout NodeContext) -> Progress {
-        node.note(.deliveryEnded(pair, hasFailed: hasFailed))
-        return .finished
-    }
+    private func fail(in node: inout NodeContext) { node.end(with: .deliveryEnded(pair, hasFailed: true)) }
 }
 
 /// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.
@@ -293,11 +290,10 @@ private struct HomeBarrier: Duty {
     let home: ShardID
     let waiter: OperationID
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        if case .begin = event { node.propose(.touch([]), to: home, step: 0) }
-        guard case .outcome = event else { return .running }
+    func begin(in node: inout NodeContext) { node.propose(.touch([]), to: home, thenResume) }
+
+    func resume(at _: Void, with _: Reply, in node: inout NodeContext) {
         // Continue even after a failure. The waiter's next request to the shard will report it.
-        node.note(.barrierPassed(waiter: waiter))
-        return .finished
+        node.end(with: .barrierPassed(waiter: waiter))
     }
 }

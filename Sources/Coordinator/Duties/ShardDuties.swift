@@ -10,7 +10,7 @@ struct ShardDuties: Sendable {
     private var expiryTimer = EarliestTimer()
     /// A durable job is being stepped.
     private var isStepping = false
-    private var awaitingJobs: [OperationID] = []
+    private var awaitingJobs: [Ticket] = []
     private var lastPurge: Duration?
     private var purgeTimer = EarliestTimer()
 
@@ -50,11 +50,11 @@ struct ShardDuties: Sendable {
         if group.isEstablishedLeader { schedule(group.summary, in: &agenda) }
     }
 
-    /// The operation receives ``Event/ready`` when the shard's jobs have ended, here or at another leader.
-    mutating func awaitJobs(_ operation: OperationID) { awaitingJobs.append(operation) }
+    /// Completes the ticket when the shard's jobs have ended, here or at another leader.
+    mutating func awaitJobs(_ ticket: Ticket) { awaitingJobs.append(ticket) }
 
     mutating func finishJobs(in agenda: inout Agenda) {
-        for operation in awaitingJobs.takeAll() { agenda.send(.ready, to: operation) }
+        for ticket in awaitingJobs.takeAll() { agenda.complete(ticket, with: .done) }
     }
 
     private mutating func schedulePurge(due: Timestamp, in agenda: inout Agenda) {
@@ -77,16 +77,11 @@ struct ShardDuties: Sendable {
 private struct JobDriving: Duty {
     let shard: ShardID
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        switch event {
-        case .begin, .outcome(_, .success(.jobStep(more: true))):
-            node.propose(.jobStep, to: shard, step: 0)
-            return .running
-        case .outcome(_, .failure): node.note(.jobsStepped(shard, hasFailed: true))
-        case .outcome: node.note(.jobsStepped(shard, hasFailed: false))
-        default: return .running
-        }
-        return .finished
+    func begin(in node: inout NodeContext) { node.propose(.jobStep, to: shard, thenResume) }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        if case .outcome(.jobStep(more: true)) = reply { return begin(in: &node) }
+        node.end(with: .jobsStepped(shard, hasFailed: reply.loss != nil))
     }
 }
 

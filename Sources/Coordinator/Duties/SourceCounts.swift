@@ -151,17 +151,17 @@ struct SourceCounts: Sendable {
 extension NodeState {
     private func shard(of source: Source) -> ShardID { identity.placement(.source(source)) }
 
-    /// Reserves up to `users` in a network's budget. The result arrives as ``Event/room(_:)``.
-    mutating func askRoom(for users: Int, from source: Source) {
-        send([SourceTally(source: source, wanted: users)], to: shard(of: source))
+    /// Reserves up to `users` in a network's budget. The reply is ``Reply/room(_:)``.
+    mutating func askRoom(for users: Int, from source: Source, ticket: Ticket) {
+        send([SourceTally(source: source, wanted: users)], to: shard(of: source), ticket: ticket)
     }
 
-    /// Has the shard's leader count the tallies. The result arrives as ``Event/room(_:)``.
-    mutating func send(_ tallies: [SourceTally], to shard: ShardID) {
+    /// Has the shard's leader count the tallies. The reply is ``Reply/room(_:)``.
+    mutating func send(_ tallies: [SourceTally], to shard: ShardID, ticket: Ticket) {
         guard let room = count(tallies, at: shard) else {
-            return call(.sources(shard, tallies), ticket: agenda.ticket())
+            return call(.sources(shard, tallies), ticket: ticket)
         }
-        agenda.send(.room(room), to: agenda.current)
+        agenda.complete(ticket, with: .room(room))
     }
 
     /// Reserves room from this node's share while the counting leader is unavailable.
@@ -234,10 +234,9 @@ private struct SourceReport: Duty {
     let shard: ShardID
     let tallies: [SourceTally]
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        if case .begin = event { node.send(tallies, to: shard) }
-        guard case .room(let room) = event else { return .running }
-        node.note(.talliesSent(tallies, areCounted: room != nil))
-        return .finished
+    func begin(in node: inout NodeContext) { node.send(tallies, to: shard, thenResume) }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        node.end(with: .talliesSent(tallies, areCounted: reply.loss == nil))
     }
 }

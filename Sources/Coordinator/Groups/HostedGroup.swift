@@ -107,14 +107,6 @@ struct HostedGroup: Sendable {
         }
         var body: Body
         var ticket: Ticket
-
-        func fail(_ loss: Loss, in agenda: inout Agenda) {
-            switch body {
-            case .shard: agenda.complete(ticket, answer: .failure(loss))
-            case .admission: agenda.complete(ticket, outcome: .failure(loss))
-            case .registry: agenda.complete(ticket, registry: .failure(loss))
-            }
-        }
     }
 
     private struct Reading: Sendable {
@@ -200,8 +192,8 @@ struct HostedGroup: Sendable {
             } catch {
                 switch error {
                 case .notLeader, .transferring: rejected.append(proposal)
-                case .overloaded: fail(proposal.ticket, .overloaded, in: &agenda)
-                case .tooLarge: fail(proposal.ticket, .tooLarge, in: &agenda)
+                case .overloaded: agenda.fail(proposal.ticket, .overloaded)
+                case .tooLarge: agenda.fail(proposal.ticket, .tooLarge)
                 }
             }
         }
@@ -217,7 +209,7 @@ struct HostedGroup: Sendable {
                 if first.index == entry.index, first.term == entry.term {
                     applying.append(first)
                 } else {
-                    fail(first.ticket, Loss(reason: .noLeader, outcome: .notApplied), in: &agenda)
+                    agenda.fail(first.ticket, Loss(reason: .noLeader, outcome: .notApplied))
                 }
             }
         }
@@ -229,7 +221,7 @@ struct HostedGroup: Sendable {
         for applied in batch.outcomes {
             if case .digest(let bytes) = applied.outcome { digest = .init(index: applied.index, bytes: bytes) }
             let ticket = takeTicket(at: LogIndex(applied.index), in: &agenda)
-            agenda.complete(ticket, outcome: .success(applied.outcome))
+            agenda.complete(ticket, with: .outcome(applied.outcome))
         }
         noteApplied(through: LogIndex(batch.summary.applied), in: &agenda)
     }
@@ -239,7 +231,7 @@ struct HostedGroup: Sendable {
         while let first = applying.first, first.index <= index {
             applying.removeFirst()
             if first.index == index { return first.ticket }
-            fail(first.ticket, .fault, in: &agenda)
+            agenda.fail(first.ticket, .fault)
         }
         return nil
     }
@@ -247,17 +239,9 @@ struct HostedGroup: Sendable {
     /// Tells Raft what has been applied. Proposals up to `index` that got no outcome fail.
     mutating func noteApplied(through index: LogIndex, in agenda: inout Agenda) {
         let unanswered = takeTicket(at: index, in: &agenda)
-        fail(unanswered, .fault, in: &agenda)
+        agenda.fail(unanswered, .fault)
         raft?.applied(through: index, now: agenda.now.monotonic)
         touch(in: &agenda)
-    }
-
-    /// Reports a failed proposal to its operation.
-    func fail(_ ticket: Ticket?, _ loss: Loss, in agenda: inout Agenda) {
-        switch key {
-        case .registry: agenda.complete(ticket, registry: .failure(loss))
-        case .shard: agenda.complete(ticket, outcome: .failure(loss))
-        }
     }
 
     /// Limits the wait for proposed commands. A leader that stepped down for lack of a quorum will not learn their
@@ -273,13 +257,13 @@ struct HostedGroup: Sendable {
 
     /// Fails all uncommitted proposals with an unknown outcome.
     mutating func loseProposed(in agenda: inout Agenda) {
-        for awaited in proposed { fail(awaited.ticket, .deposed, in: &agenda) }
+        for awaited in proposed { agenda.fail(awaited.ticket, .deposed) }
         proposed = []
     }
 
     /// Fails all proposed and committed commands with an unknown outcome, because the replica or its file was replaced.
     mutating func loseAwaited(in agenda: inout Agenda) {
-        for awaited in applying { fail(awaited.ticket, .deposed, in: &agenda) }
+        for awaited in applying { agenda.fail(awaited.ticket, .deposed) }
         applying = []
         loseProposed(in: &agenda)
     }
@@ -306,7 +290,7 @@ struct HostedGroup: Sendable {
             reading.append(Reading(id: id, index: nil, questions: gathered))
         } catch {
             guard error == .overloaded else { return gathered }
-            for question in gathered { question.fail(.overloaded, in: &agenda) }
+            for question in gathered { agenda.fail(question.ticket, .overloaded) }
         }
         return []
     }
@@ -417,8 +401,8 @@ struct HostedGroup: Sendable {
         guard isSilent(at: agenda.now.monotonic), leads else { return }
         loseProposed(in: &agenda)
         let (proposals, questions) = takeUnsent()
-        for proposal in proposals { fail(proposal.ticket, .noLeader, in: &agenda) }
-        for question in questions { question.fail(.noLeader, in: &agenda) }
+        for proposal in proposals { agenda.fail(proposal.ticket, .noLeader) }
+        for question in questions { agenda.fail(question.ticket, .noLeader) }
     }
 
     /// Whether the group's leader, or for a leader its quorum, has been silent for too long.

@@ -60,7 +60,7 @@ extension NodeState {
                 agenda.query(query, to: shard, ticket: question.ticket)
             case (.admission(let command), .shard(let shard)): check(command, at: shard, ticket: question.ticket)
             case (.registry, _), (_, .registry):
-                agenda.complete(question.ticket, registry: .success(.current))
+                agenda.complete(question.ticket, with: .registry(.current))
             }
         }
     }

@@ -7,47 +7,59 @@ import HashRing
 /// If the caller disconnects while an unregistration is in progress, the registration is dropped. The client may have
 /// asked to unregister since.
 struct RegistrationCall: Operation {
+    enum Step { case registered, refreshed, invited, rested }
+
     let client: ClientID
     var registration: Registration
     let invite: [UInt8]?
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            registration.invited = node.registry.settings.enrollment == .open
-            if let invite, node.registry.invites.contains(where: { $0.digest == invite }) {
-                registration.invite = InviteID(digest: invite)
-            }
-            node.admit(.register(client, registration), to: node.home(of: client))
-        case .outcome(_, .success(.registered(let record, let created))):
-            return node.finish(.registered(record, created: created))
-        case .outcome(_, .success(.refused(.inviteRequired))):
-            guard invite != nil, !registration.invited else { throw .inviteRequired }
-            node.refreshRegistry()
-        case .registry(_, .success(.current)):
-            if let invite { node.admit(.useInvite(digest: invite, client)) }
-        case .registry(_, .success(.done)):
+    mutating func begin(in node: inout NodeContext) {
+        registration.invited = node.registry.settings.enrollment == .open
+        if let invite, node.registry.invites.contains(where: { $0.digest == invite }) {
+            registration.invite = InviteID(digest: invite)
+        }
+        node.admit(.register(client, registration), to: node.home(of: client), then(.registered))
+    }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .registered where reply.refusal == .inviteRequired && invite != nil && !registration.invited:
+            node.refreshRegistry(then(.refreshed))
+        case .registered where reply.refusal == .notFinished:
+            // An unregistration is in progress. Retry when it has had time to finish.
+            node.wake(after: Limits.registrationRetry, then(.rested))
+        case .registered:
+            guard case .outcome(.registered(let record, let created)) = reply else { throw reply.failure }
+            node.finish(.registered(record, created: created))
+        case .refreshed:
+            try reply.expect(registry: .current)
+            if let invite { node.admit(.useInvite(digest: invite, client), then(.invited)) }
+        case .invited:
+            try reply.expect(registry: .done)
             registration.invited = true
             registration.invite = invite.map(InviteID.init(digest:))
-            node.propose(.register(client, registration), to: node.home(of: client), step: 2)
-        case .outcome(_, .success(.refused(.notFinished))):
-            // An unregistration is in progress. Retry when it has had time to finish.
-            node.wake(after: Limits.registrationRetry)
-        case .abandoned: throw Loss.deposed.refusal
-        case .due:
+            node.propose(.register(client, registration), to: node.home(of: client), then(.registered))
+        case .rested:
             guard node.leads(node.home(of: client)) else { throw Loss.deposed.refusal }
-            node.admit(.register(client, registration), to: node.home(of: client), step: 2)
-        default: try event.refuseIfReply()
+            node.admit(.register(client, registration), to: node.home(of: client), then(.registered))
         }
-        return .running
+    }
+
+    func handle(_ notice: Notice, in node: inout NodeContext) throws(Refusal) {
+        switch notice {
+        case .abandoned: throw Loss.deposed.refusal
+        case .ready, .ending, .shuttingDown: break
+        }
     }
 }
 
 /// Authenticates a client at its home shard, optionally counts a fault, and returns a fixed answer. Calls that end
 /// early use it, so that they reveal nothing to a caller without the secret.
 struct CredentialCheck: Operation {
+    enum Step { case authenticated, counted }
+
     let client: ClientID
     let secret: SecretHash
     var fault: ClientFault?
@@ -55,53 +67,59 @@ struct CredentialCheck: Operation {
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.ask(.authenticate(client, secret), of: node.home(of: client))
-        case .answer(_, .success(.authenticated)):
+    func begin(in node: inout NodeContext) {
+        node.ask(.authenticate(client, secret), of: node.home(of: client), then(.authenticated))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        if let loss = reply.loss { throw loss.refusal }
+        switch step {
+        case .authenticated:
+            guard case .answer(.authenticated) = reply else { throw .unauthenticated }
             if let fault {
                 let counted = Command.fault(client, fault, count: 1, lease: nil)
-                if !node.readsStale {
-                    node.admit(counted, to: node.home(of: client))
-                    return .running
-                }
+                guard node.readsStale else { return node.admit(counted, to: node.home(of: client), then(.counted)) }
                 node.propose(counted, to: node.home(of: client))
             }
             node.touch(client)
-            return node.finish(try answer.get())
-        case .answer(_, .success): throw .unauthenticated
-        case .outcome(_, .success): return node.finish(try answer.get())
-        default: try event.refuseIfReply()
+            node.finish(with: answer)
+        case .counted: node.finish(with: answer)
         }
-        return .running
     }
 }
 
 /// Returns a client's own record, after authenticating it and delivering pending events to its home shard.
 struct ClientCall: Operation {
+    enum Step { case authenticated, drained, found }
+
     let client: ClientID
     let secret: SecretHash
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        let home = node.home(of: client)
-        switch event {
-        case .begin: node.ask(.authenticate(client, secret), of: home)
-        case .answer(_, .success(.authenticated)):
+    func begin(in node: inout NodeContext) {
+        node.ask(.authenticate(client, secret), of: node.home(of: client), then(.authenticated))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .authenticated:
+            try reply.expect(answer: .authenticated)
             node.touch(client)
-            node.drain(toward: home)
-        case .drained: node.ask(.client(client), of: home)
-        case .answer(_, .success(.client(let record))): return node.finish(.client(record))
-        default: try event.refuseIfReply()
+            node.drain(toward: node.home(of: client), then(.drained))
+        case .drained: node.ask(.client(client), of: node.home(of: client), then(.found))
+        case .found:
+            guard case .answer(.client(let record)) = reply else { throw reply.failure }
+            node.finish(.client(record))
         }
-        return .running
     }
 }
 
 /// Lists a client's live leases. The home shard lists the open slots, and each lease's shard says whether it is live.
 /// So the list is correct even if the home shard has not yet recorded a grant or an end.
 struct LeasesCall: Operation {
+    enum Step { case authenticated, foundSlots, foundLeases }
+
     let client: ClientID
     let secret: SecretHash
     var outstanding = 0
@@ -109,30 +127,28 @@ struct LeasesCall: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        let home = node.home(of: client)
-        switch event {
-        case .begin: node.ask(.authenticate(client, secret), of: home)
-        case .answer(_, .success(.authenticated)):
-            node.touch(client)
-            node.ask(.slots(client), of: home)
-        case .answer(_, .success(.slots(let slots))):
-            for (shard, leases) in slots.map(\.lease).grouped(by: \.shard) {
-                outstanding += 1
-                node.ask(.leases(leases, client), of: shard)
-            }
-            if outstanding == 0 { return finish(in: &node) }
-        case .answer(_, .success(.leases(let leases))):
-            outstanding -= 1
-            found += leases
-            if outstanding == 0 { return finish(in: &node) }
-        default: try event.refuseIfReply()
-        }
-        return .running
+    func begin(in node: inout NodeContext) {
+        node.ask(.authenticate(client, secret), of: node.home(of: client), then(.authenticated))
     }
 
-    private func finish(in node: inout NodeContext) -> Progress {
-        return node.finish(.leases(found.sorted { ($0.grantedAt, $0.id) < ($1.grantedAt, $1.id) }))
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .authenticated:
+            try reply.expect(answer: .authenticated)
+            node.touch(client)
+            return node.ask(.slots(client), of: node.home(of: client), then(.foundSlots))
+        case .foundSlots:
+            guard case .answer(.slots(let slots)) = reply else { throw reply.failure }
+            for (shard, leases) in slots.map(\.lease).grouped(by: \.shard) {
+                outstanding += 1
+                node.ask(.leases(leases, client), of: shard, then(.foundLeases))
+            }
+        case .foundLeases:
+            guard case .answer(.leases(let leases)) = reply else { throw reply.failure }
+            outstanding -= 1
+            found += leases
+        }
+        if outstanding == 0 { node.finish(.leases(found.sorted { ($0.grantedAt, $0.id) < ($1.grantedAt, $1.id) })) }
     }
 }
 
@@ -149,31 +165,32 @@ extension Array {
 ///
 /// Each shard has one bounded query under way at a time, so it applies other entries in between.
 struct WorkCount: Operation {
+    enum Step { case foundClient, counted(ShardID) }
+
     let work: ClientWork
     var outstanding = 0
     var counts = WorkCounts()
 
     var delivery: DeliveryOutcome { .notApplied }
+    var endsIfAbandoned: Bool { true }
     var extraTime: Duration { Limits.workCountPatience }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.ask(.client(work.client), of: node.home(of: work.client))
-        case .answer(_, .success(.client)):
+    func begin(in node: inout NodeContext) {
+        node.ask(.client(work.client), of: node.home(of: work.client), then(.foundClient))
+    }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .foundClient:
+            guard case .answer(.client) = reply else { throw reply.failure }
             outstanding = node.shards.count
-            for shard in node.shards { node.ask(.audit(.count(work, after: 0)), of: shard, step: shard.index) }
-        case .answer(let index, .success(.audit(.counted(let part, let next)))):
+            for shard in node.shards { node.ask(.audit(.count(work, after: 0)), of: shard, then(.counted(shard))) }
+        case .counted(let shard):
+            guard case .answer(.audit(.counted(let part, let next))) = reply else { throw reply.failure }
             counts.add(part)
-            if let next {
-                node.ask(.audit(.count(work, after: next)), of: node.shards[index], step: index)
-            } else {
-                outstanding -= 1
-            }
-            guard outstanding == 0 else { return .running }
-            return node.finish(.workCounts(counts))
-        case .abandoned: throw .timeout(.notApplied)
-        default: try event.refuseIfReply()
+            if let next { return node.ask(.audit(.count(work, after: next)), of: shard, then(step)) }
+            outstanding -= 1
+            if outstanding == 0 { node.finish(.workCounts(counts)) }
         }
-        return .running
     }
 }

@@ -8,6 +8,8 @@ import HashRing
 /// polled until all digests are present. Digests from other indexes or calls are not shown. A stale read shows the
 /// latest existing digests.
 struct ClusterCall: Operation {
+    enum Step { case digested(ShardID), reported, rested }
+
     let wantsDigest: Bool
     var outstanding = 0
     var survey = ReportSurvey()
@@ -17,43 +19,39 @@ struct ClusterCall: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            patience = node.now.monotonic + Limits.digestTimeout
-            // Use the local registry, so that the view is available even if the registry has no leader.
-            node.noteStaleness(of: [.registry])
-            if wantsDigest, !node.readsStale { takeDigests(in: &node) } else { return look(in: &node) }
-        case .outcome(let shard, let result):
-            if case .success(.digest) = result { taken.insert(node.shards[shard]) }
-            outstanding -= 1
-            if outstanding == 0 { return look(in: &node) }
-        case .report, .silent:
-            survey.take(event)
-            if survey.isFinished { return conclude(in: &node) }
-        case .due: return look(in: &node)
-        default: try event.refuseIfReply()
-        }
-        return .running
-    }
-
-    private mutating func takeDigests(in node: inout NodeContext) {
+    mutating func begin(in node: inout NodeContext) {
+        patience = node.now.monotonic + Limits.digestTimeout
+        // Use the local registry, so that the view is available even if the registry has no leader.
+        node.noteStaleness(of: [.registry])
+        guard wantsDigest, !node.readsStale else { return look(in: &node) }
         outstanding = node.shards.count
-        for shard in node.shards { node.admit(.digest, to: shard, step: shard.index) }
+        for shard in node.shards { node.admit(.digest, to: shard, then(.digested(shard))) }
     }
 
-    private mutating func look(in node: inout NodeContext) -> Progress {
-        survey.begin(in: &node)
-        return survey.isFinished ? conclude(in: &node) : .running
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .digested(let shard):
+            if case .outcome(.digest) = reply { taken.insert(shard) }
+            outstanding -= 1
+            if outstanding == 0 { look(in: &node) }
+        case .reported:
+            survey.take(reply)
+            if survey.isFinished { conclude(in: &node) }
+        case .rested: look(in: &node)
+        }
     }
 
-    private func conclude(in node: inout NodeContext) -> Progress {
+    private mutating func look(in node: inout NodeContext) {
+        survey.begin(in: &node, then(.reported))
+        if survey.isFinished { conclude(in: &node) }
+    }
+
+    private func conclude(in node: inout NodeContext) {
         if wantsDigest, !isEveryDigestThere(in: node), node.now.monotonic < patience {
-            node.wake(after: Limits.digestRetry)
-            return .running
+            return node.wake(after: Limits.digestRetry, then(.rested))
         }
         let digested = !wantsDigest ? [] : node.readsStale ? Set(node.shards) : taken
-        return node.finish(.cluster(node.view(from: survey, digested: digested)))
+        node.finish(.cluster(node.view(from: survey, digested: digested)))
     }
 
     /// Whether every replica has taken its digest at the same index as the others of its shard.
@@ -73,15 +71,15 @@ struct ReportSurvey: Sendable {
 
     var isFinished: Bool { outstanding == 0 && !reports.isEmpty }
 
-    mutating func begin(in node: inout NodeContext) {
+    mutating func begin(in node: inout NodeContext, _ next: Continuation) {
         reports = [node.identity.node: node.report]
         outstanding = node.connectedPeers.count
-        for peer in node.connectedPeers { node.askForReport(of: peer) }
+        for peer in node.connectedPeers { node.askForReport(of: peer, next) }
     }
 
-    /// Takes one node's ``Event/report(_:from:)`` or ``Event/silent``.
-    mutating func take(_ event: Event) {
-        if case .report(let report, let node) = event { reports[node] = report }
+    /// Takes one node's report, or its loss.
+    mutating func take(_ reply: Reply) {
+        if case .report(let report, let node) = reply { reports[node] = report }
         outstanding -= 1
     }
 

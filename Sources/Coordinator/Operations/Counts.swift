@@ -3,6 +3,8 @@ import HashRing
 
 /// Sums the counts of a service over all shards.
 struct CountsCall: Operation {
+    enum Step { case counted, committed }
+
     let service: ServiceName
     var outstanding = 0
     var counts = ShardCounts()
@@ -13,35 +15,34 @@ struct CountsCall: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            began = node.now.monotonic
-            return askAll(in: &node)
-        case .outcome: return askAll(in: &node)
-        case .answer(_, .success(.counts(let part))):
+    mutating func begin(in node: inout NodeContext) {
+        began = node.now.monotonic
+        askAll(in: &node)
+    }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .counted:
+            guard case .answer(.counts(let part)) = reply else { throw reply.failure }
             counts.add(part)
             outstanding -= 1
-            guard outstanding == 0 else { break }
-            return waitsForDiscovery(in: node) ? beginNextRound(in: &node) : node.finish(.counts(counts))
-        default: try event.refuseIfReply()
+            guard outstanding == 0 else { return }
+            if waitsForDiscovery(in: node) { beginNextRound(in: &node) } else { node.finish(.counts(counts)) }
+        case .committed: askAll(in: &node)
         }
-        return .running
     }
 
-    private mutating func askAll(in node: inout NodeContext) -> Progress {
+    private mutating func askAll(in node: inout NodeContext) {
         rounds += 1
         outstanding = node.shards.count
-        for shard in node.shards { node.ask(.counts(service), of: shard) }
-        return .running
+        for shard in node.shards { node.ask(.counts(service), of: shard, then(.counted)) }
     }
 
-    private mutating func beginNextRound(in node: inout NodeContext) -> Progress {
+    private mutating func beginNextRound(in node: inout NodeContext) {
         (previous, counts) = (counts, ShardCounts())
         if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
         // Discovery advances commit by commit, so wait for one empty command instead of a fixed time.
-        node.propose(.touch([]), to: node.shards[0], step: 0)
-        return .running
+        node.propose(.touch([]), to: node.shards[0], then(.committed))
     }
 
     /// Shards answer at different moments, so a round can miss a user that discovery is moving between two of them.

@@ -10,6 +10,7 @@ struct JobCall: Operation {
     }
 
     enum Phase: Sendable { case countingBefore, starting, waiting, countingAfter }
+    enum Step { case countedBefore, started, jobsEnded, due, countedAfter }
 
     let kind: Kind
     let marking: Marking
@@ -20,33 +21,44 @@ struct JobCall: Operation {
 
     var delivery: DeliveryOutcome { phase == .countingBefore ? .notApplied : .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch (phase, event) {
-        case (_, .begin): askAll(in: &node)
-        case (.countingBefore, .answer(_, .success(.counts(let counts)))):
+    mutating func begin(in node: inout NodeContext) { askAll(in: &node, then(.countedBefore)) }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        let reply = reply.ifLost(delivery)
+        switch step {
+        case .countedBefore:
+            guard case .answer(.counts(let counts)) = reply else { throw reply.failure }
             before.add(counts)
             outstanding -= 1
             if outstanding == 0 { startJobs(in: &node) }
-        case (.countingBefore, .abandoned): throw .timeout(.notApplied)
-        case (.starting, .outcome(_, .success(.jobStarted))), (.starting, .outcome(_, .success(.done))):
+        case .started:
+            if case .outcome(.jobStarted) = reply {} else { try reply.expect(outcome: .done) }
             outstanding -= 1
             if outstanding == 0 { awaitJobs(in: &node) }
-        case (.waiting, .ready):
+        case .jobsEnded:
+            guard phase == .waiting else { return }
             outstanding -= 1
-            if outstanding == 0 { return count(in: &node) }
-        case (.waiting, .due), (.waiting, .shuttingDown): return count(in: &node)
-        case (.countingAfter, .answer(_, .success(.counts(let counts)))):
+            if outstanding == 0 { count(in: &node) }
+        case .due: if phase == .waiting { count(in: &node) }
+        case .countedAfter:
+            guard case .answer(.counts(let counts)) = reply else { throw reply.failure }
             after.add(counts)
             outstanding -= 1
-            if outstanding == 0 { return finish(in: &node) }
-        default: try event.refuseIfReply(outcome: delivery)
+            if outstanding == 0 { finish(in: &node) }
         }
-        return .running
     }
 
-    private mutating func askAll(in node: inout NodeContext) {
+    mutating func handle(_ notice: Notice, in node: inout NodeContext) throws(Refusal) {
+        switch notice {
+        case .abandoned: if phase == .countingBefore { throw .timeout(.notApplied) }
+        case .shuttingDown: if phase == .waiting { count(in: &node) }
+        case .ready, .ending: break
+        }
+    }
+
+    private mutating func askAll(in node: inout NodeContext, _ next: Continuation) {
         outstanding = node.shards.count
-        for shard in node.shards { node.ask(.counts(marking.service), of: shard) }
+        for shard in node.shards { node.ask(.counts(marking.service), of: shard, next) }
     }
 
     private mutating func startJobs(in node: inout NodeContext) {
@@ -54,37 +66,36 @@ struct JobCall: Operation {
         outstanding = node.shards.count
         for shard in node.shards {
             switch kind {
-            case .markUnmarked: node.propose(.markUnmarked(marking), to: shard, step: 0)
+            case .markUnmarked: node.propose(.markUnmarked(marking), to: shard, then(.started))
             case .recheckOlder(let moment):
-                node.propose(.recheckOlder(than: moment, marking), to: shard, step: 0)
+                node.propose(.recheckOlder(than: moment, marking), to: shard, then(.started))
             }
         }
     }
 
     private mutating func awaitJobs(in node: inout NodeContext) {
         phase = .waiting
-        node.wake(after: Limits.jobWait)
-        outstanding = node.awaitJobs()
-        if outstanding == 0 || node.isDraining { node.wakeNow() }
+        node.wake(after: Limits.jobWait, then(.due))
+        outstanding = node.awaitJobs(then(.jobsEnded))
+        if outstanding == 0 || node.isDraining { node.wakeNow(then(.due)) }
     }
 
-    private mutating func count(in node: inout NodeContext) -> Progress {
+    private mutating func count(in node: inout NodeContext) {
         phase = .countingAfter
         if case .markUnmarked = kind { return finish(in: &node) }
-        askAll(in: &node)
-        return .running
+        askAll(in: &node, then(.countedAfter))
     }
 
-    private func finish(in node: inout NodeContext) -> Progress {
+    private func finish(in node: inout NodeContext) {
         switch kind {
         case .markUnmarked:
             var tally = MarkTally()
             tally.marked = before.unmarked
-            return node.finish(.marked(tally))
+            node.finish(.marked(tally))
         case .recheckOlder:
             var tally = RecheckTally()
             tally.requeued = max(0, before.ended - after.ended)
-            return node.finish(.rechecked(tally))
+            node.finish(.rechecked(tally))
         }
     }
 }

@@ -15,23 +15,22 @@ struct LeaseCall: Operation {
         case report([ReportedResult], release: Bool, from: Source)
     }
 
-    private enum State: Sendable {
-        case calling
-        /// The report was previewed. The rows that change something are being written.
-        case writing(ReportPreview)
-        /// The lease has ended or is not the caller's. The caller is being authenticated before it gets this answer.
-        case authenticating(Result<Response, CheckRefusal>)
-        /// The lease is gone. Checking whether it ever belonged to this client.
-        case remembering
-        /// A fault is being counted before this answer is sent.
-        case counting(Result<Response, Refusal>)
+    enum Step {
+        case called
+        /// The report was previewed, and the rows that change something were written.
+        case written(ReportPreview)
+        /// The lease has ended or is not the caller's. The caller is authenticated before it gets this answer.
+        case authenticated(Result<Response, CheckRefusal>)
+        /// The lease is gone. Its shard says whether it ever belonged to this client.
+        case remembered
+        /// A fault is counted before this answer is sent.
+        case counted(Result<Response, Refusal>)
     }
 
     let client: ClientID
     let secret: SecretHash
     let lease: LeaseID
     let kind: Kind
-    private var state = State.calling
     /// The rows of a report; none for other calls.
     private var batches: ReportBatches
     /// Rows outside the bucket that a preview kept from the lease's shard.
@@ -53,145 +52,130 @@ struct LeaseCall: Operation {
         if case .show = kind { .notApplied } else { .unknown }
     }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch (state, event) {
-        case (_, .begin): call(in: &node)
-        case (.calling, .outcome(_, .success(.refused(let refusal)))),
-            (.calling, .answer(_, .success(.refused(let refusal)))),
-            (.writing, .outcome(_, .success(.refused(let refusal)))):
-            return try refused(refusal, in: &node)
-        case (.calling, .outcome(_, .success(.done))): return node.finish(.done)
-        case (.calling, .outcome(_, .success(.renewed(let deadline)))):
-            node.touch(client)
-            return node.finish(.renewed(deadline: deadline))
-        case (.calling, .answer(_, .success(.lease(let record)))):
-            node.touch(client)
-            return node.finish(.lease(record))
-        case (.calling, .answer(_, .success(.mayReport(let preview)))): return try judged(preview, in: &node)
-        case (_, .outcome(_, .success(.reported(let receipt)))): return try reported(receipt, in: &node)
-        case (.authenticating(let answer), .answer(_, .success(.authenticated))):
-            return try authenticated(answer, in: &node)
-        case (.authenticating, .answer(_, .success)): throw .unauthenticated
-        case (.remembering, .answer(_, .success(.lease))):
-            node.touch(client)
-            throw .leaseGone
-        case (.remembering, .answer(_, .success)): return try count(.unknownBucket, .failure(.leaseGone), in: &node)
-        case (.counting(let answer), .outcome(_, .success)): return node.finish(try answer.get())
-        case (.counting(.success(let response)), .outcome(_, .failure)):
-            // The report succeeded even though its faults could not be counted.
-            return node.finish(response)
-        default: try event.refuseIfReply(outcome: batches.hasBegun ? .unknown : nil)
+    func begin(in node: inout NodeContext) {
+        switch kind {
+        case .show: node.ask(.lease(lease, client, secret), of: lease.shard, then(.called))
+        case .renew: node.admit(.renew(lease, client, secret), to: lease.shard, then(.called))
+        case .giveBack: node.admit(.giveBack(lease, client, secret), to: lease.shard, then(.called))
+        case .report:
+            let report = Command.report(lease, client, secret, rows: batches.rows, release: batches.release)
+            node.admit(report, to: lease.shard, then(.called))
         }
-        return .running
     }
 
-    private func call(in node: inout NodeContext) {
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        let reply = batches.hasBegun ? reply.ifLost(.unknown) : reply
+        switch step {
+        case .called:
+            if let refusal = reply.refusal { return try refused(refusal, in: &node) }
+            try called(reply, in: &node)
+        case .written(let preview):
+            if let refusal = reply.refusal { return try refused(refusal, in: &node) }
+            let receipt = try credit(reply, for: preview.written(of: batches.rows), in: &node)
+            finishBatch(with: preview.answer(with: receipt), in: &node)
+        case .authenticated(let answer):
+            guard case .answer(.authenticated) = reply else { throw reply.loss?.refusal ?? .unauthenticated }
+            authenticated(answer, in: &node)
+        case .remembered:
+            if let loss = reply.loss { throw loss.refusal }
+            guard case .answer(.lease) = reply else { return count(.unknownBucket, .failure(.leaseGone), in: &node) }
+            node.touch(client)
+            throw .leaseGone
+        // A report has succeeded even if its faults could not be counted.
+        case .counted(.success(let response)): node.finish(response)
+        case .counted(.failure(let refusal)): throw reply.loss?.refusal ?? refusal
+        }
+    }
+
+    private mutating func called(_ reply: Reply, in node: inout NodeContext) throws(Refusal) {
         switch kind {
-        case .show: node.ask(.lease(lease, client, secret), of: lease.shard)
-        case .renew: node.admit(.renew(lease, client, secret), to: lease.shard)
-        case .giveBack: node.admit(.giveBack(lease, client, secret), to: lease.shard)
+        case .show:
+            guard case .answer(.lease(let record)) = reply else { throw reply.failure }
+            node.touch(client)
+            node.finish(.lease(record))
+        case .renew:
+            guard case .outcome(.renewed(let deadline)) = reply else { throw reply.failure }
+            node.touch(client)
+            node.finish(.renewed(deadline: deadline))
+        case .giveBack:
+            try reply.expect(outcome: .done)
+            node.finish(.done)
         case .report:
-            node.admit(.report(lease, client, secret, rows: batches.rows, release: batches.release), to: lease.shard)
+            if case .answer(.mayReport(let preview)) = reply { return judged(preview, in: &node) }
+            let receipt = try credit(reply, for: batches.rows, in: &node)
+            finishBatch(with: receipt, in: &node)
         }
     }
 
     // MARK: Reports
 
     /// Handles the preview of a report. Nothing has been written yet.
-    private mutating func judged(_ preview: ReportPreview, in node: inout NodeContext) throws(Refusal) -> Progress {
-        guard case .report = kind else { throw .unexpectedReply }
+    private mutating func judged(_ preview: ReportPreview, in node: inout NodeContext) {
         unassignedRows += preview.unassignedRows
         guard preview.changesAnything else {
             if !preview.isOver { node.touch(client) }
-            return try finishBatch(with: preview.receipt, isOver: preview.isOver, in: &node)
+            return finishBatch(with: preview.receipt, isOver: preview.isOver, in: &node)
         }
-        state = .writing(preview)
         node.propose(
             .report(lease, client, secret, rows: preview.written(of: batches.rows), release: batches.release),
-            to: lease.shard, step: 0)
-        return .running
+            to: lease.shard, then(.written(preview)))
     }
 
-    private mutating func reported(_ receipt: ReportReceipt, in node: inout NodeContext) throws(Refusal) -> Progress {
-        guard case .report(_, _, let source) = kind else { throw .unexpectedReply }
-        guard case .writing(let preview) = state else {
-            countResults(receipt, of: batches.rows, from: source, in: &node)
-            return try finishBatch(with: receipt, in: &node)
+    /// Returns the receipt for `rows`, and credits conclusive results to the network's budget. All inconclusive rows are
+    /// assumed to be among the accepted ones, so the credit may be too low but never too high.
+    private func credit(_ reply: Reply, for rows: [ReportedResult], in node: inout NodeContext) throws(Refusal)
+        -> ReportReceipt
+    {
+        guard case .outcome(.reported(let receipt)) = reply, case .report(_, _, let source) = kind else {
+            throw reply.failure
         }
-        countResults(receipt, of: preview.written(of: batches.rows), from: source, in: &node)
-        return try finishBatch(with: preview.answer(with: receipt), in: &node)
-    }
-
-    /// Credits conclusive results to the network's budget. All inconclusive rows are assumed to be among the accepted
-    /// ones, so the credit may be too low but never too high.
-    private func countResults(
-        _ receipt: ReportReceipt, of rows: [ReportedResult], from source: Source, in node: inout NodeContext
-    ) {
         let known = receipt.accepted - rows.count { !$0.isConclusive }
         if known > 0 { node.leasing.note(SourceTally(source: source, reported: known)) }
+        return receipt
     }
 
     /// Sends the next batch. After the last, it counts the faults that the lease's shard did not see, and replies.
-    private mutating func finishBatch(with part: ReportReceipt, isOver: Bool = false, in node: inout NodeContext)
-        throws(Refusal) -> Progress
-    {
+    private mutating func finishBatch(with part: ReportReceipt, isOver: Bool = false, in node: inout NodeContext) {
         batches.finishBatch(with: part)
-        guard batches.isFinished else {
-            state = .calling
-            call(in: &node)
-            return .running
-        }
+        guard batches.isFinished else { return begin(in: &node) }
         let receipt = batches.receipt
         if isOver { return authenticate(.success(.reported(receipt)), in: &node) }
         if unassignedRows > 0 {
-            return try count(.unassignedUser, times: unassignedRows, .success(.reported(receipt)), in: &node)
+            return count(.unassignedUser, times: unassignedRows, .success(.reported(receipt)), in: &node)
         }
-        return node.finish(.reported(receipt))
+        node.finish(.reported(receipt))
     }
 
     // MARK: Ended leases and leases of other clients
 
-    private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeContext) throws(Refusal) -> Progress {
-        if let receipt = batches.receipt(despite: refusal) { return try finishBatch(with: receipt, in: &node) }
+    private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeContext) throws(Refusal) {
+        if let receipt = batches.receipt(despite: refusal) { return finishBatch(with: receipt, in: &node) }
         if case (.givenBack, .giveBack) = (refusal, kind) { return authenticate(.success(.done), in: &node) }
         guard [.notYours, .leaseGone, .givenBack].contains(refusal) else { throw Refusal(refusal) }
-        return authenticate(.failure(refusal), in: &node)
+        authenticate(.failure(refusal), in: &node)
     }
 
-    private mutating func authenticate(
-        _ answer: Result<Response, CheckRefusal>, in node: inout NodeContext
-    ) -> Progress {
-        state = .authenticating(answer)
-        node.ask(.authenticate(client, secret), of: node.home(of: client))
-        return .running
+    private func authenticate(_ answer: Result<Response, CheckRefusal>, in node: inout NodeContext) {
+        node.ask(.authenticate(client, secret), of: node.home(of: client), then(.authenticated(answer)))
     }
 
-    private mutating func authenticated(
-        _ answer: Result<Response, CheckRefusal>, in node: inout NodeContext
-    ) throws(Refusal) -> Progress {
+    private func authenticated(_ answer: Result<Response, CheckRefusal>, in node: inout NodeContext) {
         switch answer {
         case .success(let response):
             node.touch(client)
-            return node.finish(response)
-        case .failure(.notYours): return try count(.notOwnBucket, .failure(.leaseNotYours), in: &node)
-        case .failure:
-            state = .remembering
-            node.ask(.leaseAsGranted(lease, client), of: lease.shard)
-            return .running
+            node.finish(response)
+        case .failure(.notYours): count(.notOwnBucket, .failure(.leaseNotYours), in: &node)
+        case .failure: node.ask(.leaseAsGranted(lease, client), of: lease.shard, then(.remembered))
         }
     }
 
-    private mutating func count(
+    private func count(
         _ fault: ClientFault, times: Int = 1, _ answer: Result<Response, Refusal>, in node: inout NodeContext
-    ) throws(Refusal) -> Progress {
+    ) {
         let counted = Command.fault(client, fault, count: times, lease: lease)
-        if node.readsStale {
-            // A stale read does not wait for a leader.
-            node.propose(counted, to: node.home(of: client))
-            return node.finish(try answer.get())
-        }
-        state = .counting(answer)
-        node.propose(counted, to: node.home(of: client), step: 0)
-        return .running
+        // A stale read does not wait for a leader.
+        guard node.readsStale else { return node.propose(counted, to: node.home(of: client), then(.counted(answer))) }
+        node.propose(counted, to: node.home(of: client))
+        node.finish(with: answer)
     }
 }

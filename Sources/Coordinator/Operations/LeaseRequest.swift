@@ -27,10 +27,11 @@ struct LeaseRequest: Operation {
     }
 
     enum Step {
-        static let reserve = 0
-        static let check = 1
-        /// The base step number. The slot's index is added to it.
-        static let slot = 2
+        case counted, reserved, checked, drained, due
+        /// A command for the slot at this position has an outcome.
+        case slot(Int)
+        /// The shard has said whether it granted the slot's lease to an earlier request.
+        case recalled(Int)
     }
 
     let client: ClientID
@@ -83,25 +84,33 @@ struct LeaseRequest: Operation {
     }
     var extraTime: Duration { .seconds(order.waitSeconds) }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        switch event {
-        case .begin:
-            patience = node.now.monotonic + .seconds(order.waitSeconds)
-            guard node.leasing.enterQueue(of: client, key: order.key?.key) else { return .running }
-            return attempt(in: &node)
-        case .ready: return becameReady(in: &node)
-        case .drained: return attempt(in: &node)
-        case .due, .shuttingDown: return becameDue(in: &node)
-        case .ending: return becameEnding(in: &node)
+    mutating func begin(in node: inout NodeContext) {
+        patience = node.now.monotonic + .seconds(order.waitSeconds)
+        if node.leasing.enterQueue(of: client, key: order.key?.key) { attempt(in: &node) }
+    }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .counted: handleRoom(reply, in: &node)
+        case .reserved: handleReserve(reply, in: &node)
+        case .checked: handleCheck(reply, in: &node)
+        case .drained: attempt(in: &node)
+        case .due: becameDue(in: &node)
+        case .slot(let position): handleOutcome(reply, ofSlot: position, in: &node)
+        case .recalled(let position): handleRecord(reply, ofSlot: position, in: &node)
+        }
+    }
+
+    mutating func handle(_ notice: Notice, in node: inout NodeContext) {
+        switch notice {
+        case .ready: becameReady(in: &node)
+        case .shuttingDown: becameDue(in: &node)
+        case .ending:
+            isEnding = true
+            if isIdle { leave(with: .failure(.unauthenticated), in: &node) }
         case .abandoned:
             isAbandoned = true
-            return isIdle ? leave(with: .failure(.timeout(.notApplied)), in: &node) : .running
-        case .outcome(Step.reserve, let result): return handleReserve(result, in: &node)
-        case .answer(Step.check, let result): return handleCheck(result, in: &node)
-        case .outcome(let step, let result): return handleOutcome(result, ofSlot: step - Step.slot, in: &node)
-        case .answer(let step, let result): return handleRecord(result, ofSlot: step - Step.slot, in: &node)
-        case .room(let room): return handleRoom(room, in: &node)
-        case .registry, .report, .silent: return .running
+            if isIdle { leave(with: .failure(.timeout(.notApplied)), in: &node) }
         }
     }
 
@@ -113,45 +122,39 @@ struct LeaseRequest: Operation {
         }
     }
 
-    private mutating func becameReady(in node: inout NodeContext) -> Progress {
+    private mutating func becameReady(in node: inout NodeContext) {
         switch phase {
-        case .queued: return attempt(in: &node)
+        case .queued: attempt(in: &node)
         case .waiting:
             wasWoken = true
             rounds = 0
             exhaustedShards = []
             slotsConfirmed = false
-            return attempt(in: &node)
-        case .counting, .reserving, .checking, .draining, .asking: return .running
+            attempt(in: &node)
+        case .counting, .reserving, .checking, .draining, .asking: break
         }
     }
 
-    private mutating func becameDue(in node: inout NodeContext) -> Progress {
-        guard case .waiting = phase, node.now.monotonic >= patience || node.isDraining else { return .running }
-        return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node)
-    }
-
-    private mutating func becameEnding(in node: inout NodeContext) -> Progress {
-        isEnding = true
-        return isIdle ? leave(with: .failure(.unauthenticated), in: &node) : .running
+    private mutating func becameDue(in node: inout NodeContext) {
+        guard case .waiting = phase, node.now.monotonic >= patience || node.isDraining else { return }
+        leave(with: .success(.leased(emptyAnswer(in: node))), in: &node)
     }
 
     /// Replies, and wakes the next request with the same key.
-    private mutating func leave(with answer: Result<Response, Refusal>, in node: inout NodeContext) -> Progress {
+    private mutating func leave(with answer: Result<Response, Refusal>, in node: inout NodeContext) {
         if case .waiting = phase, !node.leasing.stopWaiting(for: order.service) {
             // This request was woken but ends without trying, so wake another one.
             node.leasing.wakeNextWaiter(order.service)
         }
         giveRoomBack(in: &node)
-        node.reply(answer)
+        node.finish(with: answer)
         node.leasing.leaveQueue(of: client, key: order.key?.key)
-        return .finished
     }
 
     // MARK: Reserving
 
     /// Starts one attempt: a reservation if the hints show work, otherwise only a read-only check.
-    private mutating func attempt(in node: inout NodeContext) -> Progress {
+    private mutating func attempt(in node: inout NodeContext) {
         urgent = node.leasing.shuffledShards(of: order.service, lane: .urgent, without: exhaustedShards)
         normal = node.leasing.shuffledShards(of: order.service, lane: .normal, without: exhaustedShards)
         tried = node.leasing.workRound(of: order.service)
@@ -172,7 +175,6 @@ struct LeaseRequest: Operation {
             countsNext = true
             check(in: &node)
         }
-        return .running
     }
 
     /// Reserves `users` in the network's budget.
@@ -180,20 +182,21 @@ struct LeaseRequest: Operation {
         phase = .counting
         countsNext = false
         wanted = users
-        node.leasing.askRoom(for: users, from: order.source)
+        node.leasing.askRoom(for: users, from: order.source, then(.counted))
     }
 
     private mutating func check(in node: inout NodeContext) {
         phase = .checking
         var question = reservation
         question.room = nil
-        node.ask(.mayLease(question), of: node.home(of: client), step: Step.check)
+        node.ask(.mayLease(question), of: node.home(of: client), then(.checked))
     }
 
     /// Handles the room reserved in the network's budget. Without room the home shard is still queried, because the
     /// request may be a replay or be refused for another reason.
-    private mutating func handleRoom(_ found: Int?, in node: inout NodeContext) -> Progress {
-        guard case .counting = phase else { return .running }
+    private mutating func handleRoom(_ reply: Reply, in node: inout NodeContext) {
+        guard case .counting = phase else { return }
+        let found: Int? = if case .room(let users) = reply { users } else { nil }
         if isEnding || isAbandoned {
             room = found ?? 0
             return concludeEmpty(in: &node)
@@ -201,7 +204,6 @@ struct LeaseRequest: Operation {
         room = found ?? node.leasing.roomWithoutCount(for: wanted, from: order.source)
         isOverBudget = room == 0
         if isOverBudget { check(in: &node) } else { reserve(in: &node) }
-        return .running
     }
 
     /// Returns reserved room to the network's budget, except for `kept` users.
@@ -213,7 +215,7 @@ struct LeaseRequest: Operation {
 
     private mutating func reserve(in node: inout NodeContext) {
         phase = .reserving
-        node.admit(.reserve(reservation), to: node.home(of: client), step: Step.reserve)
+        node.admit(.reserve(reservation), to: node.home(of: client), then(.reserved))
     }
 
     private var reservation: Reservation {
@@ -226,51 +228,38 @@ struct LeaseRequest: Operation {
         return reservation
     }
 
-    private mutating func handleReserve(_ result: Result<Outcome, Loss>, in node: inout NodeContext) -> Progress {
-        switch result {
-        case .success(.reserved(let answer)):
-            reserved = answer
-            if outstanding == nil { outstanding = answer.outstanding }
-            if let replay = answer.replay { return takeUp(replay, in: &node) }
-            guard !answer.slots.isEmpty else { return concludeEmpty(in: &node) }
-            phase = .asking
-            slots = answer.slots.map { Slot(ask: $0) }
-            giveRoomBack(keeping: answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
-            for position in slots.indices { grant(position, in: &node) }
-            return .running
-        case _ where !taken.isEmpty: return handOut(in: &node)
-        case .success(.refused(let refusal)): return refused(refusal, in: &node)
-        case .success: return leave(with: .failure(.unexpectedReply), in: &node)
-        case .failure(let loss): return leave(with: .failure(loss.refusal), in: &node)
+    private mutating func handleReserve(_ reply: Reply, in node: inout NodeContext) {
+        guard case .outcome(.reserved(let answer)) = reply else {
+            return taken.isEmpty ? failed(reply, in: &node) : handOut(in: &node)
         }
+        reserved = answer
+        if outstanding == nil { outstanding = answer.outstanding }
+        if let replay = answer.replay { return takeUp(replay, in: &node) }
+        guard !answer.slots.isEmpty else { return concludeEmpty(in: &node) }
+        phase = .asking
+        slots = answer.slots.map { Slot(ask: $0) }
+        giveRoomBack(keeping: answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
+        for position in slots.indices { grant(position, in: &node) }
     }
 
-    private mutating func handleCheck(_ result: Result<QueryResult, Loss>, in node: inout NodeContext) -> Progress {
-        switch result {
-        case .success(.mayLease(let answer)):
-            reserved = answer
-            if let replay = answer.replay { return takeUp(replay, in: &node) }
-            // A refusal for a full usage window is committed so that it is counted, but only if the malfunction rules
-            // are on.
-            let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
-            guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
-            node.leasing.noteAdmitted(reservation)
-            if isCounted || room > 0 { reserve(in: &node) } else { count(answer.users, in: &node) }
-            return .running
-        case .success(.refused(let refusal)): return refused(refusal, in: &node)
-        case .success: return leave(with: .failure(.unexpectedReply), in: &node)
-        case .failure(let loss): return leave(with: .failure(loss.refusal), in: &node)
-        }
+    private mutating func handleCheck(_ reply: Reply, in node: inout NodeContext) {
+        guard case .answer(.mayLease(let answer)) = reply else { return failed(reply, in: &node) }
+        reserved = answer
+        if let replay = answer.replay { return takeUp(replay, in: &node) }
+        // A refusal for a full usage window is committed so that it is counted, but only if the malfunction rules are on.
+        let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
+        guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
+        node.leasing.noteAdmitted(reservation)
+        if isCounted || room > 0 { reserve(in: &node) } else { count(answer.users, in: &node) }
     }
 
-    private mutating func refused(_ refusal: CheckRefusal, in node: inout NodeContext) -> Progress {
-        guard refusal == .confirmSlots, !slotsConfirmed else {
-            return leave(with: .failure(Refusal(refusal)), in: &node)
+    private mutating func failed(_ reply: Reply, in node: inout NodeContext) {
+        guard reply.refusal == .confirmSlots, !slotsConfirmed else {
+            return leave(with: .failure(reply.failure), in: &node)
         }
         slotsConfirmed = true
         phase = .draining
-        node.drain(toward: node.home(of: client))
-        return .running
+        node.drain(toward: node.home(of: client), then(.drained))
     }
 
     // MARK: Asking
@@ -314,38 +303,36 @@ struct LeaseRequest: Operation {
             allowance: ask.allowance, home: node.home(of: client), slot: ask.slot,
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
             isProven: reserved?.isProven ?? false, network: order.source.network)
-        node.propose(.grant(order), to: ask.lease.shard, step: Step.slot + position)
+        node.propose(.grant(order), to: ask.lease.shard, then(.slot(position)))
     }
 
-    private mutating func handleOutcome(
-        _ result: Result<Outcome, Loss>, ofSlot position: Int, in node: inout NodeContext
-    ) -> Progress {
-        guard slots.indices.contains(position) else { return .running }
-        switch (slots[position].state, result) {
-        case (.granting, .success(.granted(let lease))), (.granting, .success(.fenced(.some(let lease)))),
-            (.fencing, .success(.fenced(.some(let lease)))):
+    private mutating func handleOutcome(_ reply: Reply, ofSlot position: Int, in node: inout NodeContext) {
+        guard slots.indices.contains(position) else { return }
+        switch (slots[position].state, reply) {
+        case (.granting, .outcome(.granted(let lease))), (.granting, .outcome(.fenced(.some(let lease)))),
+            (.fencing, .outcome(.fenced(.some(let lease)))):
             take(lease, at: position, in: &node)
-        case (.granting, .success(.nothingToGrant)), (.granting, .success(.fenced(.none))),
-            (.fencing, .success(.fenced(.none))):
+        case (.granting, .outcome(.nothingToGrant)), (.granting, .outcome(.fenced(.none))),
+            (.fencing, .outcome(.fenced(.none))):
             move(position, in: &node)
         case (.granting, _):
             slots[position].state = .fencing
             let lease = slots[position].ask.lease
-            node.propose(.fence(lease, client: client), to: lease.shard, step: Step.slot + position)
-        case (.moving, .success(.asked(let ask))):
+            node.propose(.fence(lease, client: client), to: lease.shard, then(.slot(position)))
+        case (.moving, .outcome(.asked(let ask))):
             slots[position].ask = ask
             grant(position, in: &node)
-        case (.moving, .success):
+        case (.moving, .outcome):
             // The slot has a newer ask or the client is ending. Another operation is responsible for it.
             slots[position].state = .closed
-        case (.fencing, _), (.moving, .failure):
+        case (.fencing, _), (.moving, _):
             slots[position].state = .closed
             // The lease may have been granted, so its users count as shown.
             room = max(0, room - slots[position].ask.allowance)
             node.start(SlotSettlement(client: client, ask: slots[position].ask))
         case (.recalling, _), (.granted, _), (.closed, _): break
         }
-        return concludeIfDecided(in: &node)
+        concludeIfDecided(in: &node)
     }
 
     private mutating func take(_ lease: LeaseRecord, at position: Int, in node: inout NodeContext) {
@@ -361,7 +348,7 @@ struct LeaseRequest: Operation {
         let home = node.home(of: client)
         if let next = nextShard(for: position, in: node), !isEnding {
             slots[position].state = .moving
-            node.propose(.ask(slot: ask.slot, after: ask.lease, shard: next), to: home, step: Step.slot + position)
+            node.propose(.ask(slot: ask.slot, after: ask.lease, shard: next), to: home, then(.slot(position)))
         } else {
             slots[position].state = .closed
             node.propose(.exhausted(slot: ask.slot, lease: ask.lease), to: home)
@@ -380,42 +367,39 @@ struct LeaseRequest: Operation {
 
     /// Replays an earlier request with the same key. Granted leases are returned as granted, and undecided asks are
     /// resumed.
-    private mutating func takeUp(_ replay: [ReplayedSlot], in node: inout NodeContext) -> Progress {
+    private mutating func takeUp(_ replay: [ReplayedSlot], in node: inout NodeContext) {
         phase = .asking
         slots = replay.map { slot in
             let isOpen = slot.granted || slot.undecided
             return Slot(ask: slot.ask, state: isOpen ? .recalling(undecided: slot.undecided) : .closed)
         }
         for (position, slot) in slots.enumerated() where !slot.isDecided {
-            node.ask(.leaseAsGranted(slot.ask.lease, client), of: slot.ask.lease.shard, step: Step.slot + position)
+            node.ask(.leaseAsGranted(slot.ask.lease, client), of: slot.ask.lease.shard, then(.recalled(position)))
         }
-        return concludeIfDecided(in: &node)
+        concludeIfDecided(in: &node)
     }
 
-    private mutating func handleRecord(
-        _ result: Result<QueryResult, Loss>, ofSlot position: Int, in node: inout NodeContext
-    ) -> Progress {
-        guard slots.indices.contains(position), case .recalling(let undecided) = slots[position].state else {
-            return .running
-        }
-        switch result {
-        case .success(.lease(let lease)):
+    private mutating func handleRecord(_ reply: Reply, ofSlot position: Int, in node: inout NodeContext) {
+        guard slots.indices.contains(position), case .recalling(let undecided) = slots[position].state else { return }
+        if let loss = reply.loss { return leave(with: .failure(loss.refusal), in: &node) }
+        if case .answer(.lease(let lease)) = reply {
             slots[position].state = .granted(lease)
             if undecided {
                 node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
             }
-        case .success where undecided: grant(position, in: &node)
-        case .success: slots[position].state = .closed
-        case .failure(let loss): return leave(with: .failure(loss.refusal), in: &node)
+        } else if undecided {
+            grant(position, in: &node)
+        } else {
+            slots[position].state = .closed
         }
-        return concludeIfDecided(in: &node)
+        concludeIfDecided(in: &node)
     }
 
     // MARK: Answering
 
     /// Answers once every slot has an outcome.
-    private mutating func concludeIfDecided(in node: inout NodeContext) -> Progress {
-        guard case .asking = phase, slots.allSatisfy(\.isDecided) else { return .running }
+    private mutating func concludeIfDecided(in node: inout NodeContext) {
+        guard case .asking = phase, slots.allSatisfy(\.isDecided) else { return }
         let leases = slots.compactMap { slot -> LeaseRecord? in
             if case .granted(let lease) = slot.state { lease } else { nil }
         }
@@ -425,19 +409,19 @@ struct LeaseRequest: Operation {
         guard taken.isEmpty else { return leases.isEmpty ? handOut(in: &node) : continueIfCheap(in: &node) }
         if rounds < Limits.reserveRounds, mayFindMore(in: node) { return attempt(in: &node) }
         reserved?.retryAfterSeconds = nil
-        return concludeEmpty(in: &node)
+        concludeEmpty(in: &node)
     }
 
-    private mutating func handOut(in node: inout NodeContext) -> Progress {
+    private mutating func handOut(in node: inout NodeContext) {
         let answer = LeaseAnswer(
             requested: order.count, cap: reserved?.cap ?? 0, outstanding: outstanding ?? 0,
             leases: taken, retryAfterSeconds: nil)
-        return leave(with: .success(.leased(answer)), in: &node)
+        leave(with: .success(.leased(answer)), in: &node)
     }
 
     /// Starts another round if the usage window limited the reservation and the buckets were smaller than assumed. The
     /// real sizes are proposed to the home shard first.
-    private mutating func continueIfCheap(in node: inout NodeContext) -> Progress {
+    private mutating func continueIfCheap(in node: inout NodeContext) {
         let saved = slots.reduce(0) { sum, slot in
             if case .granted(let lease) = slot.state { sum + slot.ask.allowance - lease.users.count } else { sum }
         }
@@ -445,7 +429,7 @@ struct LeaseRequest: Operation {
             mayFindMore(in: node)
         else { return handOut(in: &node) }
         node.leasing.sendSettlements(of: node.home(of: client))
-        return attempt(in: &node)
+        attempt(in: &node)
     }
 
     private func mayFindMore(in node: NodeContext) -> Bool {
@@ -456,7 +440,7 @@ struct LeaseRequest: Operation {
 
     /// Handles a round without grants. A long poll waits if new work could help. Otherwise the answer has a retry
     /// delay.
-    private mutating func concludeEmpty(in node: inout NodeContext) -> Progress {
+    private mutating func concludeEmpty(in node: inout NodeContext) {
         if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
         if !taken.isEmpty { return handOut(in: &node) }
         if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
@@ -468,7 +452,7 @@ struct LeaseRequest: Operation {
         phase = .waiting
         if !hasWaitTimer {
             hasWaitTimer = true
-            node.wake(after: patience - node.now.monotonic)
+            node.wake(after: patience - node.now.monotonic, then(.due))
         }
         if tried < node.leasing.workRound(of: order.service) {
             // New work arrived during this attempt.
@@ -477,7 +461,6 @@ struct LeaseRequest: Operation {
             wasWoken = false
             node.leasing.wakeNextWaiter(order.service)
         }
-        return .running
     }
 
     private var isCapReached: Bool {

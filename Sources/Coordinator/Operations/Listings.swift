@@ -4,6 +4,8 @@ import HashRing
 
 /// One page of a listing: over all shards in their order, or of one shard.
 struct ListingCall: Operation {
+    enum Step { case drained, foundClient, listed }
+
     let listing: ListingPlan
     let page: PageRequest
     /// The shards that are left to read, and the cursor within the first of them.
@@ -14,23 +16,7 @@ struct ListingCall: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: return try begin(in: &node)
-        case .drained, .answer(_, .success(.client)): return askNext(in: &node)
-        case .answer(_, .success(let result)):
-            guard let (count, next) = listing.extent(result) else { fallthrough }
-            parts.append(result)
-            items += count
-            after = next
-            if next == nil { shards.removeFirst() }
-            return askNext(in: &node)
-        default: try event.refuseIfReply()
-        }
-        return .running
-    }
-
-    private mutating func begin(in node: inout NodeContext) throws(Refusal) -> Progress {
+    mutating func begin(in node: inout NodeContext) throws(Refusal) {
         switch listing.scope {
         case .allShards, .work: shards = node.shards[...]
         case .home(let client): shards = [node.home(of: client)]
@@ -46,22 +32,35 @@ struct ListingCall: Operation {
             node.noteStaleness(of: node.shards.map(GroupKey.shard))
         }
         if listing.needs.pendingEvents, let shard = shards.first {
-            node.drain(toward: shard)
+            node.drain(toward: shard, then(.drained))
         } else if case .work(let client) = listing.scope, page.cursor == nil {
-            node.ask(.client(client), of: node.home(of: client))
+            node.ask(.client(client), of: node.home(of: client), then(.foundClient))
         } else {
-            return askNext(in: &node)
+            askNext(in: &node)
         }
-        return .running
     }
 
-    private func askNext(in node: inout NodeContext) -> Progress {
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .drained: break
+        case .foundClient: guard case .answer(.client) = reply else { throw reply.failure }
+        case .listed:
+            let result = try reply.answer()
+            guard let (count, next) = listing.extent(result) else { throw .unexpectedReply }
+            parts.append(result)
+            items += count
+            after = next
+            if next == nil { shards.removeFirst() }
+        }
+        askNext(in: &node)
+    }
+
+    private func askNext(in node: inout NodeContext) {
         guard let shard = shards.first, items < page.limit, parts.count < Limits.queriesPerPage else {
             let next = shards.first.map { ListingCursor(kind: listing.kind, shard: $0, after: after).encoded() }
             return node.finish(.page(parts, next: next))
         }
-        node.ask(listing.query(Page(after: after, limit: page.limit - items)), of: shard)
-        return .running
+        node.ask(listing.query(Page(after: after, limit: page.limit - items)), of: shard, then(.listed))
     }
 }
 
@@ -127,22 +126,20 @@ struct RelationListing: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            stages = allStages(in: node)[...]
-            if let bytes = page.cursor { try resume(at: bytes) }
-            if case .everyone = subject { node.noteStaleness(of: node.shards.map(GroupKey.shard)) }
-            return try askNext(in: &node)
-        case .answer(_, .success(.relations(let part))):
-            found += part.listing.items
-            isKnown = isKnown || part.knowsName
-            after = part.listing.next
-            if after == nil { stages.removeFirst() }
-            return try askNext(in: &node)
-        default: try event.refuseIfReply()
-        }
-        return .running
+    mutating func begin(in node: inout NodeContext) throws(Refusal) {
+        stages = allStages(in: node)[...]
+        if let bytes = page.cursor { try skip(to: bytes) }
+        if case .everyone = subject { node.noteStaleness(of: node.shards.map(GroupKey.shard)) }
+        try askNext(in: &node)
+    }
+
+    mutating func resume(at _: Void, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        guard case .answer(.relations(let part)) = reply else { throw reply.failure }
+        found += part.listing.items
+        isKnown = isKnown || part.knowsName
+        after = part.listing.next
+        if after == nil { stages.removeFirst() }
+        try askNext(in: &node)
     }
 
     private func allStages(in node: NodeContext) -> [Stage] {
@@ -151,7 +148,7 @@ struct RelationListing: Operation {
         return own + node.shards.map { (.relationsIn, .to(name), $0) }
     }
 
-    private mutating func resume(at bytes: [UInt8]) throws(Refusal) {
+    private mutating func skip(to bytes: [UInt8]) throws(Refusal) {
         guard let cursor = ListingCursor(bytes, isValid: RelationQuery.isCursor),
             let start = stages.firstIndex(where: { $0.kind == cursor.kind && $0.shard == cursor.shard })
         else { throw .invalidCursor }
@@ -163,16 +160,15 @@ struct RelationListing: Operation {
         if case .user(_, .out) = subject { stages.first?.kind == .relationsIn } else { false }
     }
 
-    private mutating func askNext(in node: inout NodeContext) throws(Refusal) -> Progress {
+    private mutating func askNext(in node: inout NodeContext) throws(Refusal) {
         if isKnown, isOnlySearching { stages = [] }
         if let stage = stages.first, found.count < page.limit, queries < Limits.queriesPerPage || !isKnown {
             queries += 1
             let part = Page(after: after, limit: isOnlySearching ? 0 : page.limit - found.count)
-            node.ask(.relations(RelationQuery(stage.scope, filter, part)), of: stage.shard)
-            return .running
+            return node.ask(.relations(RelationQuery(stage.scope, filter, part)), of: stage.shard, thenResume)
         }
         guard isKnown else { throw Refusal(.unknownUser) }
         let next = stages.first.map { ListingCursor(kind: $0.kind, shard: $0.shard, after: after).encoded() }
-        return node.finish(.relations(Listing(items: found, next: next)))
+        node.finish(.relations(Listing(items: found, next: next)))
     }
 }

@@ -5,26 +5,29 @@ import HashRing
 
 /// Checks a new node's join token, adds the node to the registry, and returns the registry.
 struct JoinCall: Operation {
+    enum Step { case refreshed, joined }
+
     let newcomer: Newcomer
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.refreshRegistry()
-        case .registry(_, .success(.current)):
+    func begin(in node: inout NodeContext) { node.refreshRegistry(then(.refreshed)) }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .refreshed:
+            try reply.expect(registry: .current)
             let member = Registry.Member(
                 node: newcomer.node, key: newcomer.key, name: newcomer.name, http: newcomer.http, peer: newcomer.peer,
                 zone: newcomer.zone, weight: newcomer.weight, state: .joining, stateVersion: newcomer.stateVersion)
-            node.admit(.join(member, digest: newcomer.tokenDigest))
-        case .registry(_, .success(.done)):
+            node.admit(.join(member, digest: newcomer.tokenDigest), then(.joined))
+        case .joined:
+            try reply.expect(registry: .done)
             guard node.registry.member(newcomer.node) != nil else {
                 throw .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds)
             }
-            return node.finish(.joined(registry: node.registry.encoded()))
-        default: try event.refuseIfReply()
+            node.finish(.joined(registry: node.registry.encoded()))
         }
-        return .running
     }
 }
 
@@ -36,23 +39,24 @@ struct JoinTokenCreation: Operation {
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            secret = node.random.key()
-            let token = Registry.JoinToken(
-                digest: node.identity.digest(secret), uses: uses, expiresAt: expiresAt, nodes: [])
-            node.propose(.createJoinToken(token))
-        case .registry(_, .success(.done)): return node.finish(.joinToken(secret: secret, expiresAt: expiresAt))
-        default: try event.refuseIfReply()
-        }
-        return .running
+    mutating func begin(in node: inout NodeContext) {
+        secret = node.random.key()
+        let token = Registry.JoinToken(
+            digest: node.identity.digest(secret), uses: uses, expiresAt: expiresAt, nodes: [])
+        node.propose(.createJoinToken(token), thenResume)
+    }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        try reply.expect(registry: .done)
+        node.finish(.joinToken(secret: secret, expiresAt: expiresAt))
     }
 }
 
 /// Drains or removes a node. Refused if a shard would have no majority. Otherwise the change is committed to the
 /// registry, and the leaders move the replicas.
 struct MemberCall: Operation {
+    enum Step { case refreshed, reported, changed }
+
     let name: String
     let isLeaving: Bool
     var isCompromised = false
@@ -62,26 +66,28 @@ struct MemberCall: Operation {
     var survey = ReportSurvey()
 
     var delivery: DeliveryOutcome { isProposed ? .unknown : .notApplied }
+    var endsIfAbandoned: Bool { !isProposed }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.refreshRegistry()
-        case .registry(_, .success(.current)):
+    func begin(in node: inout NodeContext) { node.refreshRegistry(then(.refreshed)) }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .refreshed:
+            try reply.expect(registry: .current)
             member = node.registry.member(named: name)?.node
             guard member != nil else { throw .notFound("no such node") }
-            survey.begin(in: &node)
-            if survey.isFinished { return try propose(in: &node) }
-        case .report, .silent:
-            survey.take(event)
-            if survey.isFinished { return try propose(in: &node) }
-        case .registry(_, .success(.done)): return node.finish(.done)
-        case .abandoned where !isProposed: throw .timeout(.notApplied)
-        default: try event.refuseIfReply()
+            survey.begin(in: &node, then(.reported))
+            if survey.isFinished { try propose(in: &node) }
+        case .reported:
+            survey.take(reply)
+            if survey.isFinished { try propose(in: &node) }
+        case .changed:
+            try reply.expect(registry: .done)
+            node.finish(.done)
         }
-        return .running
     }
 
-    private mutating func propose(in node: inout NodeContext) throws(Refusal) -> Progress {
+    private mutating func propose(in node: inout NodeContext) throws(Refusal) {
         guard let member, node.registry.member(member) != nil else { throw .notFound("no such node") }
         if let shard = shardLost(without: member, in: node) {
             throw .conflict(
@@ -89,8 +95,7 @@ struct MemberCall: Operation {
         }
         isProposed = true
         node.propose(
-            .setMemberState(member, .draining, leaving: isLeaving, isCompromised: isCompromised))
-        return .running
+            .setMemberState(member, .draining, leaving: isLeaving, isCompromised: isCompromised), then(.changed))
     }
 
     /// A shard that has no majority without the node and would lose its data.
@@ -110,25 +115,30 @@ struct MemberCall: Operation {
 
 /// Moves a shard's leadership to a node, after adding a replica there if needed.
 struct MoveCall: Operation {
+    enum Step { case refreshed, pinned }
+
     let shard: ShardID
     let name: String
 
     var delivery: DeliveryOutcome { .unknown }
 
-    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            guard node.shards.contains(shard) else { throw .notFound("no such shard") }
-            node.refreshRegistry()
-        case .registry(_, .success(.current)):
+    func begin(in node: inout NodeContext) throws(Refusal) {
+        guard node.shards.contains(shard) else { throw .notFound("no such shard") }
+        node.refreshRegistry(then(.refreshed))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .refreshed:
+            try reply.expect(registry: .current)
             guard let member = node.registry.member(named: name) else { throw .notFound("no such node") }
             guard member.state == .active, !member.isLeaving else {
                 throw .conflict("the node is \(member.state.rawValue): only an active one takes shards")
             }
-            node.propose(.pin(shard, member.node))
-        case .registry(_, .success(.done)): return node.finish(.done)
-        default: try event.refuseIfReply()
+            node.propose(.pin(shard, member.node), then(.pinned))
+        case .pinned:
+            try reply.expect(registry: .done)
+            node.finish(.done)
         }
-        return .running
     }
 }

@@ -4,6 +4,8 @@ import HashRing
 /// Changes the registry. A change of services or settings is applied by every shard before the caller is answered, so
 /// it is then in force everywhere.
 struct RegistryCall: Operation {
+    enum Step { case applied, configured(ShardID), rested }
+
     let command: RegistryCommand
     var response = Response.done
     var missing: [ShardID] = []
@@ -11,24 +13,28 @@ struct RegistryCall: Operation {
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.propose(command)
-        case .registry(_, .success(.done)): return applied(in: &node)
-        case .registry(_, .success(.service(let service, let created))):
-            response = .service(service, created: created)
-            return applied(in: &node)
-        case .outcome(let shard, let result):
+    func begin(in node: inout NodeContext) { node.propose(command, then(.applied)) }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .applied:
+            if case .registry(.service(let service, let created)) = reply {
+                response = .service(service, created: created)
+            } else {
+                try reply.expect(registry: .done)
+            }
+            applied(in: &node)
+        case .configured(let shard):
             outstanding -= 1
-            if case .failure = result { missing.append(node.shards[shard]) }
-            if outstanding == 0 { return configured(in: &node) }
-        case .due: configure(in: &node)
-        default: try event.refuseIfReply()
+            if reply.loss != nil { missing.append(shard) }
+            guard outstanding == 0 else { return }
+            // A shard without a leader is configured by its next one anyway. The retry only confirms that.
+            if missing.isEmpty { node.finish(response) } else { node.wake(after: Limits.recoveryRetry, then(.rested)) }
+        case .rested: configure(in: &node)
         }
-        return .running
     }
 
-    private mutating func applied(in node: inout NodeContext) -> Progress {
+    private mutating func applied(in node: inout NodeContext) {
         switch command {
         case .putSettings(let settings): response = .settings(settings)
         case .patchSettings: response = .settings(node.registry.settings)
@@ -40,22 +46,12 @@ struct RegistryCall: Operation {
         }
         missing = node.shards
         configure(in: &node)
-        return .running
     }
 
     private mutating func configure(in node: inout NodeContext) {
         outstanding = missing.count
-        for shard in missing { node.propose(.configure(node.registry.domain), to: shard, step: shard.index) }
+        for shard in missing { node.propose(.configure(node.registry.domain), to: shard, then(.configured(shard))) }
         missing = []
-    }
-
-    private func configured(in node: inout NodeContext) -> Progress {
-        guard missing.isEmpty else {
-            // A shard has no leader. Its next leader configures it anyway; the retry only confirms that.
-            node.wake(after: Limits.recoveryRetry)
-            return .running
-        }
-        return node.finish(response)
     }
 }
 
@@ -65,13 +61,11 @@ struct RegistryQuery: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.refreshRegistry()
-        case .registry(_, .success): return node.finish(answer(node.registry))
-        default: try event.refuseIfReply()
-        }
-        return .running
+    func begin(in node: inout NodeContext) { node.refreshRegistry(thenResume) }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        try reply.expect(registry: .current)
+        node.finish(answer(node.registry))
     }
 }
 
@@ -141,16 +135,15 @@ struct InviteCreation: Operation {
 
     var delivery: DeliveryOutcome { .unknown }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin:
-            text = Self.text(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
-            let digest = node.identity.inviteDigest(text)
-            node.propose(.createInvite(digest: digest, uses: uses, expiresAt: expiresAt))
-        case .registry(_, .success(.done)): return node.finish(.invite(text, expiresAt: expiresAt))
-        default: try event.refuseIfReply()
-        }
-        return .running
+    mutating func begin(in node: inout NodeContext) {
+        text = Self.text(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
+        let digest = node.identity.inviteDigest(text)
+        node.propose(.createInvite(digest: digest, uses: uses, expiresAt: expiresAt), thenResume)
+    }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        try reply.expect(registry: .done)
+        node.finish(.invite(text, expiresAt: expiresAt))
     }
 
     /// 22 characters of base64url.

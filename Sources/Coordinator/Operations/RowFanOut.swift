@@ -19,48 +19,50 @@ struct RowFanOut: Operation {
     }
 
     let kind: Kind
-    var parts: [Part] = []
-    /// Parts of each shard that are not sent yet, by their positions in `parts`.
-    var unsent: [ShardID: Deque<Int>] = [:]
+    /// Parts of each shard that are not sent yet.
+    var unsent: [ShardID: Deque<Part>] = [:]
     var outstanding = 0
     var added = UserTally()
     var marked = MarkTally()
     var rechecked = RecheckTally()
 
     var delivery: DeliveryOutcome { .unknown }
+    /// The remaining parts could undo the caller's next request.
+    var endsIfAbandoned: Bool { true }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: split(in: &node)
-        case .outcome(let part, .success(.added(let tally))):
+    mutating func begin(in node: inout NodeContext) {
+        split(in: &node)
+        if outstanding == 0 { finish(in: &node) }
+    }
+
+    mutating func resume(at part: Part, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        // Other parts may have been applied. The whole request is safe to repeat.
+        let outcome = try reply.ifLost(.unknown).outcome()
+        switch kind {
+        case .add, .addKnown:
+            guard case .added(let tally) = outcome else { throw .unexpectedReply }
             added.added += tally.added
             added.existing += tally.existing
             added.marked += tally.marked
             added.unsuitable += tally.unsuitable
-            let rows = parts[part].rows
-            added.accountMismatches += tally.accountMismatches.map { rows[$0] }
-            added.blocked += tally.blocked.map { rows[$0] }
-        case .outcome(_, .success(.marked(let tally))):
+            added.accountMismatches += tally.accountMismatches.map { part.rows[$0] }
+            added.blocked += tally.blocked.map { part.rows[$0] }
+        case .mark:
+            guard case .marked(let tally) = outcome else { throw .unexpectedReply }
             marked.marked += tally.marked
             marked.already += tally.already
             marked.unknown += tally.unknown
             marked.unsuitable += tally.unsuitable
-        case .outcome(_, .success(.rechecked(let tally))):
+        case .recheck:
+            guard case .rechecked(let tally) = outcome else { throw .unexpectedReply }
             rechecked.requeued += tally.requeued
             rechecked.running += tally.running
             rechecked.unknown += tally.unknown
             rechecked.unsuitable += tally.unsuitable
-        case .abandoned:
-            // Do not send the remaining parts: they could undo the caller's next request.
-            throw .timeout(.unknown)
-        // Other parts may have been applied. The whole request is safe to repeat.
-        default: try event.refuseIfReply(outcome: .unknown)
         }
-        if case .outcome(let part, _) = event {
-            outstanding -= 1
-            sendNext(to: parts[part].shard, in: &node)
-        }
-        return outstanding == 0 ? finish(in: &node) : .running
+        outstanding -= 1
+        sendNext(to: part.shard, in: &node)
+        if outstanding == 0 { finish(in: &node) }
     }
 
     private var names: [ScreenName] {
@@ -76,16 +78,14 @@ struct RowFanOut: Operation {
         let positions = Array(names.indices).grouped { node.shard(of: names[$0]) }
         for (shard, rows) in positions {
             for start in stride(from: 0, to: rows.count, by: Limits.rowsPerCommand) {
-                unsent[shard, default: []].append(parts.count)
-                parts.append(
+                unsent[shard, default: []].append(
                     Part(shard: shard, rows: Array(rows[start..<min(start + Limits.rowsPerCommand, rows.count)])))
             }
         }
         // Every shard learns of known answers, so that the leases of all look alike.
         if case .addKnown = kind, !names.isEmpty {
             for shard in node.shards where unsent[shard] == nil {
-                unsent[shard] = [parts.count]
-                parts.append(Part(shard: shard, rows: []))
+                unsent[shard] = [Part(shard: shard, rows: [])]
             }
         }
         for shard in unsent.keys.sorted() {
@@ -96,7 +96,7 @@ struct RowFanOut: Operation {
     private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
         guard let part = unsent[shard]?.popFirst() else { return }
         outstanding += 1
-        node.admit(command(for: parts[part].rows), to: shard, step: part)
+        node.admit(command(for: part.rows), to: shard, then(part))
     }
 
     private func command(for rows: [Int]) -> Command {
@@ -109,20 +109,20 @@ struct RowFanOut: Operation {
         }
     }
 
-    private mutating func finish(in node: inout NodeContext) -> Progress {
+    private mutating func finish(in node: inout NodeContext) {
         switch kind {
         case .add, .addKnown:
             added.accountMismatches.sort()
             added.blocked.sort()
-            return node.finish(.added(added))
+            node.finish(.added(added))
         case .mark(let names, _):
             marked.unknown = inOrder(marked.unknown, of: names)
             marked.unsuitable = inOrder(marked.unsuitable, of: names)
-            return node.finish(.marked(marked))
+            node.finish(.marked(marked))
         case .recheck(let names, _):
             rechecked.unknown = inOrder(rechecked.unknown, of: names)
             rechecked.unsuitable = inOrder(rechecked.unsuitable, of: names)
-            return node.finish(.rechecked(rechecked))
+            node.finish(.rechecked(rechecked))
         }
     }
 

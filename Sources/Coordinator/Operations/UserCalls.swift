@@ -3,44 +3,50 @@ import HashRing
 
 /// Reads a user. If the cluster has lists, it adds the newest relations from all shards.
 struct UserCall: Operation {
+    enum Step { case found, searched(RelationQuery.Scope, ShardID) }
+
     let name: ScreenName
     let asOf: Timestamp?
     var record: UserRecord?
     var relations: [Relation] = []
-    /// By step.
-    var searches: [(scope: RelationQuery.Scope, shard: ShardID)] = []
     var searchEnd = Duration.zero
     var outstanding = 0
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch event {
-        case .begin: node.ask(.user(name, asOf: asOf), of: node.shard(of: name))
-        case .answer(_, .success(.user(let found))):
-            record = found
-            guard found.mayHaveRelations else { break }
-            searches = [(.from(name), node.shard(of: name))] + node.shards.map { (.to(name), $0) }
-            searchEnd = node.now.monotonic + Limits.newestRelationsPatience
-            for step in searches.indices { search(step, after: nil, in: &node) }
-        case .answer(let step, .success(.relations(let part))):
-            relations = (relations + part.listing.items).newest(Limits.relationsInUser)
-            outstanding -= 1
-            if let next = part.listing.next, node.now.monotonic < searchEnd { search(step, after: next, in: &node) }
-        default: try event.refuseIfReply()
-        }
-        guard var record, outstanding == 0 else { return .running }
-        record.relations = relations
-        return node.finish(.user(record))
+    func begin(in node: inout NodeContext) {
+        node.ask(.user(name, asOf: asOf), of: node.shard(of: name), then(.found))
     }
 
-    private mutating func search(_ step: Int, after cursor: [UInt8]?, in node: inout NodeContext) {
-        let (scope, shard) = searches[step]
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .found:
+            guard case .answer(.user(let found)) = reply else { throw reply.failure }
+            record = found
+            guard found.mayHaveRelations else { break }
+            searchEnd = node.now.monotonic + Limits.newestRelationsPatience
+            search(.from(name), of: node.shard(of: name), in: &node)
+            for shard in node.shards { search(.to(name), of: shard, in: &node) }
+        case .searched(let scope, let shard):
+            guard case .answer(.relations(let part)) = reply else { throw reply.failure }
+            relations = (relations + part.listing.items).newest(Limits.relationsInUser)
+            outstanding -= 1
+            if let next = part.listing.next, node.now.monotonic < searchEnd {
+                search(scope, of: shard, after: next, in: &node)
+            }
+        }
+        guard var record, outstanding == 0 else { return }
+        record.relations = relations
+        node.finish(.user(record))
+    }
+
+    private mutating func search(
+        _ scope: RelationQuery.Scope, of shard: ShardID, after cursor: [UInt8]? = nil, in node: inout NodeContext
+    ) {
         let page = Page(after: cursor, limit: Limits.relationsInUser)
+        let query = RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true)
         outstanding += 1
-        node.ask(
-            .relations(RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true)), of: shard, step: step
-        )
+        node.ask(.relations(query), of: shard, then(.searched(scope, shard)))
     }
 }
 
@@ -48,67 +54,72 @@ struct UserCall: Operation {
 ///
 /// The name's shard also tells the others through its outbox, so the deletion completes even if this operation fails.
 struct UserDeletion: Operation {
-    enum State: Sendable {
-        case blocking, deleting
+    enum Step {
+        case blocked, deleted
         /// The name is not a user. All shards are asked whether a list contains it.
-        case searching
+        case searched
         /// All shards are told.
-        case spreading
+        case spread
     }
 
     let name: ScreenName
     let blocks: Bool
-    var state = State.deleting
     var outstanding = 0
     var isKnown = true
 
     var delivery: DeliveryOutcome { .unknown }
+    /// A later step could undo the caller's next request.
+    var endsIfAbandoned: Bool { true }
 
-    mutating func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        switch (state, event) {
-        case (_, .begin) where blocks: send(.graph(.block(name, true)), as: .blocking, in: &node)
-        case (_, .begin), (.blocking, .outcome(_, .success(.done))): send(.deleteUser(name), as: .deleting, in: &node)
-        case (.deleting, .outcome(_, .success(.done))): return try finish(in: &node)
-        case (.deleting, .outcome(_, .success(.refused(.unknownUser)))):
+    func begin(in node: inout NodeContext) {
+        guard blocks else { return send(.deleteUser(name), in: &node) }
+        node.admit(.graph(.block(name, true)), to: node.shard(of: name), then(.blocked))
+    }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        if case .outcome(.refused(.notConfigured)) = reply { throw Loss.deposed.refusal }
+        let reply = blocks || step == .spread ? reply.ifLost(.unknown) : reply
+        switch step {
+        case .blocked:
+            try reply.expect(outcome: .done)
+            send(.deleteUser(name), in: &node)
+        case .deleted where reply.refusal == .unknownUser:
             isKnown = false
-            return try removeName(in: &node)
-        case (.deleting, .outcome(_, .success(.refused(.possiblyListed)))):
-            (state, outstanding, isKnown) = (.searching, node.shards.count, false)
+            try removeName(in: &node)
+        case .deleted where reply.refusal == .possiblyListed:
+            (outstanding, isKnown) = (node.shards.count, false)
             let query = RelationQuery(.to(name), RelationFilter(), Page(limit: 0))
-            for shard in node.shards { node.ask(.relations(query), of: shard) }
-        case (.searching, .answer(_, .success(.relations(let part)))):
+            for shard in node.shards { node.ask(.relations(query), of: shard, then(.searched)) }
+        case .deleted:
+            if case .outcome(.done) = reply { return try finish(in: &node) }
+            guard case .outcome(.nameDeleted(let deleted)) = reply else { throw reply.failure }
+            outstanding = node.shards.count
+            for shard in node.shards { node.propose(.graph(.adopt(deleted)), to: shard, then(.spread)) }
+        case .searched:
+            guard case .answer(.relations(let part)) = reply else { throw reply.failure }
             isKnown = isKnown || part.knowsName
             outstanding -= 1
-            if outstanding == 0 { return try removeName(in: &node) }
-        case (.deleting, .outcome(_, .success(.nameDeleted(let deleted)))):
-            (state, outstanding) = (.spreading, node.shards.count)
-            for shard in node.shards { node.propose(.graph(.adopt(deleted)), to: shard, step: 0) }
-        case (.spreading, .outcome(_, .success(.done))):
+            if outstanding == 0 { try removeName(in: &node) }
+        case .spread:
+            try reply.expect(outcome: .done)
             outstanding -= 1
-            if outstanding == 0 { return try finish(in: &node) }
-        case (_, .outcome(_, .success(.refused(.notConfigured)))): throw Loss.deposed.refusal
-        // A later step could undo the caller's next request.
-        case (_, .abandoned): throw .timeout(.unknown)
-        default: try event.refuseIfReply(outcome: blocks || state == .spreading ? .unknown : nil)
+            if outstanding == 0 { try finish(in: &node) }
         }
-        return .running
     }
 
-    private mutating func send(_ command: Command, as next: State, in node: inout NodeContext) {
-        state = next
-        node.admit(command, to: node.shard(of: name))
+    private func send(_ command: Command, in node: inout NodeContext) {
+        node.admit(command, to: node.shard(of: name), then(.deleted))
     }
 
-    private mutating func removeName(in node: inout NodeContext) throws(Refusal) -> Progress {
+    private func removeName(in node: inout NodeContext) throws(Refusal) {
         guard isKnown || blocks else { return try finish(in: &node) }
-        send(.graph(.remove(name)), as: .deleting, in: &node)
-        return .running
+        send(.graph(.remove(name)), in: &node)
     }
 
-    private func finish(in node: inout NodeContext) throws(Refusal) -> Progress {
+    private func finish(in node: inout NodeContext) throws(Refusal) {
         guard isKnown else {
             throw blocks ? .notFound("no such user; the name is blocked now") : Refusal(.unknownUser)
         }
-        return node.finish(.done)
+        node.finish(.done)
     }
 }

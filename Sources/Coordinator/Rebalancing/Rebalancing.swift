@@ -125,12 +125,9 @@ private struct ReplicaRegistration: Duty {
     let group: GroupKey
     let command: RegistryCommand
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        if case .begin = event { node.propose(command) }
-        guard case .registry = event else { return .running }
-        node.note(.replicaRegistered(group))
-        return .finished
-    }
+    func begin(in node: inout NodeContext) { node.propose(command, thenResume) }
+
+    func resume(at _: Void, with _: Reply, in node: inout NodeContext) { node.end(with: .replicaRegistered(group)) }
 }
 
 /// Asks a group's preferred leader whether it has applied an index.
@@ -139,17 +136,13 @@ private struct SuccessorCheck: Duty {
     let successor: NodeID
     let index: LogIndex
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        if case .begin = event {
-            node.askForReport(of: successor)
-            return .running
-        }
-        if case .report(let report, _) = event,
+    func begin(in node: inout NodeContext) { node.askForReport(of: successor, thenResume) }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        guard case .report(let report, _) = reply,
             report.replicas.contains(where: { $0.group == group && $0.applied >= index.rawValue })
-        {
-            node.note(.successorReady(group))
-        }
-        return .finished
+        else { return node.end() }
+        node.end(with: .successorReady(group))
     }
 }
 

@@ -208,12 +208,10 @@ extension NodeState {
 private struct OperatorUseReport: Duty {
     let caller: Registry.Operator
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        if case .begin = event {
-            node.propose(.noteOperatorUse(caller.name))
-            return .running
-        }
-        if case .registry(_, .failure) = event { node.note(.operatorUseLost(caller.secret)) }
-        return .finished
+    func begin(in node: inout NodeContext) { node.propose(.noteOperatorUse(caller.name), thenResume) }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        if reply.loss != nil { node.note(.operatorUseLost(caller.secret)) }
+        node.end()
     }
 }

@@ -16,7 +16,7 @@ struct RegistryReplica: Sendable {
 
     /// Older than the registry that the node acts on only while a newcomer catches up with its join image.
     private(set) var state = Registry()
-    private var awaitingFounding: [OperationID] = []
+    private var awaitingFounding: [Ticket] = []
     private var awaitingVersion: [AwaitedVersion] = []
 
     mutating func install(_ image: Registry) { state = image }
@@ -35,7 +35,7 @@ struct RegistryReplica: Sendable {
             }
             let outcome = rules.apply(command.command, at: command.stamp, to: &state)
             let ticket = group.takeTicket(at: entry.index, in: &agenda)
-            agenda.complete(ticket, registry: .success(outcome))
+            agenda.complete(ticket, with: .registry(outcome))
         }
         guard let last = entries.last?.index else { return false }
         group.noteApplied(through: last, in: &agenda)
@@ -50,11 +50,11 @@ struct RegistryReplica: Sendable {
         agenda.persist(write, as: .image(index))
     }
 
-    /// The operation receives ``Event/ready`` once there is a registry.
-    mutating func awaitFounding(_ operation: OperationID) { awaitingFounding.append(operation) }
+    /// Completes the ticket once there is a registry.
+    mutating func awaitFounding(_ ticket: Ticket) { awaitingFounding.append(ticket) }
 
     fileprivate mutating func noteFounded(in agenda: inout Agenda) {
-        for operation in awaitingFounding.takeAll() { agenda.send(.ready, to: operation) }
+        for ticket in awaitingFounding.takeAll() { agenda.complete(ticket, with: .done) }
     }
 
     /// Delivers a registry outcome once this node's copy has reached `version`.
@@ -63,7 +63,7 @@ struct RegistryReplica: Sendable {
     ) {
         guard let ticket else { return }
         if held >= version {
-            agenda.complete(ticket, registry: .success(outcome))
+            agenda.complete(ticket, with: .registry(outcome))
         } else {
             let due = agenda.now.monotonic + Limits.callTimeout
             awaitingVersion.append(AwaitedVersion(version: version, ticket: ticket, outcome: outcome, due: due))
@@ -74,7 +74,7 @@ struct RegistryReplica: Sendable {
     fileprivate mutating func serveAwaitedVersions(upTo version: UInt64, in agenda: inout Agenda) {
         guard !awaitingVersion.isEmpty else { return }
         for awaited in awaitingVersion where awaited.version <= version {
-            agenda.complete(awaited.ticket, registry: .success(awaited.outcome))
+            agenda.complete(awaited.ticket, with: .registry(awaited.outcome))
         }
         awaitingVersion.removeAll { $0.version <= version }
     }
@@ -83,7 +83,7 @@ struct RegistryReplica: Sendable {
     mutating func giveUpAwaitedVersions(in agenda: inout Agenda) {
         let time = agenda.now.monotonic
         for awaited in awaitingVersion where awaited.due <= time {
-            agenda.complete(awaited.ticket, registry: .failure(.deposed))
+            agenda.fail(awaited.ticket, .deposed)
         }
         awaitingVersion.removeAll { $0.due <= time }
     }

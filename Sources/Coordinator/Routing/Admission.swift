@@ -100,7 +100,7 @@ extension NodeState {
         }
         if groups[position].inFlight >= Limits.proposalsPerGroup {
             agenda.raise(.overloaded(shard))
-            agenda.complete(ticket, outcome: .failure(.overloaded))
+            agenda.fail(ticket, .overloaded)
         } else if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
             groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
         } else {
@@ -119,18 +119,15 @@ extension NodeState {
     mutating func handleAdmission(_ result: QueryResult?, admitting command: Command, of asked: Agenda.AskedQuery) {
         let (shard, ticket) = (asked.shard, asked.ticket)
         guard let result else {
-            return agenda.complete(ticket, outcome: .failure(.fault))
+            return agenda.fail(ticket, .fault)
         }
         if case .refused(let refusal) = result {
-            return agenda.complete(ticket, outcome: .success(.refused(refusal)))
+            return agenda.complete(ticket, with: .outcome(.refused(refusal)))
         }
         // Update the cache here and not in the operation, so that changes from later batches override this result.
         if case .mayReport(let preview) = result {
             let mayBeWritten = !leads(shard) || duties[shard.index].callers.admits(preview, of: command)
-            return agenda.send(
-                mayBeWritten
-                    ? .answer(ticket.step, .success(result)) : .outcome(ticket.step, .failure(.overloaded)),
-                to: ticket.operation)
+            return agenda.complete(ticket, with: mayBeWritten ? .answer(result) : .lost(.overloaded))
         }
         if leads(shard), case .reserve(let reservation) = command {
             duties[shard.index].callers.noteAdmitted(reservation)

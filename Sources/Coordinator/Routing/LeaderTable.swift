@@ -90,17 +90,22 @@ struct LeaderWait: Operation {
 
     var delivery: DeliveryOutcome { .notApplied }
 
-    func advance(_ event: Event, in node: inout NodeContext) throws(Refusal) -> Progress {
-        if case .begin = event, node.awaitLeader(of: shard) {
-            node.wake(after: Limits.leaderWait)
-            return .running
-        }
+    func begin(in node: inout NodeContext) {
+        guard node.awaitLeader(of: shard) else { return node.finish(.done) }
+        node.wake(after: Limits.leaderWait, thenResume)
+    }
+
+    func resume(at _: Void, with _: Reply, in node: inout NodeContext) throws(Refusal) {
         node.stopAwaitingLeader(of: shard)
-        switch event {
-        case .begin, .ready: return node.finish(.done)
+        throw Loss.noLeader.refusal
+    }
+
+    func handle(_ notice: Notice, in node: inout NodeContext) throws(Refusal) {
+        node.stopAwaitingLeader(of: shard)
+        switch notice {
+        case .ready: node.finish(.done)
         case .abandoned: throw .timeout(.notApplied)
-        case .due, .shuttingDown: throw Loss.noLeader.refusal
-        case .outcome, .answer, .registry, .room, .report, .silent, .drained, .ending: throw .unexpectedReply
+        case .shuttingDown, .ending: throw Loss.noLeader.refusal
         }
     }
 }

@@ -3,17 +3,17 @@ import Coding
 import Consensus
 import HashRing
 
-// Commands and queries from operations to shards and the registry. Each result or failure arrives as an event.
+// Commands and queries from operations to shards and the registry. Each result or failure arrives as a reply.
 
 extension NodeState {
     /// Without a ticket, nobody waits for the outcome.
     mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket? = nil, admits: Bool = false) {
         if let ticket, let outcome = rules.outcome(beforeCommitOf: command) {
-            agenda.complete(ticket, outcome: .success(outcome))
+            agenda.complete(ticket, with: .outcome(outcome))
             return propose(command, to: shard, ticket: nil, admits: admits)
         }
         guard let position = position(of: shard) else {
-            return agenda.complete(ticket, outcome: .failure(.noLeader))
+            return agenda.fail(ticket, .noLeader)
         }
         guard groups[position].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), ticket: ticket)
@@ -23,7 +23,7 @@ extension NodeState {
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {
         guard let position = position(of: shard) else {
-            return agenda.complete(ticket, answer: .failure(.noLeader))
+            return agenda.fail(ticket, .noLeader)
         }
         if requests.readsStale(ticket.operation), let age = staleness(of: position) {
             requests.noteStaleness(age, of: ticket.operation)
@@ -49,7 +49,7 @@ extension NodeState {
     /// leader does the background work itself.
     mutating func forward(_ proposal: HostedGroup.Proposal, at position: Int) {
         guard let ticket = proposal.ticket else { return }
-        guard !ticket.isForwarded else { return groups[position].fail(proposal.ticket, .noLeader, in: &agenda) }
+        guard !ticket.isForwarded else { return agenda.fail(proposal.ticket, .noLeader) }
         switch (proposal.body, groups[position].key) {
         case (.shard(let command), .shard(let shard)):
             call(.command(shard, command, admits: false), ticket: ticket)
@@ -60,7 +60,7 @@ extension NodeState {
 
     /// Forwards an unanswered query to the current leader.
     mutating func forward(_ question: HostedGroup.Question, at position: Int) {
-        guard !question.ticket.isForwarded else { return question.fail(.noLeader, in: &agenda) }
+        guard !question.ticket.isForwarded else { return agenda.fail(question.ticket, .noLeader) }
         switch (question.body, groups[position].key) {
         case (.shard(let query), .shard(let shard)):
             call(.query(shard, query), ticket: question.ticket)
@@ -82,27 +82,28 @@ struct ServedCall: Duty {
     let call: CallID
     let body: CallBody
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        let answer: CallAnswer? =
-            switch event {
-            case .begin: node.begin(body, from: peer)
-            case .outcome(_, .success(let outcome)): .outcome(outcome)
-            case .answer(_, .success(let result)): .found(result)
-            case .registry(_, .success(let outcome)): .registry(outcome, version: node.replicatedVersion)
-            case .drained: .drained
-            case .outcome(_, .failure(let loss)), .answer(_, .failure(let loss)), .registry(_, .failure(let loss)):
-                loss == .noLeader ? node.redirection(of: body) : .lost(loss)
-            case .room, .report, .silent, .ready, .ending, .due, .shuttingDown, .abandoned: nil
+    func begin(in node: inout NodeContext) {
+        if let answer = node.begin(body, from: peer, thenResume) { node.answer(call, of: peer, with: answer) }
+    }
+
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        let answer: CallAnswer =
+            switch reply {
+            case .outcome(let outcome): .outcome(outcome)
+            case .answer(let result): .found(result)
+            case .registry(let outcome): .registry(outcome, version: node.replicatedVersion)
+            case .room(let users): .room(users)
+            case .report(let report, _): .report(report)
+            case .done: .drained
+            case .lost(let loss): loss == .noLeader ? node.redirection(of: body) : .lost(loss)
             }
-        guard let answer else { return .running }
         node.answer(call, of: peer, with: answer)
-        return .finished
     }
 }
 
 extension NodeState {
-    /// Starts a peer's call for the current operation. Returns the answer if it is known at once.
-    mutating func begin(_ call: CallBody, from peer: NodeID) -> CallAnswer? {
+    /// Starts a peer's call. Returns the answer if it is known at once.
+    mutating func begin(_ call: CallBody, from peer: NodeID, ticket: Ticket) -> CallAnswer? {
         switch call {
         case .command, .query, .registry:
             // At a newly elected leader, the call waits.
@@ -114,10 +115,10 @@ extension NodeState {
             {
                 return .lost(.fault)
             }
-            serveHere(call, ticket: Ticket(operation: agenda.current, step: 0, isForwarded: true))
+            serveHere(call, ticket: ticket)
         case .sources(let shard, let tallies):
             return count(tallies, at: shard).map { .room($0) } ?? redirection(of: call)
-        case .drain(let home): drainHere(toward: home)
+        case .drain(let home): drainHere(toward: home, ticket: ticket)
         case .report: return .report(report)
         }
         return nil
@@ -141,8 +142,7 @@ extension NodeState {
             }
             propose(command, ticket: ticket)
         case (.sources(let shard, let tallies), let ticket?):
-            let room = count(tallies, at: shard)
-            agenda.send(.room(room), to: ticket.operation)
+            agenda.complete(ticket, with: count(tallies, at: shard).map(Reply.room) ?? .lost(.noLeader))
         case (.drain, _), (.report, _), (_, nil): break
         }
     }

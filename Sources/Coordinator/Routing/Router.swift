@@ -230,19 +230,15 @@ extension NodeState {
             }
             dispatch(call)
         case .lost(let loss): lose(call, loss)
-        case .outcome(let outcome): agenda.complete(call.ticket, outcome: .success(outcome))
-        case .found(let result): agenda.complete(call.ticket, answer: .success(result))
+        case .outcome(let outcome): agenda.complete(call.ticket, with: .outcome(outcome))
+        case .found(let result): agenda.complete(call.ticket, with: .answer(result))
         case .registry(let outcome, let version):
             registryReplica.deliver(call.ticket, outcome, version: version, held: registry.version, in: &agenda)
-        case .room(let users): tell(call.ticket, .room(users))
+        case .room(let users): agenda.complete(call.ticket, with: .room(users))
         case .drained:
             if let ticket = call.ticket { outboxes.finishDrain(of: ticket.operation, in: &agenda) }
-        case .report(let report): tell(call.ticket, .report(report, from: node))
+        case .report(let report): agenda.complete(call.ticket, with: .report(report, from: node))
         }
-    }
-
-    private mutating func tell(_ ticket: Ticket?, _ event: Event) {
-        if let ticket { agenda.send(event, to: ticket.operation) }
     }
 
     /// Fails a call that has waited too long for a leader.
@@ -288,14 +284,11 @@ extension NodeState {
     }
 
     private mutating func lose(_ call: Router.Call, _ loss: Loss) {
-        guard let ticket = call.ticket else { return }
-        switch call.body {
-        case .command: agenda.complete(ticket, outcome: .failure(loss))
-        case .query: agenda.complete(ticket, answer: .failure(loss))
-        case .registry: agenda.complete(ticket, registry: .failure(loss))
-        case .sources: agenda.send(.room(nil), to: ticket.operation)
-        case .drain: outboxes.finishDrain(of: ticket.operation, in: &agenda)
-        case .report: agenda.send(.silent, to: ticket.operation)
+        // A drain does not wait for a node that does not answer.
+        if case .drain = call.body, let ticket = call.ticket {
+            outboxes.finishDrain(of: ticket.operation, in: &agenda)
+        } else {
+            agenda.fail(call.ticket, loss)
         }
     }
 }
