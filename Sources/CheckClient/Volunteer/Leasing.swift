@@ -15,7 +15,7 @@ extension Volunteer {
         let isHopeless =
             switch error {
             case .untrusted, .malformedAnswer: leases.isEmpty
-            default: !error.isTransient
+            case .refused, .unreachable, .badInput, .cancelled: !error.isTransient
             }
         if isHopeless {
             stop(.failed("cannot register: \(error)"), now: now)
@@ -339,7 +339,7 @@ extension Volunteer {
                 }
                 lease.reporting = []
             }
-        default: lose(lease, "\(error)")
+        case .refused, .unreachable, .untrusted, .malformedAnswer, .badInput, .cancelled: lose(lease, "\(error)")
         }
     }
 

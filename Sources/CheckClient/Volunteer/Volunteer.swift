@@ -260,7 +260,9 @@ extension Volunteer {
             }
             reported(lease, report, receipt)
         case (.giveBack(let lease), .givenBack): remove(lease)
-        default: assertionFailure("an answer fits its call")
+        case (.register, _), (.listServices, _), (.listLeases, _), (.lease, _), (.renew, _), (.report, _),
+            (.giveBack, _):
+            assertionFailure("an answer fits its call")
         }
     }
 

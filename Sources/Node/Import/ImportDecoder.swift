@@ -155,7 +155,7 @@ extension JSONValue {
         let start = Int(node.start)
         switch node.kind {
         case .array, .object: return bracketed(document.bytes[start...].prefix(ImportLimits.shownCharacters * 4))
-        default: return document.bytes[start..<start + Int(node.length)]
+        case .null, .false, .true, .number, .string: return document.bytes[start..<start + Int(node.length)]
         }
     }
 

@@ -29,7 +29,7 @@ package struct JoinHandler: Sendable {
         switch try await join(request.newcomer(with: key.fingerprint)) {
         case .success(.joined(let registry)): image = registry
         case .failure(let refusal): throw JoinRefusal(refusal)
-        default: throw JoinRefusal("the cluster gave no answer; try again", isTemporary: true)
+        case .success: throw JoinRefusal("the cluster gave no answer; try again", isTemporary: true)
         }
         let registry = try Registry(encoded: image)
         let authority = try CertificateAuthority(

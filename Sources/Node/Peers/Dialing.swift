@@ -187,7 +187,7 @@ extension PeerConnections {
             if let peer = peers[node] { reportDown(peer, node) }
             dialLater(node)
         case .dialing(dial, _, _)?: dialFailed(node, dial)
-        default: break
+        case .up?, .dialing?, .waiting?, nil: break
         }
     }
 

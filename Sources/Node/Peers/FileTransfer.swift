@@ -25,7 +25,7 @@ package enum FileMessage: Equatable {
         case .header where frame.readableBytes <= PeerLimits.fileHeaderBytes: self = .header(frame)
         case .chunk where frame.readableBytes > 0: self = .chunk(frame)
         case .end: self = .end(digest: frame)
-        default: return nil
+        case .header, .chunk, nil: return nil
         }
     }
 
@@ -138,7 +138,7 @@ struct FileSender: Sendable {
         switch FileAnswer(frame) {
         case wanted: return
         case .busy: throw FileTransferError.busy
-        default: throw FileTransferError.refused
+        case .ready, .stored, .refused, nil: throw FileTransferError.refused
         }
     }
 

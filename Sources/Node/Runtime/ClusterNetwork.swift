@@ -100,7 +100,9 @@ final class ClusterNetwork: PeerEvents, Sendable {
             peers.setPeers(known.mapValues { HostPort($0.address) })
         case .registryChanged(let registry): follow(registry)
         case .silent(let node): calls.giveUp(at: node.description)
-        default: break
+        case .persist, .apply, .query, .reply, .compact, .settingsChanged, .alarm, .handedOver, .drained,
+            .leadersChanged, .openShard, .dropShard, .takeSnapshot, .sendSnapshot, .dropSnapshot, .discardReceived:
+            break
         }
     }
 
