@@ -103,8 +103,8 @@ package struct Coordinator: Sendable {
     }
 }
 
-/// What an operation can know and do. The node's parts are out of its reach. A verb that takes a ``Continuation`` causes
-/// one ``Reply``.
+/// What an operation can know and do. The node's parts are out of its reach. A verb that takes a ``Continuation``
+/// causes a ``Reply``.
 ///
 /// The context stores the node's state, so handing it to an operation copies nothing. It is in this file because only
 /// the coordinator may look inside.
@@ -167,7 +167,7 @@ struct NodeContext: Sendable {
         return busy.count
     }
 
-    /// Returns whether the shard lacks a reachable leader. The operation then receives ``Notice/ready`` when it has one.
+    /// Returns whether the shard lacks a reachable leader. The operation receives ``Notice/ready`` when it has one.
     mutating func awaitLeader(of shard: ShardID) -> Bool {
         if node.reaches(shard.index + 1) { return false }
         node.requests.awaitingLeader[shard.index + 1].insert(current)
@@ -340,12 +340,13 @@ struct LeasingContext: Sendable {
 
     // The budgets of networks: see `SourceCounts`.
     mutating func askRoom(for users: Int, from source: Source, _ next: Continuation) {
-        node.askRoom(for: users, from: source, ticket: node.agenda.ticket(next))
+        let tally = SourceTally(source: source, wanted: users)
+        node.send([tally], to: node.sources.shard(of: source), ticket: node.agenda.ticket(next))
     }
     mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
-        node.roomWithoutCount(for: users, from: source)
+        node.sources.roomWithoutCount(users, for: source, budget: node.sourceBudget, in: &node.agenda)
     }
-    mutating func note(_ tally: SourceTally) { node.note(tally) }
+    mutating func note(_ tally: SourceTally) { node.sources.note(tally, budget: node.sourceBudget, in: &node.agenda) }
 
     /// Tells the home shard of a grant, with its next batch.
     mutating func settle(slot: SlotID, granted lease: LeaseRecord, at home: ShardID) {

@@ -7,8 +7,8 @@ import Membership
 /// The parts of a node, and the inputs and timers that drive them.
 ///
 /// Each part owns its state and knows no other part, except those that are passed to it. A step that involves several
-/// parts is a method of this type, in the file of its subject. Operations see only a ``NodeContext``.
-struct NodeState: Sendable {
+/// parts is a method of this type, here or in the folder `Wiring`. Operations see only a ``NodeContext``.
+struct NodeState: ClusterFacts, Sendable {
     let identity: NodeIdentity
     let rules: any NodeRules
     let shards: [ShardID]
@@ -44,7 +44,7 @@ struct NodeState: Sendable {
         router = Router(groups: groups.count)
         duties = shards.map(ShardDuties.init)
         batches = HomeBatches(shards: shards.count)
-        sources = SourceCounts(shards: shards.count)
+        sources = SourceCounts(shards: shards.count, placement: identity.placement)
         for (found, seed) in zip(restored.groups, seeds) where found.key.position < groups.count {
             groups[found.key.position] = HostedGroup(found, seed: seed, now: now.monotonic, rules: rules)
         }
@@ -59,6 +59,7 @@ struct NodeState: Sendable {
     }
 
     var now: Moment { agenda.now }
+    var operatorUses: OperatorUses { requests.operatorUses }
 
     /// The index of the shard's group in `groups`; `nil` if there is no such shard.
     func position(of shard: ShardID) -> Int? {
@@ -71,12 +72,6 @@ struct NodeState: Sendable {
         case .shard(let shard): position(of: shard)
         }
     }
-
-    func has(_ shard: ShardID) -> Bool { shard.index < shards.count }
-
-    func home(of client: ClientID) -> ShardID { identity.placement(.client(client)) }
-
-    func shard(of user: ScreenName) -> ShardID { identity.placement(.user(user)) }
 
     /// Whether this node leads the shard, even if it is still recovering.
     func leads(_ shard: ShardID) -> Bool {
@@ -113,7 +108,8 @@ struct NodeState: Sendable {
         case .persisted(let ticket): handlePersisted(through: ticket)
         case .applied(let shard, let batch): handleApplied(batch, of: shard)
         case .answered(let id, let result): answer(id, result)
-        case .checkpointed(let shard, let index): handleCheckpoint(at: index, of: shard)
+        case .checkpointed(let shard, let index):
+            if has(shard) { groups[shard.index + 1].handleCheckpoint(at: index, in: &agenda) }
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
         case .peer(let node, let message): handleMessage(message, from: node)
@@ -123,9 +119,12 @@ struct NodeState: Sendable {
             peers.handleDatagram(datagram, from: address, registry: registry, in: &agenda)
         case .found(let node, let address): peers.noteFound(node, at: address, registry: registry, in: &agenda)
         case .contacts(let contacts): peers.learn(contacts, from: identity.node, registry: registry, in: &agenda)
-        case .opened(let shard, let summary): opened(shard, summary)
-        case .snapshotTaken(let transfer, let index): tookSnapshot(transfer, index: index)
-        case .snapshotSent(let transfer, let isReceived): sentSnapshot(transfer, isReceived: isReceived)
+        case .opened(let shard, let summary):
+            if has(shard) { groups[shard.index + 1].handleOpened(summary, in: &agenda) }
+        case .snapshotTaken(let transfer, let index):
+            snapshots.handleTaken(transfer, index: index, groups: &groups, peers: peers, in: &agenda)
+        case .snapshotSent(let transfer, let isReceived):
+            snapshots.handleSent(transfer, isReceived: isReceived, groups: &groups, peers: peers, in: &agenda)
         case .snapshotReceived(let node, let header, let path):
             receivedSnapshot(header, at: path, from: node)
         }
@@ -151,19 +150,21 @@ struct NodeState: Sendable {
         case .acknowledgement(let pair): acknowledge(pair)
         case .delivery(let pair): outboxes.deliver(pair, in: &agenda)
         case .sources: sendSources()
-        case .touches(let home): sendTouches(of: home)
+        case .touches(let home):
+            if let command = batches.takeTouches(of: home, in: &agenda) { propose(command, to: home) }
         case .expiry(let shard): duties[shard.index].expire(&groups[shard.index + 1], in: &agenda)
         case .purge(let shard): duties[shard.index].purge(&groups[shard.index + 1], in: &agenda)
         case .job(let shard): scheduleUpkeep(shard)
-        case .call(let id): giveUp(id)
-        case .abandonedCall(let id, let place): giveUp(id, at: place)
-        case .parkedCall(let id): giveUpParked(id)
+        case .call(let id): giveUp(router.take(id))
+        case .abandonedCall(let id, let place): giveUp(router.take(id, at: place))
+        case .parkedCall(let id): giveUp(router.take(id, at: nil))
         case .awaitedVersion: registryReplica.giveUpAwaitedVersions(in: &agenda)
         case .announcement: announceAll()
         case .succession(let key): groups[key.position].campaignIfLeaderless(in: &agenda)
         case .rebalancing(let key): rebalance(key)
         case .gossip: peers.tickGossip(registry: registry, in: &agenda)
-        case .memberWatch: watchMembers()
+        case .memberWatch:
+            MemberWatch(registry: registry, identity: identity).run(&groups[0], peers: &peers, in: &agenda)
         case .watch(let key): checkLeader(of: key)
         case .proposalOutcome(let key):
             if groups[key.position].leaderState == .following { groups[key.position].loseProposed(in: &agenda) }
@@ -185,14 +186,12 @@ struct NodeState: Sendable {
             groups[key.position].rebalancing.commitAtTransfer = nil
         case .operatorUseLost(let secret): requests.operatorUses.forgetReport(of: secret)
         case .talliesSent(let tallies, areCounted: true): sources.noteCounted(tallies)
-        case .talliesSent(let tallies, areCounted: false): for tally in tallies { note(tally) }
-        case .delivered(let pair, let through): noteDelivered(pair, through: through)
+        case .talliesSent(let tallies, areCounted: false):
+            for tally in tallies { sources.note(tally, budget: sourceBudget, in: &agenda) }
+        case .delivered(let pair, let through):
+            if outboxes.noteDelivered(pair, through: through, in: &agenda) { acknowledge(pair) }
         case .deliveryEnded(let pair, let hasFailed): outboxes.endDelivery(pair, hasFailed: hasFailed, in: &agenda)
         case .barrierPassed(let waiter): outboxes.finishDrain(of: waiter, in: &agenda)
         }
-    }
-
-    mutating func scheduleUpkeep(_ shard: ShardID) {
-        duties[shard.index].schedule(groups[shard.index + 1].summary, in: &agenda)
     }
 }

@@ -6,9 +6,9 @@ import HashRing
 struct HomeBatches: Sendable {
     /// `granted` commands. The delay is safe: the user shard's commit decides a grant, and operations that need the
     /// outcome ask that shard.
-    fileprivate var settlements: [[Command]]
+    private var settlements: [[Command]]
     /// Clients whose calls wrote nothing else. Their last access is written at most once a minute.
-    fileprivate var touches: [[ClientID]]
+    private var touches: [[ClientID]]
     private var recent: Set<ClientID> = []
     private var recentSince = Duration.zero
 
@@ -34,18 +34,14 @@ struct HomeBatches: Sendable {
         if touches[home.index].isEmpty { agenda.schedule(.touches(home), after: Limits.touchDelay) }
         touches[home.index].append(client)
     }
-}
 
-extension NodeState {
-    mutating func sendSettlements(of home: ShardID) {
-        for command in batches.settlements[home.index].takeAll() { propose(command, to: home) }
-        writeSources()
-    }
+    mutating func takeSettlements(of home: ShardID) -> [Command] { settlements[home.index].takeAll() }
 
-    mutating func sendTouches(of home: ShardID) {
-        let clients = Array(batches.touches[home.index].prefix(Limits.clientsPerTouch))
-        batches.touches[home.index].removeFirst(clients.count)
-        if !clients.isEmpty { propose(.touch(clients), to: home) }
-        if !batches.touches[home.index].isEmpty { agenda.schedule(.touches(home), after: Limits.touchDelay) }
+    /// The command for the next touched clients, if there are any.
+    mutating func takeTouches(of home: ShardID, in agenda: inout Agenda) -> Command? {
+        let clients = Array(touches[home.index].prefix(Limits.clientsPerTouch))
+        touches[home.index].removeFirst(clients.count)
+        if !touches[home.index].isEmpty { agenda.schedule(.touches(home), after: Limits.touchDelay) }
+        return clients.isEmpty ? nil : .touch(clients)
     }
 }

@@ -2,40 +2,45 @@ import Checks
 import Consensus
 import HashRing
 
-// The registry leader's supervision of members. Joining members become active when they have caught up. Members that
-// are dead for too long become lost, and active again when they return. Leaving members are removed when they hold no
-// replica.
+/// The registry leader's supervision of members. Joining members become active when they have caught up. Members that
+/// are dead for too long become lost, and active again when they return. Leaving members are removed when they hold no
+/// replica.
+struct MemberWatch {
+    let registry: Registry
+    let identity: NodeIdentity
 
-extension NodeState {
-    mutating func watchMembers() {
+    /// Proposes the changes that are due, if this node leads the registry's group.
+    func run(_ group: inout HostedGroup, peers: inout Peers, in agenda: inout Agenda) {
         agenda.schedule(.memberWatch, after: Limits.memberWatchInterval)
-        guard case .serving = groups[0].leaderState else { return }
+        guard case .serving = group.leaderState else { return }
+        let now = agenda.now.monotonic
         // Remove one member at a time, because each authority is cross-signed by the previous one. A second successor
         // of the same authority could restore trust that the first was meant to end.
-        let gone = registry.members.first(where: isGone)
-        if let gone { agenda.start(MemberRemoval(member: gone)) }
+        if let gone = registry.members.first(where: isGone) { agenda.start(MemberRemoval(member: gone)) }
+        var commands: [RegistryCommand] = []
         for member in registry.members {
-            peers.noteHealth(of: member.node, at: now.monotonic)
-            if isGone(member) { continue }
-            guard let command = dueChange(of: member) else { continue }
-            propose(command, ticket: nil)
-            if case .setMemberState(let node, .lost, _, _) = command { agenda.raise(.memberLost(node)) }
+            peers.noteHealth(of: member.node, at: now)
+            guard !isGone(member), let state = dueState(of: member, group, peers, at: now) else { continue }
+            commands.append(.setMemberState(member.node, state, leaving: false))
+            if state == .lost { agenda.raise(.memberLost(member.node)) }
         }
-        moveIfChanged()
-        if let step = peers.dueGossipStep(registry: registry, at: now.monotonic) { propose(step, ticket: nil) }
-        raiseStateVersion()
+        if let moved = registry.unreportedMove(of: identity) { commands.append(.putMember(moved)) }
+        if let step = peers.dueGossipStep(registry: registry, at: now) { commands.append(step) }
+        // Members that are down count too, because they must apply the new commands when they return.
+        let common = registry.commonStateVersion
+        if common > registry.stateVersion { commands.append(.raiseStateVersion(common)) }
+        for command in commands { group.propose(.registry(command), ticket: nil, in: &agenda) }
     }
 
-    private func dueChange(of member: Registry.Member) -> RegistryCommand? {
+    private func dueState(of member: Registry.Member, _ group: HostedGroup, _ peers: Peers, at now: Duration)
+        -> ClusterView.MemberState?
+    {
         switch member.state {
-        case .joining:
-            return isCaughtUp(member.node) ? .setMemberState(member.node, .active, leaving: false) : nil
+        case .joining: isCaughtUp(member.node, in: group) ? .active : nil
         case .active where member.node != identity.node:
-            guard isDeadTooLong(member.node), mayLoseOneMore else { return nil }
-            return .setMemberState(member.node, .lost, leaving: false)
-        case .lost where peers.isConnected(member.node) && !member.isLeaving:
-            return .setMemberState(member.node, .active, leaving: false)
-        case .active, .lost, .draining: return nil
+            isDeadTooLong(member.node, peers, at: now) && mayLoseOneMore ? .lost : nil
+        case .lost where peers.isConnected(member.node) && !member.isLeaving: .active
+        case .active, .lost, .draining: nil
         }
     }
 
@@ -45,31 +50,20 @@ extension NodeState {
     }
 
     /// Whether the node's replica of the registry has caught up.
-    private func isCaughtUp(_ node: NodeID) -> Bool {
-        guard let replica = registry.replica(of: .registry, on: node), let raft = groups[0].raft else { return false }
+    private func isCaughtUp(_ node: NodeID, in group: HostedGroup) -> Bool {
+        guard let replica = registry.replica(of: .registry, on: node), let raft = group.raft else { return false }
         return raft.status.followers.first { $0.id == replica }?.isCaughtUp ?? false
     }
 
-    private func isDeadTooLong(_ node: NodeID) -> Bool {
+    private func isDeadTooLong(_ node: NodeID, _ peers: Peers, at now: Duration) -> Bool {
         guard peers.health(of: node) == .dead, let since = peers.gossip.deadSince[node] else { return false }
-        return now.monotonic - since >= .seconds(registry.settings.replaceAfterSeconds)
+        return now - since >= .seconds(registry.settings.replaceAfterSeconds)
     }
 
     /// Only a minority of the members may be marked lost.
     private var mayLoseOneMore: Bool {
         let counted = registry.members.filter { $0.state == .active || $0.state == .lost }
         return counted.count { $0.state == .lost } + 1 <= (counted.count - 1) / 2
-    }
-
-    private mutating func moveIfChanged() {
-        if let moved = registry.unreportedMove(of: identity) { propose(.putMember(moved), ticket: nil) }
-    }
-
-    /// Raises the state version when all members support it. This includes members that are down, because they must
-    /// apply the new commands when they return.
-    private mutating func raiseStateVersion() {
-        let common = registry.commonStateVersion
-        if common > registry.stateVersion { propose(.raiseStateVersion(common), ticket: nil) }
     }
 }
 

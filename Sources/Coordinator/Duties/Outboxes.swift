@@ -11,7 +11,7 @@ struct OutboxPair: Hashable, Sendable {
 /// The unacknowledged events of the shards that this node leads.
 struct Outboxes: Sendable {
     /// The delivery state of one pair. Event numbers have no gaps.
-    fileprivate struct Channel: Sendable {
+    private struct Channel: Sendable {
         /// The first event that the target has not confirmed.
         var next: UInt64
         /// The last emitted event.
@@ -31,9 +31,9 @@ struct Outboxes: Sendable {
 
     private var channels: [OutboxPair: Channel] = [:]
     /// The sources that have undelivered events for a target, in order.
-    fileprivate private(set) var sources: [ShardID: [ShardID]] = [:]
+    private var sources: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
-    fileprivate var draining: [OperationID: (open: Int, ticket: Ticket)] = [:]
+    private var draining: [OperationID: (open: Int, ticket: Ticket)] = [:]
 
     /// The pairs of one source, in order of their targets.
     private func pairs(of source: ShardID) -> [OutboxPair] {
@@ -41,7 +41,7 @@ struct Outboxes: Sendable {
     }
 
     /// Changes a channel; one that has nothing left to do is dropped.
-    fileprivate mutating func update(_ pair: OutboxPair, _ change: (inout Channel) -> Void) {
+    private mutating func update(_ pair: OutboxPair, _ change: (inout Channel) -> Void) {
         guard let index = channels.index(forKey: pair) else { return }
         change(&channels.values[index])
         if channels.values[index].isIdle { remove(pair) }
@@ -60,7 +60,7 @@ struct Outboxes: Sendable {
     }
 
     /// Goes back to `first` if the target lacks events. They are read from the outbox table again.
-    fileprivate mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
+    private mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
         update(pair) { channel in
             guard first < channel.next else { return }
             channel.next = first
@@ -70,7 +70,7 @@ struct Outboxes: Sendable {
     }
 
     /// Adds an event that was just emitted.
-    fileprivate mutating func emit(_ event: OutboxEvent, number: UInt64, on pair: OutboxPair) {
+    private mutating func emit(_ event: OutboxEvent, number: UInt64, on pair: OutboxPair) {
         if channels[pair] == nil {
             insert(pair, Channel(next: number, last: number - 1, acknowledged: number - 1))
         }
@@ -110,6 +110,25 @@ struct Outboxes: Sendable {
         for pair in pairs(of: source) { deliver(pair, in: &agenda) }
     }
 
+    /// Starts delivering the events that a batch emitted.
+    ///
+    /// A leader that does not serve yet records them for later. Its `openWork` result may predate this batch, so they
+    /// would otherwise be missed.
+    mutating func noteEmitted(
+        _ emitted: [AppliedBatch.EmittedEvent], by source: ShardID, isServing: Bool, in agenda: inout Agenda
+    ) {
+        for event in emitted {
+            let pair = OutboxPair(source: source, target: event.target)
+            emit(event.event, number: event.number, on: pair)
+            guard isServing else { continue }
+            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
+                agenda.schedule(.delivery(pair), after: Limits.routineDelay)
+            } else {
+                deliver(pair, in: &agenda)
+            }
+        }
+    }
+
     /// Begins a delivery unless one is under way: at most one batch of a pair is in flight.
     mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
         guard channels[pair]?.isDelivering == false, undelivered(on: pair) != nil else { return }
@@ -132,43 +151,13 @@ struct Outboxes: Sendable {
         if hasFailed { agenda.schedule(.delivery(pair), after: Limits.deliveryRetry) }
     }
 
-    /// Completes the ticket after `open` calls of ``finishDrain(of:in:)``.
-    mutating func awaitDrains(_ open: Int, ticket: Ticket, in agenda: inout Agenda) {
-        if open == 0 { agenda.complete(ticket, with: .done) } else { draining[ticket.operation] = (open, ticket) }
-    }
-
-    mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
-        guard let (open, ticket) = draining.removeValue(forKey: operation) else { return }
-        awaitDrains(open - 1, ticket: ticket, in: &agenda)
-    }
-}
-
-extension NodeState {
-    /// Starts delivering the events that a batch emitted.
-    ///
-    /// A recovering leader records them for later. Its `openWork` result may predate this batch, so they would
-    /// otherwise be missed.
-    mutating func noteEmitted(_ emitted: [AppliedBatch.EmittedEvent], by source: ShardID) {
-        guard leads(source) else { return }
-        for event in emitted {
-            let pair = OutboxPair(source: source, target: event.target)
-            outboxes.emit(event.event, number: event.number, on: pair)
-            guard servesHere(source) else { continue }
-            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
-                agenda.schedule(.delivery(pair), after: Limits.routineDelay)
-            } else {
-                outboxes.deliver(pair, in: &agenda)
-            }
-        }
-    }
-
-    /// Records that the target has applied all events up to `through`, and no others.
-    mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
-        outboxes.rewind(pair, to: through + 1)
+    /// Records that the target has applied all events up to `through`, and no others. Returns whether so many wait for
+    /// their acknowledgement that it is due at once.
+    mutating func noteDelivered(_ pair: OutboxPair, through: UInt64, in agenda: inout Agenda) -> Bool {
+        rewind(pair, to: through + 1)
         var drained: [OperationID] = []
-        var needsTimer = false
         var isFull = false
-        outboxes.update(pair) { channel in
+        update(pair) { channel in
             guard through >= channel.next else { return }
             channel.kept.removeFirst(Int(min(UInt64(channel.kept.count), through - channel.next + 1)))
             channel.next = through + 1
@@ -178,71 +167,48 @@ extension NodeState {
             isFull = through - channel.acknowledged >= UInt64(Limits.acknowledgedEvents)
             if !isFull, !channel.acknowledgementDue {
                 channel.acknowledgementDue = true
-                needsTimer = true
+                agenda.schedule(.acknowledgement(pair), after: Limits.acknowledgementDelay)
             }
         }
-        for operation in drained { outboxes.finishDrain(of: operation, in: &agenda) }
-        if isFull { acknowledge(pair) }
-        if needsTimer { agenda.schedule(.acknowledgement(pair), after: Limits.acknowledgementDelay) }
+        for operation in drained { finishDrain(of: operation, in: &agenda) }
+        return isFull
     }
 
-    /// Tells the source shard which events were delivered, so that it can delete them.
-    mutating func acknowledge(_ pair: OutboxPair) {
-        var through: UInt64?
-        outboxes.update(pair) { channel in
+    /// The command that tells the source shard which events were delivered, so that it can delete them.
+    mutating func takeAcknowledgement(_ pair: OutboxPair) -> Command? {
+        var command: Command?
+        update(pair) { channel in
             channel.acknowledgementDue = false
             guard channel.next - 1 > channel.acknowledged else { return }
             channel.acknowledged = channel.next - 1
-            through = channel.acknowledged
+            command = .outboxDelivered(target: pair.target, through: channel.acknowledged)
         }
-        if let through { propose(.outboxDelivered(target: pair.target, through: through), to: pair.source) }
+        return command
     }
 
-    /// Completes the ticket when all shards have delivered their pending events to `target`. Unresponsive nodes are
-    /// skipped after a short timeout and deliver when they return. A stale read does not wait.
-    mutating func drain(toward target: ShardID, ticket: Ticket) {
-        guard !requests.readsStale(ticket.operation) else { return agenda.complete(ticket, with: .done) }
-        let open = drainLocal(toward: target) + drainRemote(toward: target, ticket: ticket)
-        outboxes.awaitDrains(open, ticket: ticket, in: &agenda)
-    }
+    // MARK: Draining
 
-    /// The same for the shards that are led here.
-    mutating func drainHere(toward target: ShardID, ticket: Ticket) {
-        let open = drainLocal(toward: target)
-        outboxes.awaitDrains(open, ticket: ticket, in: &agenda)
-    }
-
-    private mutating func drainRemote(toward target: ShardID, ticket: Ticket) -> Int {
-        let leaders = Set(
-            shards.compactMap { shard -> NodeID? in
-                guard let position = position(of: shard), case .elsewhere(let node) = route(to: position) else {
-                    return nil
-                }
-                return node
-            })
-        for node in leaders.sorted() {
-            call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
-        }
-        return leaders.count
-    }
-
-    private mutating func drainLocal(toward target: ShardID) -> Int {
+    /// Delivers the pending events for `target`. Returns the number of channels that the operation must wait for.
+    mutating func drain(toward target: ShardID, for operation: OperationID, in agenda: inout Agenda) -> Int {
         var open = 0
-        for source in outboxes.sources[target] ?? [] {
+        for source in sources[target] ?? [] {
             let pair = OutboxPair(source: source, target: target)
-            guard let last = outboxes.undelivered(on: pair)?.upperBound else { continue }
-            let operation = agenda.current
-            outboxes.update(pair) { $0.drains.append((last, operation)) }
-            outboxes.deliver(pair, in: &agenda)
-            open += 1
-        }
-        sendSettlements(of: target)
-        if let position = position(of: target), groups[position].inFlight > 0 {
-            // Also wait for the home shard's own proposals, especially `granted` commands.
-            agenda.start(HomeBarrier(home: target, waiter: agenda.current))
+            guard let last = undelivered(on: pair)?.upperBound else { continue }
+            update(pair) { $0.drains.append((last, operation)) }
+            deliver(pair, in: &agenda)
             open += 1
         }
         return open
+    }
+
+    /// Completes the ticket after `open` calls of ``finishDrain(of:in:)``.
+    mutating func awaitDrains(_ open: Int, ticket: Ticket, in agenda: inout Agenda) {
+        if open == 0 { agenda.complete(ticket, with: .done) } else { draining[ticket.operation] = (open, ticket) }
+    }
+
+    mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
+        guard let (open, ticket) = draining.removeValue(forKey: operation) else { return }
+        awaitDrains(open - 1, ticket: ticket, in: &agenda)
     }
 }
 
@@ -286,7 +252,7 @@ private struct Delivery: Duty {
 }
 
 /// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.
-private struct HomeBarrier: Duty {
+struct HomeBarrier: Duty {
     let home: ShardID
     let waiter: OperationID
 

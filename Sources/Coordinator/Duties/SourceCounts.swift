@@ -45,14 +45,33 @@ struct SourceCounts: Sendable {
     private var unsent: [[Source: SourceTally]]
     /// Users that this node showed while the counting leader was unavailable, and that no leader has counted yet.
     private var uncounted: [Source: Int] = [:]
-    fileprivate var timer = EarliestTimer()
+    private var timer = EarliestTimer()
     /// When counts were last written.
-    fileprivate var lastWrite = Duration.zero
+    private var lastWrite = Duration.zero
+    private let placement: @Sendable (PlacementKey) -> ShardID
 
-    init(shards: Int) {
+    init(shards: Int, placement: @escaping @Sendable (PlacementKey) -> ShardID) {
+        self.placement = placement
         counted = Array(repeating: nil, count: shards)
         unwritten = Array(repeating: [], count: shards)
         unsent = Array(repeating: [:], count: shards)
+    }
+
+    func shard(of source: Source) -> ShardID { placement(.source(source)) }
+
+    /// Applies a tally here, or queues it for the counting leader.
+    mutating func note(_ tally: SourceTally, budget: Int, in agenda: inout Agenda) {
+        let shard = shard(of: tally.source)
+        guard count([tally], at: shard, budget: budget, in: &agenda) == nil else { return }
+        tell(tally, to: shard)
+        schedule(within: Limits.sourceDelay, in: &agenda)
+    }
+
+    /// Whether it is time to write the changed counts and to send the queued tallies.
+    mutating func isDue(at now: Duration) -> Bool { timer.fire(at: now) }
+
+    private mutating func schedule(within delay: Duration, in agenda: inout Agenda) {
+        timer.set(.sources, at: agenda.now.monotonic + delay, in: &agenda)
     }
 
     // MARK: Counts kept on this node
@@ -67,8 +86,27 @@ struct SourceCounts: Sendable {
         unwritten[shard.index] = []
     }
 
+    /// Applies tallies if their count is kept here. Returns the room reserved for the last one.
+    mutating func count(_ tallies: [SourceTally], at shard: ShardID, budget: Int, in agenda: inout Agenda) -> Int? {
+        // A peer may name a shard that does not exist.
+        guard shard.index < counted.count else { return nil }
+        var room: Int?
+        for tally in tallies {
+            room = enter(tally, at: shard, budget: budget, now: agenda.now.wall)
+            guard let room else { return nil }
+            // Write shown users soon, because losing them lets a network exceed its budget. Losing results costs
+            // little.
+            if room + tally.shown > 0 {
+                schedule(within: Limits.sourceDelay, in: &agenda)
+            } else if !unwritten[shard.index].isEmpty {
+                schedule(within: Limits.resultsDelay, in: &agenda)
+            }
+        }
+        return room
+    }
+
     /// Applies a tally. Returns how many of the wanted users fit in the budget; `nil` if the count is not kept here.
-    fileprivate mutating func enter(_ tally: SourceTally, at shard: ShardID, budget: Int, now: Timestamp) -> Int? {
+    private mutating func enter(_ tally: SourceTally, at shard: ShardID, budget: Int, now: Timestamp) -> Int? {
         guard counted[shard.index] != nil else { return nil }
         var use = counted[shard.index]?.removeValue(forKey: tally.source) ?? SourceUse()
         use.takeBack(tally.returned)
@@ -94,20 +132,26 @@ struct SourceCounts: Sendable {
         for (source, _, _) in uses where counted[shard.index]?[source] == nil { unwritten[shard.index].insert(source) }
     }
 
-    fileprivate var hasUnwritten: Bool { unwritten.contains { !$0.isEmpty } }
-    fileprivate func hasUnwritten(of shard: ShardID) -> Bool { !unwritten[shard.index].isEmpty }
-
-    /// Returns the changed records for one command.
-    fileprivate mutating func takeUnwritten(of shard: ShardID) -> [SourceRecord] {
-        let taken = unwritten[shard.index].sorted().prefix(Limits.sourcesPerCommand)
-        unwritten[shard.index].subtract(taken)
-        return taken.map { SourceRecord(source: $0, use: counted[shard.index]?[$0] ?? SourceUse()) }
+    /// The commands that write the changed counts, one for each shard. There are none shortly after the last write.
+    mutating func takeWrites(in agenda: inout Agenda) -> [(shard: ShardID, command: Command)] {
+        var writes: [(shard: ShardID, command: Command)] = []
+        if agenda.now.monotonic - lastWrite >= Limits.settlementDelay {
+            for index in unwritten.indices where !unwritten[index].isEmpty {
+                lastWrite = agenda.now.monotonic
+                let taken = unwritten[index].sorted().prefix(Limits.sourcesPerCommand)
+                unwritten[index].subtract(taken)
+                let records = taken.map { SourceRecord(source: $0, use: counted[index]?[$0] ?? SourceUse()) }
+                writes.append((ShardID(index: index), .keepSources(records)))
+            }
+        }
+        if unwritten.contains(where: { !$0.isEmpty }) { schedule(within: Limits.sourceDelay, in: &agenda) }
+        return writes
     }
 
     // MARK: Counts kept on other nodes
 
     /// Queues a tally for the shard's leader.
-    fileprivate mutating func tell(_ tally: SourceTally, to shard: ShardID) {
+    private mutating func tell(_ tally: SourceTally, to shard: ShardID) {
         guard mayTell(of: tally.source, to: shard) else { return }
         var sum = unsent[shard.index][tally.source] ?? SourceTally(source: tally.source)
         sum.returned += tally.returned
@@ -120,16 +164,20 @@ struct SourceCounts: Sendable {
         unsent[shard.index].count < Limits.sourcesPerShard || unsent[shard.index][source] != nil
     }
 
-    fileprivate mutating func takeUnsent(of shard: ShardID) -> [SourceTally] {
-        let taken = unsent[shard.index].values.sorted { $0.source < $1.source }
-        unsent[shard.index] = [:]
-        return taken
+    /// Sends the queued tallies to the leaders that count them.
+    mutating func sendQueued(in agenda: inout Agenda) {
+        for index in unsent.indices where !unsent[index].isEmpty {
+            let tallies = unsent[index].values.sorted { $0.source < $1.source }
+            unsent[index] = [:]
+            agenda.start(SourceReport(shard: ShardID(index: index), tallies: tallies))
+        }
     }
 
     /// Reserves room while the counting leader is unavailable. Each node may use a small share of the budget, so a
     /// change of leader does not stop volunteers.
-    fileprivate mutating func roomWithoutCount(_ wanted: Int, for source: Source, of shard: ShardID, budget: Int) -> Int
-    {
+    mutating func roomWithoutCount(_ wanted: Int, for source: Source, budget: Int, in agenda: inout Agenda) -> Int {
+        schedule(within: Limits.sourceDelay, in: &agenda)
+        let shard = shard(of: source)
         let shown = uncounted[source] ?? 0
         let room = max(0, min(wanted, budget / Limits.uncountedShare - shown))
         // Allow nothing if the tally cannot be queued, because those users would never be counted.
@@ -144,87 +192,6 @@ struct SourceCounts: Sendable {
         for tally in tallies where tally.shown > 0 {
             let left = (uncounted[tally.source] ?? 0) - tally.shown
             uncounted[tally.source] = left > 0 ? left : nil
-        }
-    }
-}
-
-extension NodeState {
-    private func shard(of source: Source) -> ShardID { identity.placement(.source(source)) }
-
-    /// Reserves up to `users` in a network's budget. The reply is ``Reply/room(_:)``.
-    mutating func askRoom(for users: Int, from source: Source, ticket: Ticket) {
-        send([SourceTally(source: source, wanted: users)], to: shard(of: source), ticket: ticket)
-    }
-
-    /// Has the shard's leader count the tallies. The reply is ``Reply/room(_:)``.
-    mutating func send(_ tallies: [SourceTally], to shard: ShardID, ticket: Ticket) {
-        guard let room = count(tallies, at: shard) else {
-            return call(.sources(shard, tallies), ticket: ticket)
-        }
-        agenda.complete(ticket, with: .room(room))
-    }
-
-    /// Reserves room from this node's share while the counting leader is unavailable.
-    mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
-        scheduleSources(within: Limits.sourceDelay)
-        return sources.roomWithoutCount(
-            users, for: source, of: shard(of: source), budget: registry.settings.unreportedUsersPerSource)
-    }
-
-    /// Applies a tally here, or queues it for the counting leader.
-    mutating func note(_ tally: SourceTally) {
-        let shard = shard(of: tally.source)
-        guard count([tally], at: shard) == nil else { return }
-        sources.tell(tally, to: shard)
-        scheduleSources(within: Limits.sourceDelay)
-    }
-
-    /// Applies tallies if their count is kept here. Returns the room reserved for the last one.
-    mutating func count(_ tallies: [SourceTally], at shard: ShardID) -> Int? {
-        // A peer may name a shard that does not exist.
-        guard position(of: shard) != nil else { return nil }
-        var room: Int?
-        for tally in tallies {
-            room = sources.enter(
-                tally, at: shard, budget: registry.settings.unreportedUsersPerSource, now: now.wall)
-            guard let room else { return nil }
-            // Write shown users soon, because losing them lets a network exceed its budget. Losing results costs
-            // little.
-            if room + tally.shown > 0 {
-                scheduleSources(within: Limits.sourceDelay)
-            } else if sources.hasUnwritten(of: shard) {
-                scheduleSources(within: Limits.resultsDelay)
-            }
-        }
-        return room
-    }
-
-    private mutating func scheduleSources(within delay: Duration) {
-        let due = now.monotonic + delay
-        sources.timer.set(.sources, at: due, in: &agenda)
-    }
-
-    /// Writes the changed counts and sends the queued tallies to other leaders.
-    mutating func sendSources() {
-        guard sources.timer.fire(at: now.monotonic) else { return }
-        writeSources()
-        for shard in shards {
-            let tallies = sources.takeUnsent(of: shard)
-            if !tallies.isEmpty { agenda.start(SourceReport(shard: shard, tallies: tallies)) }
-        }
-    }
-
-    /// Proposes the changed counts, unless that was just done. Also called with other proposals, so that they share a
-    /// disk write.
-    mutating func writeSources() {
-        guard sources.hasUnwritten else { return }
-        guard now.monotonic - sources.lastWrite >= Limits.settlementDelay else {
-            return scheduleSources(within: Limits.sourceDelay)
-        }
-        for shard in shards where sources.hasUnwritten(of: shard) {
-            sources.lastWrite = now.monotonic
-            propose(.keepSources(sources.takeUnwritten(of: shard)), to: shard)
-            if sources.hasUnwritten(of: shard) { scheduleSources(within: Limits.sourceDelay) }
         }
     }
 }

@@ -43,37 +43,29 @@ struct DiskWatch: Sendable {
     }
 }
 
-extension NodeState {
-    /// Runs once in each ``Limits/announcementInterval``.
-    mutating func watchDisk() {
-        // Shards share threads, so the snapshot of one can hold up any other.
-        let (write, queries, isTaking) = (agenda.oldestWrite, agenda.oldestQueries, snapshots.isTaking)
-        for position in groups.indices {
-            guard let status = groups[position].raft?.status else { continue }
-            let key = groups[position].key
-            let entry = status.applied < groups[position].handedOut ? status.applied.next : nil
-            if groups[position].disk.check(write: write, entry: entry, query: queries[key], isTakingSnapshot: isTaking)
-            {
-                agenda.raise(.diskStalled(key))
-            }
-            if groups[position].disk.isStalled, status.transferee == nil { offerLeadership(at: position) }
-        }
-    }
-
-    private mutating func offerLeadership(at position: Int) {
-        let voters = possibleSuccessors(at: position)
-        guard !voters.isEmpty else { return }
-        groups[position].disk.offers += 1
-        let successor = voters[groups[position].disk.offers % voters.count]
-        groups[position].transferLeadership(to: successor.id, in: &agenda)
-    }
-}
-
 extension HostedGroup {
     /// Whether the replica ignores a message because of its disk.
     func isTooBusy(for message: Consensus.Message.Body) -> Bool {
         guard disk.isBusy, let raft else { return false }
         if case .append = message { return raft.commit.rawValue > raft.applied.rawValue + Limits.stalledEntries }
         return message == .campaignNow
+    }
+
+    /// Takes the oldest unfinished write and query. Returns whether the replica should offer its leadership.
+    mutating func checkDisk(write: PersistTicket?, query: QueryID?, isTakingSnapshot: Bool, in agenda: inout Agenda)
+        -> Bool
+    {
+        guard let status = raft?.status else { return false }
+        let entry = status.applied < handedOut ? status.applied.next : nil
+        if disk.check(write: write, entry: entry, query: query, isTakingSnapshot: isTakingSnapshot) {
+            agenda.raise(.diskStalled(key))
+        }
+        return disk.isStalled && status.transferee == nil
+    }
+
+    mutating func offerLeadership(to voters: [FollowerStatus], in agenda: inout Agenda) {
+        guard !voters.isEmpty else { return }
+        disk.offers += 1
+        transferLeadership(to: voters[disk.offers % voters.count].id, in: &agenda)
     }
 }

@@ -152,13 +152,6 @@ struct HostedGroup: Sendable {
     /// Whether this node is the established leader and accepts commands and queries.
     var isEstablishedLeader: Bool { leaderState.leadership != nil }
 
-    /// Forgets the replica. What a later replica needs is kept.
-    mutating func removeReplica() {
-        let kept = (generation, opening, rebalancing)
-        self = HostedGroup(key)
-        (generation, opening, rebalancing) = kept
-    }
-
     /// Has the group flushed in this turn.
     mutating func touch(in agenda: inout Agenda) {
         if !isTouched { agenda.requestFlush(of: key.position) }

@@ -32,7 +32,8 @@ struct JobCall: Operation {
             outstanding -= 1
             if outstanding == 0 { startJobs(in: &node) }
         case .started:
-            if case .outcome(.jobStarted) = reply {} else { try reply.expect(outcome: .done) }
+            let hasJob = if case .outcome(.jobStarted) = reply { true } else { false }
+            if !hasJob { try reply.expect(outcome: .done) }
             outstanding -= 1
             if outstanding == 0 { awaitJobs(in: &node) }
         case .jobsEnded:

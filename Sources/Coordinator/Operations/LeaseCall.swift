@@ -121,8 +121,8 @@ struct LeaseCall: Operation {
             to: lease.shard, then(.written(preview)))
     }
 
-    /// Returns the receipt for `rows`, and credits conclusive results to the network's budget. All inconclusive rows are
-    /// assumed to be among the accepted ones, so the credit may be too low but never too high.
+    /// Returns the receipt for `rows`, and credits conclusive results to the network's budget. All inconclusive rows
+    /// are assumed to be among the accepted ones, so the credit may be too low but never too high.
     private func credit(_ reply: Reply, for rows: [ReportedResult], in node: inout NodeContext) throws(Refusal)
         -> ReportReceipt
     {

@@ -246,7 +246,7 @@ struct LeaseRequest: Operation {
         guard case .answer(.mayLease(let answer)) = reply else { return failed(reply, in: &node) }
         reserved = answer
         if let replay = answer.replay { return takeUp(replay, in: &node) }
-        // A refusal for a full usage window is committed so that it is counted, but only if the malfunction rules are on.
+        // A refusal for a full usage window is committed so that it is counted, if the malfunction rules are on.
         let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
         guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
         node.leasing.noteAdmitted(reservation)

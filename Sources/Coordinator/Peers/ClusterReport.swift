@@ -124,48 +124,21 @@ extension Coordinator {
         + "peer address of one of them"
 }
 
-extension NodeState {
-    /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
-    var obstacles: [String] {
-        var reasons: [String] = []
-        if registry.version == 0 { reasons.append("there is no registry yet") }
-        if registry.members.count > 1, peers.nodes.isEmpty { reasons.append(Coordinator.cutOff) }
-        if !reaches(0) { reasons.append("no leader reached for the registry") }
-        let missing = shards.filter { !serves($0) }
-        if !missing.isEmpty {
-            reasons.append("no leader reached for shards " + missing.map(\.description).joined(separator: ", "))
+extension HostedGroup {
+    /// This node's replica and its leadership; `nil` if it has no replica.
+    var report: NodeReport.Replica? {
+        guard let raft else { return nil }
+        let status = raft.status
+        var leadership: NodeReport.Leadership?
+        if isEstablishedLeader {
+            let catchingUp = status.followers.filter { $0.isLearner && !$0.isCaughtUp }
+            leadership = NodeReport.Leadership(
+                configuration: status.configuration, catchingUp: catchingUp.map { ($0.id, $0.match.rawValue) },
+                lastIndex: status.lastIndex.rawValue)
         }
-        let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
-        if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
-        if requests.ending != .none { reasons.append("the node is shutting down") }
-        return reasons
-    }
-
-    /// The names of the nodes that hold replicas of these groups and have no link to this one, in order.
-    private func unreachableNodes(of groups: [GroupKey]) -> [String] {
-        let holders = Set(groups.flatMap { registry.replicas(of: $0).map(\.node) })
-        return registry.members
-            .filter { holders.contains($0.node) && $0.node != identity.node && !peers.isConnected($0.node) }
-            .map(\.name).sorted()
-    }
-
-    /// This node's replicas and leaderships.
-    var report: NodeReport {
-        let replicas = groups.indices.compactMap { position -> NodeReport.Replica? in
-            guard let raft = groups[position].raft else { return nil }
-            let status = raft.status
-            var leadership: NodeReport.Leadership?
-            if groups[position].isEstablishedLeader {
-                let catchingUp = status.followers.filter { $0.isLearner && !$0.isCaughtUp }
-                leadership = NodeReport.Leadership(
-                    configuration: status.configuration,
-                    catchingUp: catchingUp.map { ($0.id, $0.match.rawValue) }, lastIndex: status.lastIndex.rawValue)
-            }
-            let applied = position == 0 ? status.applied.rawValue : groups[position].summary?.applied ?? 0
-            return NodeReport.Replica(
-                group: groups[position].key, id: raft.id, term: status.term.rawValue, applied: applied,
-                digest: groups[position].digest, leadership: leadership)
-        }
-        return NodeReport(replicas: replicas, clockOffsetMilliseconds: Int(agenda.clocks.ownOffset))
+        let applied = key == .registry ? status.applied.rawValue : summary?.applied ?? 0
+        return NodeReport.Replica(
+            group: key, id: raft.id, term: status.term.rawValue, applied: applied, digest: digest,
+            leadership: leadership)
     }
 }

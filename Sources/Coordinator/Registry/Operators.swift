@@ -158,8 +158,9 @@ struct OperatorUses: Sendable {
 
     private var uses: [SecretHash: Use] = [:]
 
-    /// Records a use. Returns whether to report it to the registry.
-    mutating func note(_ caller: Registry.Operator, at now: Moment) -> Bool {
+    /// Records a use, and reports it to the registry if that is due.
+    mutating func note(_ caller: Registry.Operator, in agenda: inout Agenda) {
+        let now = agenda.now
         // Entries of revoked operators accumulate, so clear the table when it grows too large.
         if uses.count > 2 * Limits.operators { uses = [:] }
         var use = uses[caller.secret] ?? Use(at: now.wall)
@@ -167,9 +168,11 @@ struct OperatorUses: Sendable {
         let interval = Limits.operatorUseSeconds
         let isTold = use.reported.map { now.monotonic - $0 < .seconds(interval) } ?? false
         let isKnown = caller.lastUsedAt.map { $0.adding(seconds: interval) > now.wall } ?? false
-        if !isTold, !isKnown { use.reported = now.monotonic }
+        if !isTold, !isKnown {
+            use.reported = now.monotonic
+            agenda.start(OperatorUseReport(caller: caller))
+        }
         uses[caller.secret] = use
-        return !isTold && !isKnown
     }
 
     /// Records that a report failed, so that the next use is reported again.
@@ -192,15 +195,6 @@ extension Registry {
                 name: found.name, createdAt: found.createdAt, lastUsedAt: uses.last(of: found),
                 node: found.node.flatMap { member($0)?.name })
         }
-    }
-}
-
-extension NodeState {
-    /// Authenticates an operator and records the use.
-    mutating func admits(operator name: String, _ secret: SecretHash) -> Bool {
-        guard let caller = registry.operator(name, secret) else { return false }
-        if requests.operatorUses.note(caller, at: now) { agenda.start(OperatorUseReport(caller: caller)) }
-        return true
     }
 }
 

@@ -46,7 +46,20 @@ struct Plan {
     }
 }
 
-extension NodeState {
+/// What the choice of a plan may depend on. The node's parts are out of its reach.
+protocol ClusterFacts {
+    var identity: NodeIdentity { get }
+    var shards: [ShardID] { get }
+    var registry: Registry { get }
+    var operatorUses: OperatorUses { get }
+    var now: Moment { get }
+}
+
+extension ClusterFacts {
+    func has(_ shard: ShardID) -> Bool { shard.index < shards.count }
+    func home(of client: ClientID) -> ShardID { identity.placement(.client(client)) }
+    func shard(of user: ScreenName) -> ShardID { identity.placement(.user(user)) }
+
     /// The only switch over requests.
     func plan(for request: Request) -> Plan {
         switch request {
@@ -147,7 +160,7 @@ extension NodeState {
                 InviteCreation(uses: uses, expiresAt: $0)
             }
         case .operators(let caller):
-            let uses = requests.operatorUses
+            let uses = operatorUses
             return Plan(caller, RegistryQuery { .operators($0.operatorRecords(uses)) })
 
         // Nodes

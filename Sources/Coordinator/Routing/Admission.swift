@@ -57,7 +57,7 @@ struct KnownCallers: Sendable {
     }
 
     /// Counts the rows of a report that is logged without a preview.
-    fileprivate mutating func noteWritten(_ command: Command) {
+    mutating func noteWritten(_ command: Command) {
         if case .report(let lease, _, _, let rows, _) = command { holders[lease]?.rows += rows.count }
     }
 
@@ -90,48 +90,5 @@ struct KnownCallers: Sendable {
     private mutating func note(_ lease: LeaseID, _ holder: Holder) {
         if holders.count >= Limits.knownCallers { holders = [:] }
         holders[lease] = holder
-    }
-}
-
-extension NodeState {
-    mutating func admit(_ command: Command, to shard: ShardID, ticket: Ticket) {
-        guard let position = position(of: shard), groups[position].isEstablishedLeader else {
-            return propose(command, to: shard, ticket: ticket, admits: true)
-        }
-        if groups[position].inFlight >= Limits.proposalsPerGroup {
-            agenda.raise(.overloaded(shard))
-            agenda.fail(ticket, .overloaded)
-        } else if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
-            groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
-        } else {
-            duties[shard.index].callers.noteWritten(command)
-            propose(command, to: shard, ticket: ticket)
-        }
-    }
-
-    /// Runs the admission query of a command.
-    mutating func check(_ command: Command, at shard: ShardID, ticket: Ticket) {
-        guard let check = command.admissionQuery else { return propose(command, to: shard, ticket: ticket) }
-        agenda.query(check, to: shard, ticket: ticket, admitting: command)
-    }
-
-    /// Handles the result of an admission query; `nil` if the store failed.
-    mutating func handleAdmission(_ result: QueryResult?, admitting command: Command, of asked: Agenda.AskedQuery) {
-        let (shard, ticket) = (asked.shard, asked.ticket)
-        guard let result else {
-            return agenda.fail(ticket, .fault)
-        }
-        if case .refused(let refusal) = result {
-            return agenda.complete(ticket, with: .outcome(.refused(refusal)))
-        }
-        // Update the cache here and not in the operation, so that changes from later batches override this result.
-        if case .mayReport(let preview) = result {
-            let mayBeWritten = !leads(shard) || duties[shard.index].callers.admits(preview, of: command)
-            return agenda.complete(ticket, with: mayBeWritten ? .answer(result) : .lost(.overloaded))
-        }
-        if leads(shard), case .reserve(let reservation) = command {
-            duties[shard.index].callers.noteAdmitted(reservation)
-        }
-        propose(command, to: shard, ticket: ticket)
     }
 }

@@ -20,25 +20,25 @@ struct Router: Sendable {
     func leader(of position: Int) -> NodeID? { hints[position]?.node }
 
     /// Stores a hint unless a newer one is known. Returns whether the route changed.
-    fileprivate mutating func note(_ node: NodeID, term: UInt64, of position: Int) -> Bool {
+    mutating func note(_ node: NodeID, term: UInt64, of position: Int) -> Bool {
         if let known = hints[position], known.term > term || known == Hint(node: node, term: term) { return false }
         hints[position] = Hint(node: node, term: term)
         return true
     }
 
     /// Drops the group's hint if it names `node`.
-    fileprivate mutating func forget(_ node: NodeID, of position: Int) {
+    mutating func forget(_ node: NodeID, of position: Int) {
         if hints[position]?.node == node { hints[position] = nil }
     }
 
     /// Drops all hints that name `node`.
-    fileprivate mutating func forget(_ node: NodeID) {
+    mutating func forget(_ node: NodeID) {
         for position in hints.indices { forget(node, of: position) }
     }
 
     // MARK: Calls
 
-    fileprivate struct Call: Sendable {
+    struct Call: Sendable {
         let id: CallID
         /// The recipient of the answer, if any.
         let ticket: Ticket?
@@ -51,35 +51,62 @@ struct Router: Sendable {
 
         var position: Int? { body.group?.position }
         /// The failure to report if no answer arrives.
-        var loss: Loss { body.isRead ? .noLeader : .deposed }
+        var loss: Loss { body.isRead || attempts == 0 ? .noLeader : .deposed }
     }
 
-    fileprivate private(set) var open: [CallID: Call] = [:]
+    private var open: [CallID: Call] = [:]
     private var lastID: UInt64 = 0
 
-    fileprivate mutating func nextID() -> CallID {
+    var hasRoom: Bool { open.count < Limits.callsUnderWay }
+
+    mutating func makeCall(_ body: CallBody, ticket: Ticket?, deadline: Duration) -> Call {
         lastID += 1
-        return CallID(rawValue: lastID)
+        return Call(id: CallID(rawValue: lastID), ticket: ticket, body: body, deadline: deadline)
     }
 
-    fileprivate mutating func add(_ call: Call) { open[call.id] = call }
-    fileprivate mutating func remove(_ id: CallID) -> Call? { open.removeValue(forKey: id) }
+    mutating func send(_ call: Call, to node: NodeID, over peers: inout Peers, in agenda: inout Agenda) {
+        if call.attempts == 0 { agenda.schedule(.call(call.id), at: call.deadline) }
+        var sent = call
+        sent.node = node
+        sent.attempts += 1
+        open[call.id] = sent
+        peers.post(.call(call.id, call.body), to: node)
+    }
+
+    /// Keeps a call until its group has a leader.
+    mutating func park(_ call: Call, in agenda: inout Agenda) {
+        open[call.id] = call
+        open[call.id]?.node = nil
+        agenda.schedule(.parkedCall(call.id), after: Limits.leaderWait)
+    }
+
+    /// Gives a former leader a short time to report the outcome of a command.
+    mutating func keep(_ call: Call, in agenda: inout Agenda) {
+        open[call.id] = call
+        guard let node = call.node else { return }
+        agenda.schedule(.abandonedCall(call.id, at: node), after: Limits.proposalOutcomeTimeout)
+    }
+
+    mutating func take(_ id: CallID) -> Call? { open.removeValue(forKey: id) }
+
+    /// Removes and returns the call if it was last sent to `node`. With `nil`: if it is parked.
+    mutating func take(_ id: CallID, at node: NodeID?) -> Call? { open[id]?.node == node ? take(id) : nil }
 
     /// Removes and returns the calls that wait for a leader of the group, in order.
-    fileprivate mutating func takeParked(at position: Int) -> [Call] {
+    mutating func takeParked(at position: Int) -> [Call] {
         take { $0.node == nil && $0.position == position }
     }
 
     /// Removes and returns the calls sent to `node`, in order.
-    fileprivate mutating func take(at node: NodeID) -> [Call] { take { $0.node == node } }
+    mutating func take(at node: NodeID) -> [Call] { take { $0.node == node } }
 
     /// Removes and returns the calls sent to `node` as a group's leader, in order.
-    fileprivate mutating func takeForGroups(at node: NodeID) -> [Call] {
+    mutating func takeForGroups(at node: NodeID) -> [Call] {
         take { $0.node == node && $0.position != nil }
     }
 
     /// Removes and returns the group's calls that were sent to other nodes than `node`, in order.
-    fileprivate mutating func take(for position: Int, butNotAt node: NodeID) -> [Call] {
+    mutating func take(for position: Int, butNotAt node: NodeID) -> [Call] {
         take { $0.position == position && $0.node != nil && $0.node != node }
     }
 
@@ -91,205 +118,28 @@ struct Router: Sendable {
     }
 }
 
-extension NodeState {
-    /// The current destination of a group's commands and queries.
-    func route(to position: Int) -> LeaderTable.Leader {
-        if groups[position].isEstablishedLeader { return .here }
-        return groups[position].leads ? .soon : remoteRoute(to: position)
+/// Executes another node's call on this node.
+struct ServedCall: Duty {
+    let peer: NodeID
+    let call: CallID
+    let body: CallBody
+
+    func begin(in node: inout NodeContext) {
+        if let answer = node.begin(body, from: peer, thenResume) { node.answer(call, of: peer, with: answer) }
     }
 
-    /// The route to a group that this node does not lead.
-    func remoteRoute(to position: Int) -> LeaderTable.Leader {
-        if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
-            return .elsewhere(node)
-        }
-        return .unknown
-    }
-
-    /// Whether the group's leader is this node or a connected peer.
-    func reaches(_ position: Int) -> Bool {
-        switch route(to: position) {
-        case .here, .elsewhere: true
-        case .soon, .unknown: false
-        }
-    }
-
-    /// Whether the shard has a reachable leader that is not known to be recovering.
-    func serves(_ shard: ShardID) -> Bool {
-        guard let position = position(of: shard) else { return false }
-        if case .recovering = groups[position].leaderState { return false }
-        return reaches(position)
-    }
-
-    /// Whether this node leads the shard and has finished recovery.
-    func servesHere(_ shard: ShardID) -> Bool {
-        guard let position = position(of: shard), case .serving = groups[position].leaderState else { return false }
-        return true
-    }
-
-    /// Updates the route from the leader that the local replica follows.
-    mutating func followLeader(of position: Int, _ status: Status) {
-        guard let leader = status.leader, let node = registry.node(of: leader, in: groups[position].key),
-            node != identity.node, !groups[position].isSilent(at: now.monotonic)
-        else { return }
-        noteLeader(node, term: status.term.rawValue, of: position)
-    }
-
-    /// Records a leader hint. If it is new, handles the calls to the old leader and resumes parked work.
-    mutating func noteLeader(_ node: NodeID, term: UInt64, of position: Int) {
-        guard router.note(node, term: term, of: position) else { return }
-        abandonCalls(to: position, butNotAt: node)
-        releaseParked(at: position)
-    }
-
-    /// Resumes the group's waiting requests and parked calls if its leader is reachable.
-    mutating func releaseParked(at position: Int) {
-        guard reaches(position) else { return }
-        for waiting in requests.awaitingLeader[position].sorted() { agenda.send(.ready, to: waiting) }
-        for call in router.takeParked(at: position) { dispatch(call) }
-    }
-
-    /// Updates the routes after this node has become the group's leader.
-    mutating func didBecomeLeader(at position: Int, term: Term) {
-        _ = router.note(identity.node, term: term.rawValue, of: position)
-        abandonCalls(to: position, butNotAt: identity.node)
-        groups[position].rebalancing.commitAtTransfer = nil
-        groups[position].scheduleRebalancing(in: &agenda)
-    }
-
-    /// Checks the monitored leader. If it is silent, the calls sent to it fail, long before its link times out.
-    mutating func checkLeader(of key: GroupKey) {
-        guard let position = position(of: key) else { return }
-        groups[position].isWatched = false
-        guard let node = router.leader(of: position), node != identity.node, !groups[position].leads else { return }
-        if groups[position].isSilent(at: now.monotonic) {
-            router.forget(node, of: position)
-            for call in router.takeForGroups(at: node) { lose(call, call.loss) }
-            agenda.emit(.silent(node))
-        } else if now.monotonic - groups[position].asked < Limits.callTimeout {
-            groups[position].isWatched = true
-            agenda.schedule(.watch(key), after: Limits.silenceGrain)
-        }
-    }
-
-    // Remote calls. A call makes one hop to the group's leader. A receiver that is not the leader returns a leader hint.
-
-    /// Calls the leader of a group. The answer goes to the ticket's operation.
-    mutating func call(_ body: CallBody, ticket: Ticket?) {
-        dispatch(
-            Router.Call(id: router.nextID(), ticket: ticket, body: body, deadline: now.monotonic + Limits.callTimeout))
-    }
-
-    /// Calls a specific node. The answer goes to the ticket's operation.
-    mutating func call(_ body: CallBody, at node: NodeID, ticket: Ticket, within patience: Duration) {
-        var call = Router.Call(id: router.nextID(), ticket: ticket, body: body, deadline: now.monotonic + patience)
-        guard peers.isConnected(node) else { return lose(call, .noLeader) }
-        call.node = node
-        call.attempts = 1
-        router.add(call)
-        agenda.schedule(.call(call.id), at: call.deadline)
-        peers.post(.call(call.id, body), to: node)
-    }
-
-    /// Sends a call to the group's current leader, or parks it until there is one.
-    private mutating func dispatch(_ call: Router.Call) {
-        guard let position = call.position else { return lose(call, .noLeader) }
-        guard router.open.count < Limits.callsUnderWay, call.attempts < Limits.callAttempts else {
-            return lose(call, call.attempts == 0 ? .overloaded : .noLeader)
-        }
-        var call = call
-        switch route(to: position) {
-        case .here: serveHere(call.body, ticket: call.ticket)
-        case .elsewhere where call.ticket?.isForwarded == true: lose(call, .noLeader)
-        case .elsewhere(let node):
-            if call.attempts == 0 { agenda.schedule(.call(call.id), at: call.deadline) }
-            call.node = node
-            call.attempts += 1
-            router.add(call)
-            peers.post(.call(call.id, call.body), to: node)
-            groups[position].watchLeader(in: &agenda)
-        case .soon, .unknown:
-            call.node = nil
-            router.add(call)
-            agenda.schedule(.parkedCall(call.id), after: Limits.leaderWait)
-        }
-    }
-
-    // MARK: Answers
-
-    mutating func handleAnswer(_ answer: CallAnswer, to id: CallID, from node: NodeID) {
-        guard let call = router.open[id], call.node == node else { return }
-        _ = router.remove(id)
-        switch answer {
-        case .elsewhere(let hint):
-            guard let position = call.position else { return lose(call, .noLeader) }
-            router.forget(node, of: position)
-            if let hint, hint != node, peers.isConnected(hint) || hint == identity.node {
-                // The hint has no term, so any other hint replaces it.
-                _ = router.note(hint, term: 0, of: position)
+    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        let answer: CallAnswer =
+            switch reply {
+            case .outcome(let outcome): .outcome(outcome)
+            case .answer(let result): .found(result)
+            case .registry(let outcome): .registry(outcome, version: node.replicatedVersion)
+            case .room(let users): .room(users)
+            case .report(let report, _): .report(report)
+            case .done: .drained
+            case .lost(let loss): loss == .noLeader ? node.redirection(of: body) : .lost(loss)
             }
-            dispatch(call)
-        case .lost(let loss): lose(call, loss)
-        case .outcome(let outcome): agenda.complete(call.ticket, with: .outcome(outcome))
-        case .found(let result): agenda.complete(call.ticket, with: .answer(result))
-        case .registry(let outcome, let version):
-            registryReplica.deliver(call.ticket, outcome, version: version, held: registry.version, in: &agenda)
-        case .room(let users): agenda.complete(call.ticket, with: .room(users))
-        case .drained:
-            if let ticket = call.ticket { outboxes.finishDrain(of: ticket.operation, in: &agenda) }
-        case .report(let report): agenda.complete(call.ticket, with: .report(report, from: node))
-        }
-    }
-
-    /// Fails a call that has waited too long for a leader.
-    mutating func giveUpParked(_ id: CallID) {
-        guard let call = router.open[id], call.node == nil else { return }
-        _ = router.remove(id)
-        lose(call, call.attempts == 0 ? .noLeader : call.loss)
-    }
-
-    /// Fails a call that has timed out.
-    mutating func giveUp(_ id: CallID) {
-        guard let call = router.remove(id) else { return }
-        lose(call, call.loss)
-    }
-
-    /// Handles a broken link. Its routes are dropped, reads are retried, and writes fail with an unknown outcome.
-    mutating func abandonCalls(at node: NodeID) {
-        router.forget(node)
-        for call in router.take(at: node) { retryOrLose(call) }
-    }
-
-    /// Handles a change of leader. Reads are retried at the new leader. Commands keep waiting briefly, because the old
-    /// leader can still report their outcome or that they were not proposed.
-    private mutating func abandonCalls(to position: Int, butNotAt node: NodeID) {
-        for call in router.take(for: position, butNotAt: node) {
-            if call.body.isRead { retryOrLose(call) } else { keep(call) }
-        }
-    }
-
-    private mutating func keep(_ call: Router.Call) {
-        router.add(call)
-        guard let node = call.node else { return }
-        agenda.schedule(.abandonedCall(call.id, at: node), after: Limits.proposalOutcomeTimeout)
-    }
-
-    /// Fails a command whose outcome the old leader did not report in time.
-    mutating func giveUp(_ id: CallID, at node: NodeID) {
-        if router.open[id]?.node == node { giveUp(id) }
-    }
-
-    private mutating func retryOrLose(_ call: Router.Call) {
-        if call.body.isRead, call.position != nil { dispatch(call) } else { lose(call, call.loss) }
-    }
-
-    private mutating func lose(_ call: Router.Call, _ loss: Loss) {
-        // A drain does not wait for a node that does not answer.
-        if case .drain = call.body, let ticket = call.ticket {
-            outboxes.finishDrain(of: ticket.operation, in: &agenda)
-        } else {
-            agenda.fail(call.ticket, loss)
-        }
+        node.answer(call, of: peer, with: answer)
     }
 }
 

@@ -12,9 +12,7 @@ extension NodeState {
             agenda.complete(ticket, with: .outcome(outcome))
             return propose(command, to: shard, ticket: nil, admits: admits)
         }
-        guard let position = position(of: shard) else {
-            return agenda.fail(ticket, .noLeader)
-        }
+        guard let position = position(of: shard) else { return agenda.fail(ticket, .noLeader) }
         guard groups[position].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), ticket: ticket)
         }
@@ -22,9 +20,7 @@ extension NodeState {
     }
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {
-        guard let position = position(of: shard) else {
-            return agenda.fail(ticket, .noLeader)
-        }
+        guard let position = position(of: shard) else { return agenda.fail(ticket, .noLeader) }
         if requests.readsStale(ticket.operation), let age = staleness(of: position) {
             requests.noteStaleness(age, of: ticket.operation)
             return agenda.query(query, to: shard, ticket: ticket)
@@ -49,7 +45,7 @@ extension NodeState {
     /// leader does the background work itself.
     mutating func forward(_ proposal: HostedGroup.Proposal, at position: Int) {
         guard let ticket = proposal.ticket else { return }
-        guard !ticket.isForwarded else { return agenda.fail(proposal.ticket, .noLeader) }
+        guard !ticket.isForwarded else { return agenda.fail(ticket, .noLeader) }
         switch (proposal.body, groups[position].key) {
         case (.shard(let command), .shard(let shard)):
             call(.command(shard, command, admits: false), ticket: ticket)
@@ -74,34 +70,50 @@ extension NodeState {
         let entry = RegistryEntry(stamp: now.wall, command: command).encoded()
         call(.registry(entry: entry), ticket: ticket)
     }
-}
 
-/// Executes another node's call on this node.
-struct ServedCall: Duty {
-    let peer: NodeID
-    let call: CallID
-    let body: CallBody
+    // MARK: Admission
 
-    func begin(in node: inout NodeContext) {
-        if let answer = node.begin(body, from: peer, thenResume) { node.answer(call, of: peer, with: answer) }
+    mutating func admit(_ command: Command, to shard: ShardID, ticket: Ticket) {
+        guard let position = position(of: shard), groups[position].isEstablishedLeader else {
+            return propose(command, to: shard, ticket: ticket, admits: true)
+        }
+        if groups[position].inFlight >= Limits.proposalsPerGroup {
+            agenda.raise(.overloaded(shard))
+            agenda.fail(ticket, .overloaded)
+        } else if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
+            groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
+        } else {
+            duties[shard.index].callers.noteWritten(command)
+            propose(command, to: shard, ticket: ticket)
+        }
     }
 
-    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
-        let answer: CallAnswer =
-            switch reply {
-            case .outcome(let outcome): .outcome(outcome)
-            case .answer(let result): .found(result)
-            case .registry(let outcome): .registry(outcome, version: node.replicatedVersion)
-            case .room(let users): .room(users)
-            case .report(let report, _): .report(report)
-            case .done: .drained
-            case .lost(let loss): loss == .noLeader ? node.redirection(of: body) : .lost(loss)
-            }
-        node.answer(call, of: peer, with: answer)
+    /// Runs the admission query of a command.
+    mutating func check(_ command: Command, at shard: ShardID, ticket: Ticket) {
+        guard let check = command.admissionQuery else { return propose(command, to: shard, ticket: ticket) }
+        agenda.query(check, to: shard, ticket: ticket, admitting: command)
     }
-}
 
-extension NodeState {
+    /// Handles the result of an admission query; `nil` if the store failed.
+    mutating func handleAdmission(_ result: QueryResult?, admitting command: Command, of asked: Agenda.AskedQuery) {
+        let (shard, ticket) = (asked.shard, asked.ticket)
+        guard let result else { return agenda.fail(ticket, .fault) }
+        if case .refused(let refusal) = result {
+            return agenda.complete(ticket, with: .outcome(.refused(refusal)))
+        }
+        // Update the cache here and not in the operation, so that changes from later batches override this result.
+        if case .mayReport(let preview) = result {
+            let mayBeWritten = !leads(shard) || duties[shard.index].callers.admits(preview, of: command)
+            return agenda.complete(ticket, with: mayBeWritten ? .answer(result) : .lost(.overloaded))
+        }
+        if leads(shard), case .reserve(let reservation) = command {
+            duties[shard.index].callers.noteAdmitted(reservation)
+        }
+        propose(command, to: shard, ticket: ticket)
+    }
+
+    // MARK: Calls of other nodes
+
     /// Starts a peer's call. Returns the answer if it is known at once.
     mutating func begin(_ call: CallBody, from peer: NodeID, ticket: Ticket) -> CallAnswer? {
         switch call {
@@ -117,7 +129,8 @@ extension NodeState {
             }
             serveHere(call, ticket: ticket)
         case .sources(let shard, let tallies):
-            return count(tallies, at: shard).map { .room($0) } ?? redirection(of: call)
+            let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda)
+            return room.map { .room($0) } ?? redirection(of: call)
         case .drain(let home): drainHere(toward: home, ticket: ticket)
         case .report: return .report(report)
         }
@@ -142,7 +155,8 @@ extension NodeState {
             }
             propose(command, ticket: ticket)
         case (.sources(let shard, let tallies), let ticket?):
-            agenda.complete(ticket, with: count(tallies, at: shard).map(Reply.room) ?? .lost(.noLeader))
+            let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda)
+            agenda.complete(ticket, with: room.map(Reply.room) ?? .lost(.noLeader))
         case (.drain, _), (.report, _), (_, nil): break
         }
     }

@@ -2,6 +2,8 @@ import Checks
 import Consensus
 import HashRing
 
+// What the parts do when this node gains or loses the leadership of a group.
+
 extension NodeState {
     /// Updates the group's leader state from its Raft role.
     mutating func updateLeaderState(of position: Int) {
@@ -98,6 +100,18 @@ extension NodeState {
         return waits
     }
 
+    /// Moves the leaderships of stalled replicas. Runs once in each ``Limits/announcementInterval``.
+    mutating func watchDisk() {
+        // Shards share threads, so the snapshot of one can hold up any other.
+        let (write, queries, isTaking) = (agenda.oldestWrite, agenda.oldestQueries, snapshots.isTaking)
+        for position in groups.indices {
+            let query = queries[groups[position].key]
+            if groups[position].checkDisk(write: write, query: query, isTakingSnapshot: isTaking, in: &agenda) {
+                groups[position].offerLeadership(to: possibleSuccessors(at: position), in: &agenda)
+            }
+        }
+    }
+
     /// The most up-to-date possible successor, if possible one with a correct clock.
     private func successor(at position: Int) -> ReplicaID? {
         func rank(_ follower: FollowerStatus) -> Int { hasSkewedClock(follower, at: position) ? 0 : 1 }
@@ -106,7 +120,7 @@ extension NodeState {
 
     /// The reachable voters with a correct clock; none unless this node leads. At shutdown a voter with a skewed clock
     /// counts too, because it would not campaign by itself.
-    func possibleSuccessors(at position: Int) -> [FollowerStatus] {
+    private func possibleSuccessors(at position: Int) -> [FollowerStatus] {
         guard let status = groups[position].raft?.status else { return [] }
         return status.followers
             .filter { $0.isActive && status.configuration.voters.contains($0.id) }
@@ -116,42 +130,5 @@ extension NodeState {
 
     private func hasSkewedClock(_ follower: FollowerStatus, at position: Int) -> Bool {
         registry.node(of: follower.id, in: groups[position].key).map(agenda.clocks.isSkewed) ?? false
-    }
-}
-
-extension HostedGroup {
-    /// Whether an established leader still leads in its term. It is `mutating` only so that the group is not copied.
-    fileprivate mutating func keepsLeadership() -> Bool {
-        guard let term = leaderState.leadership?.term else { return false }
-        return raft?.term == term && leads
-    }
-
-    /// Starts a transfer, unless Raft refuses it. The caller tries again later.
-    mutating func transferLeadership(to successor: ReplicaID, in agenda: inout Agenda) {
-        try? raft?.transferLeadership(to: successor, now: agenda.now.monotonic)
-        touch(in: &agenda)
-    }
-
-    /// Schedules a campaign. Voters use different delays to avoid a split vote.
-    mutating func planSuccession(in agenda: inout Agenda) {
-        guard let raft, !raft.isLeader else { return }
-        let voters = raft.status.configuration.voters
-        guard let rank = voters.firstIndex(of: raft.id) else { return }
-        // Shards begin with different voters, so that one node does not inherit all of them.
-        let turn = (rank + key.position) % voters.count
-        agenda.schedule(
-            .succession(key),
-            after: Limits.successionDelay + Limits.successionStep * turn)
-    }
-
-    /// Campaigns if the group still has no leader.
-    mutating func campaignIfLeaderless(in agenda: inout Agenda) {
-        guard let raft, raft.leaderID == nil,
-            raft.status.role == .follower, !agenda.clocks.isSkewed, !disk.isStalled
-        else { return }
-        self.raft?.campaign(now: agenda.now.monotonic)
-        touch(in: &agenda)
-        // Retry, because a voter may refuse until it has noticed the broken link too.
-        agenda.schedule(.succession(key), after: Limits.successionRetry)
     }
 }

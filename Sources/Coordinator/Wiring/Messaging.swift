@@ -2,6 +2,8 @@ import Checks
 import Consensus
 import HashRing
 
+// What the parts do with the messages and links of other nodes, and what this node announces.
+
 extension NodeState {
     mutating func handleMessage(_ message: PeerMessage, from node: NodeID) {
         guard registry.member(node) != nil || registry.version == 0 else { return handleContactMessage(message, node) }
@@ -61,7 +63,7 @@ extension NodeState {
         peers.disconnect(node)
         agenda.clocks.forget(node)
         abandonCalls(at: node)
-        abandonSnapshots(to: node)
+        snapshots.abandon(to: node, groups: &groups, in: &agenda)
         for position in groups.indices {
             guard let replica = registry.replica(of: groups[position].key, on: node),
                 groups[position].raft?.lostContact(with: replica) == true
@@ -110,6 +112,11 @@ extension NodeState {
             readiness.note(lead.ready, of: shard, in: &agenda)
             if !lead.jobs { duties[shard.index].finishJobs(in: &agenda) }
         }
+    }
+
+    /// This node's replicas and leaderships.
+    var report: NodeReport {
+        NodeReport(replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset))
     }
 
     // MARK: The clock

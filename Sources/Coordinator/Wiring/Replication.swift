@@ -1,6 +1,9 @@
 import Checks
+import Coding
 import Consensus
 import HashRing
+
+// What the parts do with a group's output: writes, messages, committed entries, reads and snapshots.
 
 extension NodeState {
     /// Passes queued proposals and reads to Raft and turns Raft's output into effects.
@@ -23,7 +26,7 @@ extension NodeState {
     }
 
     /// Processes all pending Raft output of a group.
-    mutating func processReady(of position: Int) {
+    private mutating func processReady(of position: Int) {
         while let ready = groups[position].raft?.takeReady() { carry(ready, of: position) }
     }
 
@@ -32,7 +35,9 @@ extension NodeState {
         if let persist = ready.persist, let replica = groups[position].raft?.id {
             var write = GroupWrite(
                 group: key, hardState: persist.hardState, truncateFrom: persist.truncateFrom, entries: persist.entries)
-            if let snapshot = persist.snapshot { install(snapshot, persist.id, into: &write, at: position) }
+            if let snapshot = persist.snapshot {
+                snapshots.install(snapshot, persist.id, into: &write, of: &groups[position], in: &agenda)
+            }
             agenda.persist(write, as: .log(key, replica, persist.id))
         }
         peers.post(ready.messages, of: key, registry: registry)
@@ -77,7 +82,7 @@ extension NodeState {
         }
         guard groups[position].leads else { return }
         for change in batch.credentials { duties[shard.index].callers.take(change) }
-        noteEmitted(batch.emitted, by: shard)
+        if leads(shard) { outboxes.noteEmitted(batch.emitted, by: shard, isServing: servesHere(shard), in: &agenda) }
         readiness.note(batch.summary.ready, of: shard, in: &agenda)
         if needsAnnouncement(batch.summary, after: before) { announce(position) }
         if groups[position].leaderState.leadership != nil { scheduleUpkeep(shard) }
@@ -99,26 +104,52 @@ extension NodeState {
                 guard let position = position(of: key), groups[position].raft?.id == replica else { continue }
                 groups[position].raft?.persisted(id, now: agenda.now.monotonic)
                 groups[position].touch(in: &agenda)
-                finishInstallation(at: position, through: id)
-            case .image(let index): compactRegistry(through: index)
-            case .removal(let key): finishDrop(of: key)
+                guard let image = groups[position].finishInstallation(through: id, in: &agenda) else { continue }
+                registryReplica.install(image)
+                adoptReplicated()
+            case .image(let index): groups[0].handleImage(at: index, in: &agenda)
+            case .removal(let key): groups[key.position].finishDrop(in: &agenda)
             case .other: break
             }
         }
     }
 
-    /// Compacts the log after the shard's file has become durable up to `index`.
-    mutating func handleCheckpoint(at index: LogIndex, of shard: ShardID) {
-        guard let position = position(of: shard), let status = groups[position].raft?.status,
-            groups[position].installing == nil, groups[position].opening == 0
-        else { return }
-        // Keep some entries, so that a slightly lagging follower does not need a snapshot.
-        let slowest = status.followers.filter(\.isActive).map(\.match).min() ?? status.applied
-        let kept = LogIndex(status.applied.rawValue - min(status.applied.rawValue, Limits.entriesKeptForFollowers))
-        let through = min(index, status.applied, max(slowest, kept))
-        guard through > status.base.index else { return }
-        groups[position].raft?.compact(through: through)
-        agenda.emit(.compact(.shard(shard), through: through, status.configuration))
+    // MARK: Snapshots
+
+    /// Starts a snapshot for a follower that needs compacted entries.
+    private mutating func wantSnapshot(_ request: SnapshotRequest, at position: Int) {
+        guard let node = registry.node(of: request.to, in: groups[position].key), peers.isConnected(node) else {
+            return groups[position].snapshotEnded(to: request.to, through: nil, in: &agenda)
+        }
+        switch groups[position].key {
+        case .registry:
+            registryReplica.sendSnapshot(to: request.to, at: node, of: &groups[0], over: &peers, in: &agenda)
+        case .shard: snapshots.send(position, to: request.to, at: node, groups: &groups, peers: peers, in: &agenda)
+        }
+    }
+
+    /// Handles a received snapshot file. If Raft accepts it, it is installed atomically; otherwise it is discarded.
+    mutating func receivedSnapshot(_ header: SnapshotHeader, at path: String, from node: NodeID) {
+        guard let position = position(of: header.shard), registry.member(node) != nil,
+            takesSnapshot(header.message, from: node, at: position)
+        else { return agenda.emit(.discardReceived(path: path)) }
+        receive(.file(path: path, header.shard), with: header.message, at: position)
+    }
+
+    mutating func receiveRegistry(_ message: Consensus.Message, image: [UInt8], from node: NodeID) {
+        guard takesSnapshot(message, from: node, at: 0), let image = try? Registry(encoded: image) else { return }
+        receive(.image(image), with: message, at: 0)
+    }
+
+    private func takesSnapshot(_ message: Consensus.Message, from node: NodeID, at position: Int) -> Bool {
+        groups[position].raft?.id == message.to && groups[position].installing == nil
+            && peers.speaks(node, for: message.from, in: groups[position].key, registry: registry)
+    }
+
+    private mutating func receive(_ payload: Snapshots.Payload, with message: Consensus.Message, at position: Int) {
+        snapshots.receive(payload, with: message, by: &groups[position], in: &agenda)
+        processReady(of: position)
+        snapshots.discardReceived(in: &agenda)
     }
 }
 

@@ -1,0 +1,80 @@
+import Checks
+import Consensus
+import HashRing
+
+// A replica's log and file: how they are created, opened, compacted and deleted.
+
+extension HostedGroup {
+    mutating func createReplica(_ replica: ReplicaID, on node: NodeID, rules: any RaftRules, in agenda: inout Agenda) {
+        // The randomized timeouts differ for each replica.
+        let seed = replica.rawValue &* 0x9E37_79B9_7F4A_7C15 ^ UInt64(truncatingIfNeeded: node.rawValue)
+        raft = RaftGroup(
+            id: replica, settings: Settings(), restored: .joining, seed: seed, now: agenda.now.monotonic, rules: rules)
+        handedOut = .zero
+        generation += 1
+        agenda.persist(GroupWrite(group: key, create: replica, generation: generation), as: .other)
+        if case .shard(let shard) = key {
+            summary = nil
+            open(shard, generation: generation, in: &agenda)
+        }
+        touch(in: &agenda)
+    }
+
+    /// Forgets the replica and deletes its log. What a later replica needs is kept.
+    mutating func dropReplica(in agenda: inout Agenda) {
+        loseAwaited(in: &agenda)
+        let kept = (generation, opening, rebalancing)
+        self = HostedGroup(key)
+        (generation, opening, rebalancing) = kept
+        agenda.persist(GroupWrite(group: key, remove: true), as: .removal(key))
+    }
+
+    /// Deletes the shard's file after the deletion of its log is durable. A log must never exist without its file. If a
+    /// new replica was created meanwhile, the old file is already closed and is deleted at the next start.
+    func finishDrop(in agenda: inout Agenda) {
+        if case .shard(let shard) = key, raft == nil { agenda.emit(.dropShard(shard)) }
+    }
+
+    /// Completes an installation after the snapshot has become durable. Returns the image if it is of the registry.
+    mutating func finishInstallation(through id: PersistID, in agenda: inout Agenda) -> Registry? {
+        guard let installed = installing, installed.persist <= id else { return nil }
+        installing = nil
+        if case .shard(let shard) = key { open(shard, generation: installed.generation, in: &agenda) }
+        return installed.image
+    }
+
+    private mutating func open(_ shard: ShardID, generation: UInt64, in agenda: inout Agenda) {
+        opening += 1
+        agenda.emit(.openShard(shard, generation: generation))
+    }
+
+    /// Handles an opened shard file, either empty or from a snapshot.
+    mutating func handleOpened(_ found: ShardSummary, in agenda: inout Agenda) {
+        opening -= 1
+        guard opening == 0, raft != nil else { return }
+        summary = found
+        raft?.applied(through: LogIndex(found.applied), now: agenda.now.monotonic)
+        touch(in: &agenda)
+    }
+
+    /// Compacts a shard's log after its file has become durable up to `index`.
+    mutating func handleCheckpoint(at index: LogIndex, in agenda: inout Agenda) {
+        guard let status = raft?.status, opening == 0 else { return }
+        // Keep some entries, so that a slightly lagging follower does not need a snapshot.
+        let slowest = status.followers.filter(\.isActive).map(\.match).min() ?? status.applied
+        let kept = LogIndex(status.applied.rawValue - min(status.applied.rawValue, Limits.entriesKeptForFollowers))
+        compact(through: min(index, status.applied, max(slowest, kept)), in: &agenda)
+    }
+
+    /// Compacts the registry's log after its image has become durable. A few entries are kept for lagging followers.
+    mutating func handleImage(at index: LogIndex, in agenda: inout Agenda) {
+        guard index.rawValue > Limits.registryEntriesKept else { return }
+        compact(through: LogIndex(index.rawValue - Limits.registryEntriesKept), in: &agenda)
+    }
+
+    private mutating func compact(through index: LogIndex, in agenda: inout Agenda) {
+        guard let status = raft?.status, installing == nil, index > status.base.index else { return }
+        raft?.compact(through: index)
+        agenda.emit(.compact(key, through: index, status.configuration))
+    }
+}

@@ -1,0 +1,41 @@
+import Consensus
+import HashRing
+
+// How a leadership lasts, is passed on, and is taken up when the leader is gone.
+
+extension HostedGroup {
+    /// Whether an established leader still leads in its term. It is `mutating` only so that the group is not copied.
+    mutating func keepsLeadership() -> Bool {
+        guard let term = leaderState.leadership?.term else { return false }
+        return raft?.term == term && leads
+    }
+
+    /// Starts a transfer, unless Raft refuses it. The caller tries again later.
+    mutating func transferLeadership(to successor: ReplicaID, in agenda: inout Agenda) {
+        try? raft?.transferLeadership(to: successor, now: agenda.now.monotonic)
+        touch(in: &agenda)
+    }
+
+    /// Schedules a campaign. Voters use different delays to avoid a split vote.
+    mutating func planSuccession(in agenda: inout Agenda) {
+        guard let raft, !raft.isLeader else { return }
+        let voters = raft.status.configuration.voters
+        guard let rank = voters.firstIndex(of: raft.id) else { return }
+        // Shards begin with different voters, so that one node does not inherit all of them.
+        let turn = (rank + key.position) % voters.count
+        agenda.schedule(
+            .succession(key),
+            after: Limits.successionDelay + Limits.successionStep * turn)
+    }
+
+    /// Campaigns if the group still has no leader.
+    mutating func campaignIfLeaderless(in agenda: inout Agenda) {
+        guard let raft, raft.leaderID == nil,
+            raft.status.role == .follower, !agenda.clocks.isSkewed, !disk.isStalled
+        else { return }
+        self.raft?.campaign(now: agenda.now.monotonic)
+        touch(in: &agenda)
+        // Retry, because a voter may refuse until it has noticed the broken link too.
+        agenda.schedule(.succession(key), after: Limits.successionRetry)
+    }
+}

@@ -1,0 +1,122 @@
+import Checks
+import Consensus
+import HashRing
+
+// How the parts follow a change of the registry, and how a leader moves its group to the nodes that the ring names.
+
+extension NodeState {
+    /// Adopts the state of the local replica of group 0. A new member keeps its join image until the replica has caught
+    /// up.
+    mutating func adoptReplicated() {
+        guard registryReplica.state.version >= registry.version else { return }
+        let before = registry
+        registry = registryReplica.state
+        registryReplica.noteFounded(in: &agenda)
+        if registry.settings != before.settings || before.version == 0 {
+            agenda.emit(.settingsChanged(registry.settings))
+        }
+        followRegistry(since: before)
+        // A new state version may bring services. A shard without a leader is configured by its next one.
+        if before.version > 0, registry.stateVersion > before.stateVersion {
+            for shard in shards where leads(shard) { propose(.configure(registry.domain), to: shard) }
+        }
+    }
+
+    /// Updates this node's replicas and links after a change of the registry.
+    mutating func followRegistry(since before: Registry) {
+        peers.noteRegistry(version: registry.version)
+        if registry.members != before.members || registry.pins != before.pins
+            || registry.shardCount != before.shardCount
+        {
+            ring.update(registry) { [rules, peers] in rules.isOnRing($0, health: peers.health(of: $0.node)) }
+            peers.updatePeers(registry: registry, in: &agenda)
+            for member in before.members where registry.member(member.node) == nil {
+                peers.expel(member.node, registry: registry, in: &agenda)
+            }
+        }
+        if registry.replicas != before.replicas {
+            ring.updateCopies(registry)
+            reconcileReplicas()
+        }
+        peers.forgetContacts(registry: registry, in: &agenda)
+        agenda.emit(.registryChanged(registry))
+        registryReplica.serveAwaitedVersions(upTo: registry.version, in: &agenda)
+        for position in groups.indices where groups[position].isEstablishedLeader {
+            groups[position].scheduleRebalancing(soon: true, in: &agenda)
+        }
+    }
+
+    /// Creates and drops local replicas to match the registry.
+    private mutating func reconcileReplicas() {
+        for position in groups.indices {
+            let key = groups[position].key
+            let wanted = registry.replica(of: key, on: identity.node)
+            guard wanted != groups[position].raft?.id else { continue }
+            if groups[position].raft != nil {
+                // A newly founded registry lists no replicas until its layout is applied.
+                guard !registry.replicas(of: key).isEmpty else { continue }
+                if groups[position].leaderState != .following { stepDown(at: position) }
+                groups[position].dropReplica(in: &agenda)
+            }
+            if let wanted { groups[position].createReplica(wanted, on: identity.node, rules: rules, in: &agenda) }
+        }
+    }
+
+    // MARK: Rebalancing
+
+    /// Compares the group's replicas with the ring's placement and makes one change.
+    mutating func rebalance(_ key: GroupKey) {
+        guard let position = position(of: key), groups[position].rebalancing.timer.fire(at: now.monotonic) else {
+            return
+        }
+        guard case .serving = groups[position].leaderState, requests.ending == .none else { return }
+        let step = nextStep(at: position)
+        groups[position].take(step, registry: registry, in: &agenda)
+        groups[position].scheduleRebalancing(soon: step != .rest, in: &agenda)
+    }
+
+    /// The next step for a group that this node leads.
+    private func nextStep(at position: Int) -> RebalancingStep {
+        guard let status = groups[position].raft?.status, status.isEstablished, registry.shardCount > 0,
+            !status.isChanging, status.transferee == nil, !groups[position].rebalancing.isAsking
+        else { return .wait }
+        return plan(for: position, status).next
+    }
+
+    private func plan(for position: Int, _ status: Status) -> RebalancingPlan {
+        let key = groups[position].key
+        let target = ring.target(of: key)
+        var reachable = Set(peers.nodes.filter { !peers.gossip.hasLeft($0) })
+        reachable.insert(identity.node)
+        let lastTransfer = groups[position].rebalancing.lastTransfer
+        let leaderSince = groups[position].leaderState.leadership?.since
+        return RebalancingPlan(
+            target: target, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
+            configuration: status.configuration, followers: status.followers, committed: status.commit,
+            own: identity.node,
+            reachable: reachable,
+            leaving: Set(registry.members.filter { $0.isLeaving || $0.state == .draining }.map(\.node)),
+            dead: Set(registry.members.map(\.node).filter { peers.health(of: $0) == .dead }),
+            skewed: reachable.filter(agenda.clocks.isSkewed),
+            mayCopy: key == .registry || copiesUnderWay < Limits.copiesAtOnce,
+            mayTransfer: !isClockSkewed
+                && lastTransfer.map { now.monotonic - $0 >= Limits.transferRetry } ?? true
+                && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true,
+            rules: rules)
+    }
+
+    /// The number of shards led here in which a future voter is catching up.
+    private var copiesUnderWay: Int {
+        groups.indices.dropFirst().count { position in
+            guard groups[position].isEstablishedLeader, let raft = groups[position].raft else { return false }
+            let status = raft.status
+            let voters = ring.target(of: groups[position].key).voters
+            return status.followers.contains { follower in
+                guard follower.isLearner, !follower.isCaughtUp,
+                    let node = registry.node(of: follower.id, in: groups[position].key)
+                else { return false }
+                return voters.contains(node) && peers.isConnected(node)
+            }
+        }
+    }
+}

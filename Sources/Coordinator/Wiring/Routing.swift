@@ -1,0 +1,174 @@
+import Checks
+import Consensus
+import HashRing
+
+// Where a group's commands and queries go, and what happens to calls when that changes.
+
+extension NodeState {
+    /// The current destination of a group's commands and queries.
+    func route(to position: Int) -> LeaderTable.Leader {
+        if groups[position].isEstablishedLeader { return .here }
+        return groups[position].leads ? .soon : remoteRoute(to: position)
+    }
+
+    /// The route to a group that this node does not lead.
+    func remoteRoute(to position: Int) -> LeaderTable.Leader {
+        if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
+            return .elsewhere(node)
+        }
+        return .unknown
+    }
+
+    /// Whether the group's leader is this node or a connected peer.
+    func reaches(_ position: Int) -> Bool {
+        switch route(to: position) {
+        case .here, .elsewhere: true
+        case .soon, .unknown: false
+        }
+    }
+
+    /// Whether the shard has a reachable leader that is not known to be recovering.
+    func serves(_ shard: ShardID) -> Bool {
+        guard let position = position(of: shard) else { return false }
+        if case .recovering = groups[position].leaderState { return false }
+        return reaches(position)
+    }
+
+    /// Whether this node leads the shard and has finished recovery.
+    func servesHere(_ shard: ShardID) -> Bool {
+        guard let position = position(of: shard), case .serving = groups[position].leaderState else { return false }
+        return true
+    }
+
+    /// Updates the route from the leader that the local replica follows.
+    mutating func followLeader(of position: Int, _ status: Status) {
+        guard let leader = status.leader, let node = registry.node(of: leader, in: groups[position].key),
+            node != identity.node, !groups[position].isSilent(at: now.monotonic)
+        else { return }
+        noteLeader(node, term: status.term.rawValue, of: position)
+    }
+
+    /// Records a leader hint. If it is new, handles the calls to the old leader and resumes parked work.
+    mutating func noteLeader(_ node: NodeID, term: UInt64, of position: Int) {
+        guard router.note(node, term: term, of: position) else { return }
+        abandonCalls(to: position, butNotAt: node)
+        releaseParked(at: position)
+    }
+
+    /// Resumes the group's waiting requests and parked calls if its leader is reachable.
+    mutating func releaseParked(at position: Int) {
+        guard reaches(position) else { return }
+        for waiting in requests.awaitingLeader[position].sorted() { agenda.send(.ready, to: waiting) }
+        for call in router.takeParked(at: position) { dispatch(call) }
+    }
+
+    /// Updates the routes after this node has become the group's leader.
+    mutating func didBecomeLeader(at position: Int, term: Term) {
+        _ = router.note(identity.node, term: term.rawValue, of: position)
+        abandonCalls(to: position, butNotAt: identity.node)
+        groups[position].rebalancing.commitAtTransfer = nil
+        groups[position].scheduleRebalancing(in: &agenda)
+    }
+
+    /// Checks the monitored leader. If it is silent, the calls sent to it fail, long before its link times out.
+    mutating func checkLeader(of key: GroupKey) {
+        guard let position = position(of: key) else { return }
+        groups[position].isWatched = false
+        guard let node = router.leader(of: position), node != identity.node, !groups[position].leads else { return }
+        if groups[position].isSilent(at: now.monotonic) {
+            router.forget(node, of: position)
+            for call in router.takeForGroups(at: node) { lose(call, call.loss) }
+            agenda.emit(.silent(node))
+        } else if now.monotonic - groups[position].asked < Limits.callTimeout {
+            groups[position].isWatched = true
+            agenda.schedule(.watch(key), after: Limits.silenceGrain)
+        }
+    }
+
+    // Remote calls. A call makes one hop to the group's leader. Any other receiver returns a leader hint.
+
+    /// Calls the leader of a group. The answer goes to the ticket's operation.
+    mutating func call(_ body: CallBody, ticket: Ticket?) {
+        dispatch(router.makeCall(body, ticket: ticket, deadline: now.monotonic + Limits.callTimeout))
+    }
+
+    /// Calls a specific node. The answer goes to the ticket's operation.
+    mutating func call(_ body: CallBody, at node: NodeID, ticket: Ticket, within patience: Duration) {
+        let call = router.makeCall(body, ticket: ticket, deadline: now.monotonic + patience)
+        guard peers.isConnected(node) else { return lose(call, .noLeader) }
+        router.send(call, to: node, over: &peers, in: &agenda)
+    }
+
+    /// Sends a call to the group's current leader, or parks it until there is one.
+    private mutating func dispatch(_ call: Router.Call) {
+        guard let position = call.position else { return lose(call, .noLeader) }
+        guard router.hasRoom, call.attempts < Limits.callAttempts else {
+            return lose(call, call.attempts == 0 ? .overloaded : .noLeader)
+        }
+        switch route(to: position) {
+        case .here: serveHere(call.body, ticket: call.ticket)
+        case .elsewhere where call.ticket?.isForwarded == true: lose(call, .noLeader)
+        case .elsewhere(let node):
+            router.send(call, to: node, over: &peers, in: &agenda)
+            groups[position].watchLeader(in: &agenda)
+        case .soon, .unknown: router.park(call, in: &agenda)
+        }
+    }
+
+    // MARK: Answers
+
+    mutating func handleAnswer(_ answer: CallAnswer, to id: CallID, from node: NodeID) {
+        guard let call = router.take(id, at: node) else { return }
+        switch answer {
+        case .elsewhere(let hint):
+            guard let position = call.position else { return lose(call, .noLeader) }
+            router.forget(node, of: position)
+            if let hint, hint != node, peers.isConnected(hint) || hint == identity.node {
+                // The hint has no term, so any other hint replaces it.
+                _ = router.note(hint, term: 0, of: position)
+            }
+            dispatch(call)
+        case .lost(let loss): lose(call, loss)
+        case .outcome(let outcome): agenda.complete(call.ticket, with: .outcome(outcome))
+        case .found(let result): agenda.complete(call.ticket, with: .answer(result))
+        case .registry(let outcome, let version):
+            registryReplica.deliver(call.ticket, outcome, version: version, held: registry.version, in: &agenda)
+        case .room(let users): agenda.complete(call.ticket, with: .room(users))
+        case .drained:
+            if let ticket = call.ticket { outboxes.finishDrain(of: ticket.operation, in: &agenda) }
+        case .report(let report): agenda.complete(call.ticket, with: .report(report, from: node))
+        }
+    }
+
+    /// Fails a call that has waited too long, if it is still open.
+    mutating func giveUp(_ call: Router.Call?) {
+        if let call { lose(call, call.loss) }
+    }
+
+    /// Handles a broken link. Its routes are dropped, reads are retried, and writes fail with an unknown outcome.
+    mutating func abandonCalls(at node: NodeID) {
+        router.forget(node)
+        for call in router.take(at: node) { retryOrLose(call) }
+    }
+
+    /// Handles a change of leader. Reads are retried at the new leader. Commands keep waiting briefly, because the old
+    /// leader can still report their outcome or that they were not proposed.
+    private mutating func abandonCalls(to position: Int, butNotAt node: NodeID) {
+        for call in router.take(for: position, butNotAt: node) {
+            if call.body.isRead { retryOrLose(call) } else { router.keep(call, in: &agenda) }
+        }
+    }
+
+    private mutating func retryOrLose(_ call: Router.Call) {
+        if call.body.isRead, call.position != nil { dispatch(call) } else { lose(call, call.loss) }
+    }
+
+    private mutating func lose(_ call: Router.Call, _ loss: Loss) {
+        // A drain does not wait for a node that does not answer.
+        if case .drain = call.body, let ticket = call.ticket {
+            outboxes.finishDrain(of: ticket.operation, in: &agenda)
+        } else {
+            agenda.fail(call.ticket, loss)
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import Checks
+import Consensus
+import HashRing
+
+// Whether the node takes a request, and how it stops taking them.
+
+extension NodeState {
+    /// Checks a request and starts its operation.
+    mutating func begin(_ id: RequestID, _ request: Request) {
+        if case .readiness = request { return agenda.emit(.reply(id, .success(.readiness(obstacles)))) }
+        var (asked, isStale) = (request, false)
+        if case .stale(let read) = request { (asked, isStale) = (read, true) }
+        let plan = plan(for: asked)
+        do throws(Refusal) {
+            guard let operation = try accept(plan) else {
+                var age: Duration?
+                // Only the registry was read, so its staleness is that of the answer.
+                if isStale, case .operator = plan.caller { age = staleness(of: 0) ?? .zero }
+                return agenda.emit(.reply(id, .success(Response.done.asOld(as: age))))
+            }
+            requests.start(operation, for: id, isStale: isStale, in: &agenda)
+        } catch {
+            agenda.emit(.reply(id, .failure(error)))
+        }
+    }
+
+    /// Checks the caller and what the request needs, and returns the request's operation.
+    private mutating func accept(_ plan: Plan) throws(Refusal) -> (any Operation)? {
+        guard requests.hasRoom else { throw Loss.noLeader.refusal }
+        if registry.version > 0, registry.stateVersion < plan.needs.version {
+            throw .conflict("this request needs the new program on every node; finish the upgrade")
+        }
+        switch (plan.caller, plan.role) {
+        case (_, nil), (.client, .client), (.client, .either): break
+        case (.nobody, _): throw .unauthenticated
+        case (.client(let client, let secret), .operator):
+            // Only the client's home can tell whether the answer is "unauthenticated" or "forbidden".
+            return CredentialCheck(client: client, secret: secret, answer: .failure(.operatorsOnly))
+        case (.operator(let name, let secret), let role):
+            guard let caller = registry.operator(name, secret) else { throw .unauthenticated }
+            requests.operatorUses.note(caller, in: &agenda)
+            if role == .client { throw .clientsOnly }
+        case (.node, let role): if role == .client { throw .clientsOnly }
+        }
+        if let service = plan.needs.service, registry.service(service) == nil { throw Refusal(.unknownService) }
+        if let refusal = plan.refusal { throw refusal }
+        return plan.operation
+    }
+
+    /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
+    var obstacles: [String] {
+        var reasons: [String] = []
+        if registry.version == 0 { reasons.append("there is no registry yet") }
+        if registry.members.count > 1, peers.nodes.isEmpty { reasons.append(Coordinator.cutOff) }
+        if !reaches(0) { reasons.append("no leader reached for the registry") }
+        let missing = shards.filter { !serves($0) }
+        if !missing.isEmpty {
+            reasons.append("no leader reached for shards " + missing.map(\.description).joined(separator: ", "))
+        }
+        let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
+        if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
+        if requests.ending != .none { reasons.append("the node is shutting down") }
+        return reasons
+    }
+
+    /// The names of the nodes that hold replicas of these groups and have no link to this one, in order.
+    private func unreachableNodes(of groups: [GroupKey]) -> [String] {
+        let holders = Set(groups.flatMap { registry.replicas(of: $0).map(\.node) })
+        return registry.members
+            .filter { holders.contains($0.node) && $0.node != identity.node && !peers.isConnected($0.node) }
+            .map(\.name).sorted()
+    }
+
+    // MARK: Shutdown
+
+    /// The first stage of shutdown: transfers leaderships. With `drainsThen`, draining follows.
+    mutating func handOver(drainsThen: Bool) {
+        let until = now.monotonic + Limits.handoverTimeout
+        switch requests.ending {
+        case .none:
+            // Announce the departure first, so that new leaders do not transfer leadership back.
+            peers.leaveGossip(registry: registry, in: &agenda)
+        case .handedOver where drainsThen: break
+        case .handingOver(let until, false) where drainsThen:
+            requests.ending = .handingOver(until: until, drainsThen: true)
+            return
+        case .handingOver, .handedOver, .draining: return
+        }
+        requests.ending = .handingOver(until: until, drainsThen: drainsThen)
+        goOnHandingOver()
+    }
+
+    mutating func goOnHandingOver() {
+        guard case .handingOver(let deadline, let drainsThen) = requests.ending else { return }
+        if handLeadershipOver(), now.monotonic < deadline {
+            agenda.schedule(.handover, after: Limits.handoverStep)
+        } else if drainsThen {
+            agenda.emit(.handedOver)
+            for home in shards { sendSettlements(of: home) }
+            requests.drain(in: &agenda)
+        } else {
+            requests.ending = .handedOver
+            agenda.emit(.handedOver)
+        }
+    }
+}

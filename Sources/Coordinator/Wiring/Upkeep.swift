@@ -1,0 +1,74 @@
+import Checks
+import HashRing
+
+// The commands and calls that the duties cause. A part says what is due, and these steps send it to its shard.
+
+extension NodeState {
+    mutating func scheduleUpkeep(_ shard: ShardID) {
+        duties[shard.index].schedule(groups[shard.index + 1].summary, in: &agenda)
+    }
+
+    /// Also writes the networks' counts, so that both share a disk write.
+    mutating func sendSettlements(of home: ShardID) {
+        for command in batches.takeSettlements(of: home) { propose(command, to: home) }
+        writeSources()
+    }
+
+    // MARK: The budgets of networks
+
+    var sourceBudget: Int { registry.settings.unreportedUsersPerSource }
+
+    /// Has the shard's leader count the tallies. The reply is ``Reply/room(_:)``.
+    mutating func send(_ tallies: [SourceTally], to shard: ShardID, ticket: Ticket) {
+        guard let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda) else {
+            return call(.sources(shard, tallies), ticket: ticket)
+        }
+        agenda.complete(ticket, with: .room(room))
+    }
+
+    mutating func sendSources() {
+        guard sources.isDue(at: now.monotonic) else { return }
+        writeSources()
+        sources.sendQueued(in: &agenda)
+    }
+
+    private mutating func writeSources() {
+        for (shard, command) in sources.takeWrites(in: &agenda) { propose(command, to: shard) }
+    }
+
+    // MARK: Outboxes
+
+    mutating func acknowledge(_ pair: OutboxPair) {
+        if let command = outboxes.takeAcknowledgement(pair) { propose(command, to: pair.source) }
+    }
+
+    /// Completes the ticket when all shards have delivered their pending events to `target`. Unresponsive nodes are
+    /// skipped after a short timeout and deliver when they return. A stale read does not wait.
+    mutating func drain(toward target: ShardID, ticket: Ticket) {
+        guard !requests.readsStale(ticket.operation) else { return agenda.complete(ticket, with: .done) }
+        let open = drainLocal(toward: target, for: ticket.operation)
+        var leaders: Set<NodeID> = []
+        for shard in shards {
+            if case .elsewhere(let node) = route(to: shard.index + 1) { leaders.insert(node) }
+        }
+        for node in leaders.sorted() {
+            call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
+        }
+        outboxes.awaitDrains(open + leaders.count, ticket: ticket, in: &agenda)
+    }
+
+    /// The same for the shards that are led here.
+    mutating func drainHere(toward target: ShardID, ticket: Ticket) {
+        let open = drainLocal(toward: target, for: ticket.operation)
+        outboxes.awaitDrains(open, ticket: ticket, in: &agenda)
+    }
+
+    private mutating func drainLocal(toward target: ShardID, for operation: OperationID) -> Int {
+        let open = outboxes.drain(toward: target, for: operation, in: &agenda)
+        sendSettlements(of: target)
+        guard let position = position(of: target), groups[position].inFlight > 0 else { return open }
+        // Also wait for the home shard's own proposals, especially `granted` commands.
+        agenda.start(HomeBarrier(home: target, waiter: operation))
+        return open + 1
+    }
+}
