@@ -11,7 +11,7 @@ struct OutboxPair: Hashable, Sendable {
 /// The unacknowledged events of the shards that this node leads.
 struct Outboxes: Sendable {
     /// The delivery state of one pair. Event numbers have no gaps.
-    fileprivate struct Channel: Sendable {
+    private struct Channel: Sendable {
         /// The first event that the target has not confirmed.
         var next: UInt64
         /// The last emitted event.
@@ -31,9 +31,9 @@ struct Outboxes: Sendable {
 
     private var channels: [OutboxPair: Channel] = [:]
     /// The sources that have undelivered events for a target, in order.
-    fileprivate private(set) var sources: [ShardID: [ShardID]] = [:]
+    private var sources: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
-    fileprivate var draining: [OperationID: Int] = [:]
+    private var draining: [OperationID: (open: Int, ticket: Ticket)] = [:]
 
     /// The pairs of one source, in order of their targets.
     private func pairs(of source: ShardID) -> [OutboxPair] {
@@ -41,7 +41,7 @@ struct Outboxes: Sendable {
     }
 
     /// Changes a channel; one that has nothing left to do is dropped.
-    fileprivate mutating func update(_ pair: OutboxPair, _ change: (inout Channel) -> Void) {
+    private mutating func update(_ pair: OutboxPair, _ change: (inout Channel) -> Void) {
         guard let index = channels.index(forKey: pair) else { return }
         change(&channels.values[index])
         if channels.values[index].isIdle { remove(pair) }
@@ -60,7 +60,7 @@ struct Outboxes: Sendable {
     }
 
     /// Goes back to `first` if the target lacks events. They are read from the outbox table again.
-    fileprivate mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
+    private mutating func rewind(_ pair: OutboxPair, to first: UInt64) {
         update(pair) { channel in
             guard first < channel.next else { return }
             channel.next = first
@@ -70,7 +70,7 @@ struct Outboxes: Sendable {
     }
 
     /// Adds an event that was just emitted.
-    fileprivate mutating func emit(_ event: OutboxEvent, number: UInt64, on pair: OutboxPair) {
+    private mutating func emit(_ event: OutboxEvent, number: UInt64, on pair: OutboxPair) {
         if channels[pair] == nil {
             insert(pair, Channel(next: number, last: number - 1, acknowledged: number - 1))
         }
@@ -110,6 +110,25 @@ struct Outboxes: Sendable {
         for pair in pairs(of: source) { deliver(pair, in: &agenda) }
     }
 
+    /// Starts delivering the events that a batch emitted.
+    ///
+    /// A leader that does not serve yet records them for later. Its `openWork` result may predate this batch, so they
+    /// would otherwise be missed.
+    mutating func noteEmitted(
+        _ emitted: [AppliedBatch.EmittedEvent], by source: ShardID, isServing: Bool, in agenda: inout Agenda
+    ) {
+        for event in emitted {
+            let pair = OutboxPair(source: source, target: event.target)
+            emit(event.event, number: event.number, on: pair)
+            guard isServing else { continue }
+            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
+                agenda.schedule(.delivery(pair), after: Limits.routineDelay)
+            } else {
+                deliver(pair, in: &agenda)
+            }
+        }
+    }
+
     /// Begins a delivery unless one is under way: at most one batch of a pair is in flight.
     mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
         guard channels[pair]?.isDelivering == false, undelivered(on: pair) != nil else { return }
@@ -132,43 +151,13 @@ struct Outboxes: Sendable {
         if hasFailed { agenda.schedule(.delivery(pair), after: Limits.deliveryRetry) }
     }
 
-    mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
-        guard let open = draining[operation] else { return }
-        if open == 1 {
-            draining[operation] = nil
-            agenda.send(.drained, to: operation)
-        } else {
-            draining[operation] = open - 1
-        }
-    }
-}
-
-extension NodeState {
-    /// Starts delivering the events that a batch emitted.
-    ///
-    /// A recovering leader records them for later. Its `openWork` result may predate this batch, so they would
-    /// otherwise be missed.
-    mutating func noteEmitted(_ emitted: [AppliedBatch.EmittedEvent], by source: ShardID) {
-        guard leads(source) else { return }
-        for event in emitted {
-            let pair = OutboxPair(source: source, target: event.target)
-            outboxes.emit(event.event, number: event.number, on: pair)
-            guard servesHere(source) else { continue }
-            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
-                agenda.schedule(.delivery(pair), after: Limits.routineDelay)
-            } else {
-                outboxes.deliver(pair, in: &agenda)
-            }
-        }
-    }
-
-    /// Records that the target has applied all events up to `through`, and no others.
-    mutating func noteDelivered(_ pair: OutboxPair, through: UInt64) {
-        outboxes.rewind(pair, to: through + 1)
+    /// Records that the target has applied all events up to `through`, and no others. Returns whether so many wait for
+    /// their acknowledgement that it is due at once.
+    mutating func noteDelivered(_ pair: OutboxPair, through: UInt64, in agenda: inout Agenda) -> Bool {
+        rewind(pair, to: through + 1)
         var drained: [OperationID] = []
-        var needsTimer = false
         var isFull = false
-        outboxes.update(pair) { channel in
+        update(pair) { channel in
             guard through >= channel.next else { return }
             channel.kept.removeFirst(Int(min(UInt64(channel.kept.count), through - channel.next + 1)))
             channel.next = through + 1
@@ -178,126 +167,99 @@ extension NodeState {
             isFull = through - channel.acknowledged >= UInt64(Limits.acknowledgedEvents)
             if !isFull, !channel.acknowledgementDue {
                 channel.acknowledgementDue = true
-                needsTimer = true
+                agenda.schedule(.acknowledgement(pair), after: Limits.acknowledgementDelay)
             }
         }
-        for operation in drained { outboxes.finishDrain(of: operation, in: &agenda) }
-        if isFull { acknowledge(pair) }
-        if needsTimer { agenda.schedule(.acknowledgement(pair), after: Limits.acknowledgementDelay) }
+        for operation in drained { finishDrain(of: operation, in: &agenda) }
+        return isFull
     }
 
-    /// Tells the source shard which events were delivered, so that it can delete them.
-    mutating func acknowledge(_ pair: OutboxPair) {
-        var through: UInt64?
-        outboxes.update(pair) { channel in
+    /// The command that tells the source shard which events were delivered, so that it can delete them.
+    mutating func takeAcknowledgement(_ pair: OutboxPair) -> Command? {
+        var command: Command?
+        update(pair) { channel in
             channel.acknowledgementDue = false
             guard channel.next - 1 > channel.acknowledged else { return }
             channel.acknowledged = channel.next - 1
-            through = channel.acknowledged
+            command = .outboxDelivered(target: pair.target, through: channel.acknowledged)
         }
-        if let through { propose(.outboxDelivered(target: pair.target, through: through), to: pair.source) }
+        return command
     }
 
-    /// Sends ``Event/drained`` to the current operation when all shards have delivered their pending events to
-    /// `target`. Unresponsive nodes are skipped after a short timeout and deliver when they return. A stale read does
-    /// not wait.
-    mutating func drain(toward target: ShardID) {
-        guard !requests.readsStale(agenda.current) else { return agenda.send(.drained, to: agenda.current) }
-        let open = drainLocal(toward: target) + drainRemote(toward: target)
-        if open == 0 { agenda.send(.drained, to: agenda.current) } else { outboxes.draining[agenda.current] = open }
-    }
+    // MARK: Draining
 
-    /// The same for the shards that are led here.
-    mutating func drainHere(toward target: ShardID) {
-        let open = drainLocal(toward: target)
-        if open == 0 { agenda.send(.drained, to: agenda.current) } else { outboxes.draining[agenda.current] = open }
-    }
-
-    private mutating func drainRemote(toward target: ShardID) -> Int {
-        let leaders = Set(
-            shards.compactMap { shard -> NodeID? in
-                guard let position = position(of: shard), case .elsewhere(let node) = route(to: position) else {
-                    return nil
-                }
-                return node
-            })
-        for node in leaders.sorted() {
-            let ticket = agenda.ticket()
-            call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
-        }
-        return leaders.count
-    }
-
-    private mutating func drainLocal(toward target: ShardID) -> Int {
+    /// Delivers the pending events for `target`. Returns the number of channels that the operation must wait for.
+    mutating func drain(toward target: ShardID, for operation: OperationID, in agenda: inout Agenda) -> Int {
         var open = 0
-        for source in outboxes.sources[target] ?? [] {
+        for source in sources[target] ?? [] {
             let pair = OutboxPair(source: source, target: target)
-            guard let last = outboxes.undelivered(on: pair)?.upperBound else { continue }
-            let operation = agenda.current
-            outboxes.update(pair) { $0.drains.append((last, operation)) }
-            outboxes.deliver(pair, in: &agenda)
-            open += 1
-        }
-        sendSettlements(of: target)
-        if let position = position(of: target), groups[position].inFlight > 0 {
-            // Also wait for the home shard's own proposals, especially `granted` commands.
-            agenda.start(HomeBarrier(home: target, waiter: agenda.current))
+            guard let last = undelivered(on: pair)?.upperBound else { continue }
+            update(pair) { $0.drains.append((last, operation)) }
+            deliver(pair, in: &agenda)
             open += 1
         }
         return open
+    }
+
+    /// Completes the ticket after `open` calls of ``finishDrain(of:in:)``.
+    mutating func awaitDrains(_ open: Int, ticket: Ticket, in agenda: inout Agenda) {
+        if open == 0 { agenda.complete(ticket, with: .done) } else { draining[ticket.operation] = (open, ticket) }
+    }
+
+    mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
+        guard let (open, ticket) = draining.removeValue(forKey: operation) else { return }
+        awaitDrains(open - 1, ticket: ticket, in: &agenda)
     }
 }
 
 /// Delivers one pair's events in batches until none is left.
 private struct Delivery: Duty {
+    enum Step { case read, applied }
+
     let pair: OutboxPair
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        switch event {
-        case .begin: return deliverNext(in: &node)
-        case .answer(_, .success(.outbox(let first, let events))):
+    func begin(in node: inout NodeContext) {
+        guard let next = node.undelivered(on: pair)?.lowerBound else {
+            return node.end(with: .deliveryEnded(pair, hasFailed: false))
+        }
+        let events = node.cachedEvents(on: pair)
+        guard events.isEmpty else { return send(events, from: next, in: &node) }
+        let query = Query.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery)
+        node.ask(query, of: pair.source, then(.read))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .read:
+            guard case .answer(.outbox(let first, let events)) = reply else { return fail(in: &node) }
             guard events.isEmpty else { return send(events, from: first, in: &node) }
             // The outbox is empty, so all events were already acknowledged.
             if let open = node.undelivered(on: pair) { node.note(.delivered(pair, through: open.upperBound)) }
-            return deliverNext(in: &node)
-        case .outcome(_, .success(.inbox(_, let through))):
+        case .applied:
+            guard case .outcome(.inbox(_, let through)) = reply else { return fail(in: &node) }
             let hasAdvanced = node.undelivered(on: pair).map { through >= $0.lowerBound } ?? false
             node.note(.delivered(pair, through: through))
-            return hasAdvanced ? deliverNext(in: &node) : end(hasFailed: true, in: &node)
-        case .outcome, .answer: return end(hasFailed: true, in: &node)
-        default: return .running
+            guard hasAdvanced else { return fail(in: &node) }
         }
+        begin(in: &node)
     }
 
-    private func deliverNext(in node: inout NodeContext) -> Progress {
-        guard let next = node.undelivered(on: pair)?.lowerBound else { return end(hasFailed: false, in: &node) }
-        let events = node.cachedEvents(on: pair)
-        guard events.isEmpty else { return send(events, from: next, in: &node) }
-        node.ask(.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery), of: pair.source)
-        return .running
+    private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) {
+        node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, then(.applied))
     }
 
-    private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) -> Progress {
-        node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, step: 0)
-        return .running
-    }
-
-    private func end(hasFailed: Bool, in node: inout NodeContext) -> Progress {
-        node.note(.deliveryEnded(pair, hasFailed: hasFailed))
-        return .finished
-    }
+    private func fail(in node: inout NodeContext) { node.end(with: .deliveryEnded(pair, hasFailed: true)) }
 }
 
 /// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.
-private struct HomeBarrier: Duty {
+struct HomeBarrier: Duty {
     let home: ShardID
     let waiter: OperationID
 
-    func advance(_ event: Event, in node: inout NodeContext) -> Progress {
-        if case .begin = event { node.propose(.touch([]), to: home, step: 0) }
-        guard case .outcome = event else { return .running }
+    func begin(in node: inout NodeContext) { node.propose(.touch([]), to: home, thenResume) }
+
+    func resume(at _: Void, with _: Reply, in node: inout NodeContext) {
         // Continue even after a failure. The waiter's next request to the shard will report it.
-        node.note(.barrierPassed(waiter: waiter))
-        return .finished
+        node.end(with: .barrierPassed(waiter: waiter))
     }
 }
