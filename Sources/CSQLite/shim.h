@@ -1,1 +1,4 @@
 #include <sqlite3.h>
+
+// Swift cannot call sqlite3_config, because it is variadic. The call has no effect if SQLite is already in use.
+static inline void dmcheck_sqlite_disable_memory_statistics(void) { sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }

@@ -7,16 +7,33 @@ package enum IntegerLayout: Sendable {
     case fixedWidth
 }
 
-/// Appends encoded values to an array of bytes.
+/// Appends encoded values to a buffer. It owns the buffer alone, so an append only has to check the capacity.
 @usableFromInline
-package struct ByteWriter {
-    @usableFromInline package var bytes: [UInt8] = []
+package struct ByteWriter: ~Copyable {
+    @usableFromInline var buffer = UnsafeMutableRawBufferPointer(start: nil, count: 0)
+    @usableFromInline var count = 0
     @usableFromInline var integers: IntegerLayout
+    /// The highest field number in the current message, and whether its fields came in order.
+    @usableFromInline var order = (highest: 0, isSorted: true)
 
     @inlinable
     package init(_ integers: IntegerLayout = .varint, capacity: Int = 0) {
         self.integers = integers
-        if capacity > 0 { bytes.reserveCapacity(capacity) }
+        if capacity > 0 { grow(by: capacity) }
+    }
+
+    @inlinable
+    deinit { buffer.deallocate() }
+
+    /// A copy of everything that was written.
+    @usableFromInline package var bytes: [UInt8] { Array(UnsafeRawBufferPointer(rebasing: buffer[..<count])) }
+
+    @usableFromInline
+    mutating func grow(by extra: Int) {
+        let larger = UnsafeMutableRawBufferPointer.allocate(byteCount: max(count + extra, 2 * count, 64), alignment: 1)
+        larger.copyMemory(from: UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+        buffer.deallocate()
+        buffer = larger
     }
 
     @inlinable
@@ -44,25 +61,45 @@ package struct ByteWriter {
     }
 
     /// Appends bytes without a length.
+    @inlinable @inline(__always)
+    package mutating func raw(_ bytes: UnsafeRawBufferPointer) {
+        if buffer.count &- count < bytes.count { grow(by: bytes.count) }
+        UnsafeMutableRawBufferPointer(rebasing: buffer[count...]).copyMemory(from: bytes)
+        count &+= bytes.count
+    }
+
     @inlinable
-    package mutating func raw(_ value: some Collection<UInt8>) { bytes.append(contentsOf: value) }
+    package mutating func raw(_ bytes: some Collection<UInt8>) {
+        if bytes.withContiguousStorageIfAvailable({ raw(UnsafeRawBufferPointer($0)) }) != nil { return }
+        for value in bytes { byte(value) }
+    }
 
-    @usableFromInline
-    package mutating func byte(_ value: UInt8) { bytes.append(value) }
+    @inlinable @inline(__always)
+    package mutating func byte(_ value: UInt8) {
+        if count == buffer.count { grow(by: 1) }
+        buffer[count] = value
+        count &+= 1
+    }
 
-    @usableFromInline
+    @inlinable
     package mutating func varint(_ value: UInt64) {
         var rest = value
         while rest > 0x7F {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            byte(UInt8(truncatingIfNeeded: rest) | 0x80)
             rest >>= 7
         }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
+        byte(UInt8(truncatingIfNeeded: rest))
     }
 
     @inlinable
     package mutating func bigEndian(_ value: some FixedWidthInteger & BitwiseCopyable) {
-        withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
+        withUnsafeBytes(of: value.bigEndian) { raw($0) }
+    }
+
+    /// Drops everything from `start` on, and returns it.
+    mutating func cut(from start: Int) -> [UInt8] {
+        defer { count = start }
+        return Array(UnsafeRawBufferPointer(rebasing: buffer[start..<count]))
     }
 }
 
@@ -133,7 +170,14 @@ package struct ByteReader {
     @inlinable
     package mutating func raw(_ count: Int) throws(CodingError) -> ArraySlice<UInt8> { bytes[try skip(count)] }
 
+    @inlinable
+    package mutating func shortText(_ count: Int) throws(CodingError) -> ShortText {
+        let range = try skip(count)
+        return bytes.withUnsafeBytes { ShortText(UnsafeRawBufferPointer(rebasing: $0[range])) }
+    }
+
     /// Reads all remaining bytes.
+    @usableFromInline
     package mutating func rest() -> [UInt8] {
         defer { offset = end }
         return Array(bytes[offset..<end])
@@ -156,7 +200,7 @@ package struct ByteReader {
         return bytes[offset]
     }
 
-    @usableFromInline
+    @inlinable
     package mutating func varint() throws(CodingError) -> UInt64 {
         var value: UInt64 = 0
         var shift: UInt64 = 0

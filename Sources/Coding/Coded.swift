@@ -30,7 +30,7 @@ extension Coded {
 
     @inlinable
     package func encoded(_ integers: IntegerLayout = Self.integers) -> [UInt8] {
-        var writer = ByteWriter(integers, capacity: 128)
+        var writer = ByteWriter(integers, capacity: 256)
         write(to: &writer)
         return writer.bytes
     }
@@ -43,10 +43,10 @@ extension Coded {
         try reader.finish()
     }
 
-    @usableFromInline
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key) { write(to: &$0) } }
 
-    @usableFromInline
+    @inlinable
     package init(field: Field) throws(CodingError) {
         var reader = try field.content()
         try self.init(from: &reader)
@@ -86,7 +86,7 @@ package protocol Numbered: Coded {}
 
 extension Numbered {
     /// A nested message is written even if it is empty.
-    @usableFromInline
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) {
         writer.delimited(key.keepingDefault) { write(to: &$0) }
     }

@@ -2,6 +2,7 @@
 // See https://protobuf.dev/programming-guides/encoding/.
 
 /// Tells a reader where a field ends.
+@usableFromInline
 enum WireType: UInt64 {
     case varint = 0
     case fixed64 = 1
@@ -15,7 +16,7 @@ enum WireType: UInt64 {
 package struct FieldKey {
     let number: Int
     /// Whether a value that is zero or empty is left out.
-    let omitsDefault: Bool
+    @usableFromInline let omitsDefault: Bool
 
     @usableFromInline
     init(number: Int, omitsDefault: Bool = true) {
@@ -44,12 +45,20 @@ extension ByteWriter {
         }
     }
 
+    /// Writes a list as one field, without a count.
+    @inlinable
+    package mutating func rows(_ number: Int, _ rows: [some Coded]) {
+        delimited(FieldKey(number: number)) { $0.rows(rows) }
+    }
+
     /// Writes one field for each value.
+    @inlinable
     package mutating func repeated(_ number: Int, _ values: [some Coded]) {
         for value in values { value.write(as: FieldKey(number: number).keepingDefault, to: &self) }
     }
 
     /// Writes a case of an enum whose payload is one value.
+    @inlinable
     package mutating func value(_ tag: some CaseTag, _ value: some Coded) {
         value.write(as: tag.key, to: &self)
     }
@@ -60,11 +69,16 @@ extension ByteWriter {
     }
 
     /// Writes a case of an enum whose payload is a message. `fields` may write them in any order.
+    @inlinable
     package mutating func message(_ tag: some CaseTag, fields: (inout ByteWriter) -> Void) {
         delimited(tag.key) { $0.sortingFields(fields) }
     }
 
-    mutating func begin(_ key: FieldKey, _ type: WireType) { varint(UInt64(key.number) << 3 | type.rawValue) }
+    @usableFromInline
+    mutating func begin(_ key: FieldKey, _ type: WireType) {
+        order = (max(order.highest, key.number), order.isSorted && order.highest <= key.number)
+        varint(UInt64(key.number) << 3 | type.rawValue)
+    }
 
     @usableFromInline
     mutating func integer(_ key: FieldKey, _ value: UInt64) {
@@ -73,50 +87,52 @@ extension ByteWriter {
         varint(value)
     }
 
+    @usableFromInline
     mutating func delimited(_ key: FieldKey, _ content: (inout ByteWriter) -> Void) {
-        let (fieldStart, outer) = (bytes.count, integers)
+        let fieldStart = count
         begin(key, .delimited)
         // Most lengths fit in this byte. For a longer one, the content is moved afterwards.
         byte(0)
-        let start = bytes.count
-        integers = .varint
+        let (start, outer) = (count, (integers, order))
+        (integers, order) = (.varint, (0, true))
         content(&self)
-        integers = outer
-        switch bytes.count - start {
-        case 0 where key.omitsDefault: bytes.removeLast(start - fieldStart)
-        case let length where length < 0x80: bytes[start - 1] = UInt8(length)
-        case let length: bytes.replaceSubrange(start - 1..<start, with: length.encoded())
+        (integers, order) = outer
+        switch count - start {
+        case 0 where key.omitsDefault: count = fieldStart
+        case let length where length < 0x80: buffer[start - 1] = UInt8(length)
+        case let length:
+            let content = cut(from: start)
+            count -= 1
+            varint(UInt64(length))
+            raw(content)
         }
     }
 
     /// Sorts the fields that `write` appends by number. Replicas compare bytes, so the order in which a type lists its
     /// fields must not matter.
-    @usableFromInline
+    @inlinable
     mutating func sortingFields(_ write: (inout ByteWriter) -> Void) {
-        let start = bytes.count
+        let start = count
         write(&self)
-        var (last, isSorted) = (0, true)
-        forEachField(from: start) { (last, isSorted) = ($0.number, isSorted && last <= $0.number) }
-        if isSorted { return }
-        var fields: [FieldPosition] = []
-        forEachField(from: start) { fields.append($0) }
-        fields.sort { ($0.number, $0.start) < ($1.number, $1.start) }
-        bytes.replaceSubrange(start..., with: fields.flatMap { bytes[$0.start..<$0.content.upperBound] })
+        if !order.isSorted { sortFields(from: start) }
     }
 
-    private func forEachField(from start: Int, _ body: (FieldPosition) -> Void) {
-        var reader = ByteReader(bytes)
-        reader.offset = start
+    @usableFromInline
+    mutating func sortFields(from start: Int) {
+        var reader = ByteReader(cut(from: start))
+        var fields: [FieldPosition] = []
         do {
-            while let field = try reader.nextField() { body(field) }
+            while let field = try reader.nextField() { fields.append(field) }
         } catch {
             preconditionFailure("a message may contain only numbered fields: \(error)")
         }
+        fields.sort { ($0.number, $0.start) < ($1.number, $1.start) }
+        for field in fields { raw(reader.bytes[field.start..<field.content.upperBound]) }
     }
 }
 
 extension CaseTag {
-    fileprivate var key: FieldKey { FieldKey(number: Int(rawValue), omitsDefault: false) }
+    @inlinable var key: FieldKey { FieldKey(number: Int(rawValue), omitsDefault: false) }
 }
 
 // MARK: Reading
@@ -138,16 +154,22 @@ extension ByteReader {
     }
 
     /// Takes the remaining input as a message, and finds the field that holds a case of an enum.
+    @inlinable
     package mutating func choice<Tag: CaseTag>(_ tags: Tag.Type) throws(CodingError) -> (tag: Tag, payload: Field) {
         var found: (Tag, Field)?
-        while let next = try nextField() {
-            guard let number = UInt8(exactly: next.number), let tag = Tag(rawValue: number) else { continue }
-            found = (tag, field(next.type, at: next.content))
+        while let (number, field) = try takeField() {
+            if let tag = UInt8(exactly: number).flatMap({ Tag(rawValue: $0) }) { found = (tag, field) }
         }
         guard let found else { throw .unknownCase }
         return found
     }
 
+    @usableFromInline
+    mutating func takeField() throws(CodingError) -> (number: Int, field: Field)? {
+        try nextField().map { ($0.number, field($0.type, at: $0.content)) }
+    }
+
+    @inline(__always)
     fileprivate mutating func nextField() throws(CodingError) -> FieldPosition? {
         if atEnd { return nil }
         let start = offset
@@ -194,11 +216,12 @@ package struct Field {
     }
 
     /// Decodes every field of this message that has the number.
+    @inlinable
     package func repeated<Value: Coded>(_ number: Int) throws(CodingError) -> [Value] {
         var reader = try content()
         var values: [Value] = []
-        while let next = try reader.nextField() {
-            if next.number == number { values.append(try reader.field(next.type, at: next.content).value()) }
+        while let next = try reader.takeField() {
+            if next.number == number { values.append(try next.field.value()) }
         }
         return values
     }
@@ -224,6 +247,7 @@ package struct Field {
     @usableFromInline
     func content() throws(CodingError) -> ByteReader { try content(.delimited) }
 
+    @usableFromInline
     func content(_ expected: WireType) throws(CodingError) -> ByteReader {
         guard isAbsent || type == expected else { throw .malformed("wire type") }
         return reader

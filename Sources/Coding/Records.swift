@@ -35,7 +35,7 @@ extension NumberedRecord {
 
 /// Reads or writes the fields of a ``NumberedRecord``.
 @usableFromInline
-package struct NumberedCoder<Record> {
+package struct NumberedCoder<Record>: ~Copyable {
     @usableFromInline let record: Record?
     @usableFromInline let message: Field
     @usableFromInline var writer = ByteWriter()
@@ -55,6 +55,7 @@ package struct NumberedCoder<Record> {
     }
 
     /// A list with one field for each element. Use it for texts and for numbered records.
+    @inlinable
     package mutating func repeated<Value: Coded>(
         _ number: Int, _ get: (Record) -> [Value]
     ) throws(CodingError) -> [Value] {
@@ -64,9 +65,10 @@ package struct NumberedCoder<Record> {
     }
 
     /// A list in one field, without a count. Use it for numbers and for packed records.
+    @inlinable
     package mutating func rows<Row: Coded>(_ number: Int, _ get: (Record) -> [Row]) throws(CodingError) -> [Row] {
         guard let rows = record.map(get) else { return try message.rows(number) }
-        writer.delimited(FieldKey(number: number)) { $0.rows(rows) }
+        writer.rows(number, rows)
         return rows
     }
 
@@ -123,7 +125,7 @@ extension PackedRecord {
 
 /// Reads or writes the fields of a ``PackedRecord``.
 @usableFromInline
-package struct PackedCoder<Record> {
+package struct PackedCoder<Record>: ~Copyable {
     @usableFromInline let record: Record?
     @usableFromInline var reader: ByteReader
     @usableFromInline var writer = ByteWriter()

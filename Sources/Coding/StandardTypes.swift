@@ -150,12 +150,12 @@ extension Array: Coded where Element: Coded {
         self = try Self.holdsBytes ? Self(bytes: [UInt8](reader.raw(count))) : reader.take(count: count)
     }
 
-    @usableFromInline
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) {
         writer.delimited(key) { if Self.holdsBytes { $0.raw(asBytes) } else { $0.put(self) } }
     }
 
-    @usableFromInline
+    @inlinable
     package init(field: Field) throws(CodingError) {
         var reader = try field.content()
         self = Self.holdsBytes ? Self(bytes: reader.rest()) : field.isAbsent ? [] : try reader.take()
@@ -184,29 +184,35 @@ extension Array: Coded where Element: Coded {
 }
 
 /// An integer of 32 or 64 bits at full width, lowest byte first. For random numbers, this is shorter than a varint.
+@usableFromInline
 package struct LittleEndian<Value: FixedWidthInteger & BitwiseCopyable>: Coded {
-    package let value: Value
+    @usableFromInline package let value: Value
 
+    @inlinable
     package init(_ value: Value) { self.value = value }
 
+    @inlinable
     package func write(to writer: inout ByteWriter) { writer.bigEndian(value.byteSwapped) }
 
+    @inlinable
     package init(from reader: inout ByteReader) throws(CodingError) {
         value = try reader.bigEndian(Value.self).byteSwapped
     }
 
+    @inlinable
     package func write(as key: FieldKey, to writer: inout ByteWriter) {
         if value == 0, key.omitsDefault { return }
         writer.begin(key, Self.wireType)
         writer.put(self)
     }
 
+    @inlinable
     package init(field: Field) throws(CodingError) {
         var reader = try field.content(Self.wireType)
         self = field.isAbsent ? Self(0) : try reader.take()
     }
 
-    private static var wireType: WireType { Value.bitWidth == 32 ? .fixed32 : .fixed64 }
+    @inlinable static var wireType: WireType { Value.bitWidth == 32 ? .fixed32 : .fixed64 }
 }
 
 /// A value with a length in front. This lets a value that has no end marker stand in the middle of a packed layout.

@@ -12,6 +12,7 @@ package final class Connection {
 
     /// Opens the file, or a database in memory if `path` is `nil`. A missing file is created if `creating` is set.
     package init(path: String?, creating: Bool = true) throws(StoreError) {
+        Self.configureLibrary
         file = path ?? "a database in memory"
         var opened: OpaquePointer?
         let flags =
@@ -25,6 +26,9 @@ package final class Connection {
         }
         handle = opened
     }
+
+    /// Runs once. SQLite's memory statistics would take a lock that all threads share, for every allocation.
+    private static let configureLibrary: Void = dmcheck_sqlite_disable_memory_statistics()
 
     /// Statements retain their connection, so all of them are finalized by now.
     deinit { sqlite3_close_v2(handle) }
@@ -136,6 +140,7 @@ package final class Connection {
 }
 
 /// A reusable prepared statement. Parameters count from 1 and columns from 0.
+@usableFromInline
 package final class Statement {
     private let pointer: OpaquePointer
     /// Keeps the connection open while the statement exists.
@@ -235,22 +240,29 @@ package final class Statement {
     package func int(_ column: Int32) -> Int64 { sqlite3_column_int64(pointer, column) }
     package func isNull(_ column: Int32) -> Bool { sqlite3_column_type(pointer, column) == SQLITE_NULL }
     package func optionalInt(_ column: Int32) -> Int64? { isNull(column) ? nil : int(column) }
-    package func isText(_ column: Int32) -> Bool { sqlite3_column_type(pointer, column) == SQLITE_TEXT }
 
-    package func text(_ column: Int32) -> String {
-        guard let start = sqlite3_column_text(pointer, column) else { return "" }
-        let bytes = UnsafeBufferPointer(start: start, count: Int(sqlite3_column_bytes(pointer, column)))
-        return String(decoding: bytes, as: UTF8.self)
+    package func text(_ column: Int32) -> String { withBytes(column) { String(decoding: $0, as: UTF8.self) } }
+    package func blob(_ column: Int32) -> [UInt8] { withBytes(column) { Array($0) } }
+
+    /// Passes a text or a blob without copying it. `NULL` has no bytes.
+    @inlinable
+    package func withBytes<Result>(_ column: Int32, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+        body(bytes(column))
     }
 
-    package func blob(_ column: Int32) -> [UInt8] {
-        guard let start = sqlite3_column_blob(pointer, column) else { return [] }
-        return [UInt8](UnsafeRawBufferPointer(start: start, count: Int(sqlite3_column_bytes(pointer, column))))
+    @usableFromInline
+    func bytes(_ column: Int32) -> UnsafeRawBufferPointer {
+        let value = sqlite3_column_value(pointer, column)
+        return UnsafeRawBufferPointer(start: sqlite3_value_blob(value), count: Int(sqlite3_value_bytes(value)))
     }
 
     /// The number of columns in a row.
     package var columns: Int32 { sqlite3_column_count(pointer) }
 
-    /// A column's storage class, as SQLite numbers it (1 integer, 3 text, 4 blob, 5 null).
-    package func storageClass(_ column: Int32) -> Int32 { sqlite3_column_type(pointer, column) }
+    /// The type of a value. The raw values are SQLite's.
+    package enum StorageClass: Int32 { case integer = 1, real, text, blob, null }
+
+    package func storageClass(_ column: Int32) -> StorageClass {
+        StorageClass(rawValue: sqlite3_column_type(pointer, column)) ?? .null
+    }
 }

@@ -174,6 +174,12 @@ struct ReadyBuckets {
         if place < entries.count, entries[place].first == bucket.first { entries.remove(at: place) }
     }
 
+    /// Picks a random bucket from the oldest epoch. O(log buckets).
+    func choose(seed: UInt64) -> Entry? {
+        guard let oldest = entries.first else { return nil }
+        return entries[Int(seed % UInt64(place(oldest.epoch, TaskKey(rawValue: .max))))]
+    }
+
     /// Picks a random bucket from the oldest epoch that has one for this client.
     ///
     /// Within an epoch, buckets that fit `allowance` are preferred. The caller splits a larger one. O(buckets in the

@@ -294,7 +294,13 @@ private struct CommandField: Numbered {
         case .fence(let lease, let client): writer.message(Tag.fence, lease, client)
         case .cancel(let lease, let client): writer.message(Tag.cancel, lease, client)
         case .report(let lease, let client, let secret, let rows, let release):
-            writer.message(Tag.report, lease, client, secret, rows.encodedRows(), release)
+            writer.message(Tag.report) {
+                $0.field(1, lease)
+                $0.field(2, client)
+                $0.field(3, secret)
+                $0.rows(4, rows)
+                $0.field(5, release)
+            }
         case .renew(let lease, let client, let secret): writer.message(Tag.renew, lease, client, secret)
         case .giveBack(let lease, let client, let secret): writer.message(Tag.giveBack, lease, client, secret)
         case .lapse(let leases): writer.message(Tag.lapse) { $0.repeated(1, leases) }

@@ -40,14 +40,15 @@ package struct Needs: Sendable {
 
 extension [ReportedResult] {
     package var needs: Needs {
-        Needs(version: indices.lazy.map { self[$0].stateVersion }.max() ?? 1)
+        var (version, schemas) = (UInt32(1), (last: Service.Schema?.none, version: UInt32(1)))
+        for index in indices {
+            let schema = self[index].hasList ? .users : self[index].verdict.schema
+            if schema != schemas.last { schemas = (schema, Swift.max(schemas.version, schema.stateVersion)) }
+            if self[index].details.hasFields { version = Swift.max(version, StateVersion.resultFields) }
+            if self[index].screenName.platform == .bluesky { version = Swift.max(version, StateVersion.bluesky) }
+        }
+        return Needs(version: Swift.max(version, schemas.version))
     }
-}
 
-extension ReportedResult {
-    fileprivate var stateVersion: UInt32 {
-        let schema = hasList ? .users : verdict.schema
-        if details.fields != nil { return max(StateVersion.resultFields, schema.stateVersion) }
-        return max(screenName.platform == .bluesky ? StateVersion.bluesky : 1, schema.stateVersion)
-    }
+    package var inconclusiveCount: Int { indices.count { !self[$0].isConclusive } }
 }

@@ -71,11 +71,11 @@ extension ShardMachine {
                 var row = ByteWriter(capacity: 256)
                 for column in 0..<rows.columns {
                     switch rows.storageClass(column) {
-                    case 1:
+                    case .integer:
                         row.byte(1)
                         row.put(rows.int(column))
-                    case 5: row.byte(5)
-                    default:
+                    case .null: row.byte(5)
+                    case .real, .text, .blob:
                         row.byte(4)
                         row.put(rows.blob(column))
                     }

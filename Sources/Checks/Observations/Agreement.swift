@@ -73,7 +73,7 @@ extension TaskStore {
         let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
         report.comparison?.setTerms(of: &row, after: others)
         guard !others.isEmpty else {
-            return redundancy <= 1 && !row.needsSecond && row.ignored.isEmpty && !row.isConditional
+            return redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional
         }
         var quorum = Quorum(others)
         let own = Observation(client: client, lease: report.lease.id, home: report.lease.home, at: now, row: row)

@@ -30,6 +30,8 @@ struct ObservationRow: Equatable {
         set { rare = newValue.isEmpty && list == nil ? nil : Rare(ignored: newValue, list: list) }
     }
 
+    var hasIgnored: Bool { _rare.isPresent && !ignored.isEmpty }
+
     /// Set if the verdict is `listed`.
     var list: ListSummary? {
         get { rare?.list }
@@ -96,11 +98,11 @@ extension ObservationRow {
 
     private func write(to writer: inout ByteWriter, at time: Timestamp) {
         let more =
-            More.needsSecond.when(needsSecond) | More.hasIgnored.when(!ignored.isEmpty)
-            | More.hasFields.when(details.fields != nil)
+            More.needsSecond.when(needsSecond) | More.hasIgnored.when(hasIgnored)
+            | More.hasFields.when(details.hasFields)
         var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
         head |= Head.followsChecker.when(followsChecker) | Head.hasTime.when(checkedAt != nil)
-        head |= Head.hasNote.when(details.note != nil) | Head.hasMore.when(more != 0)
+        head |= Head.hasNote.when(details.hasNote) | Head.hasMore.when(more != 0)
         writer.byte(head)
         if more != 0 { writer.byte(more) }
         if more.has(More.hasIgnored) { writer.put(ignored) }

@@ -30,9 +30,11 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var note: String? { details.note }
 
-    var hasList: Bool { if case .absent = _list { false } else { true } }
+    var hasList: Bool { _list.isPresent }
 
-    package var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) && list?.endsList != false }
+    package var isConclusive: Bool {
+        verdict.isConclusive(followsChecker: followsChecker) && (!hasList || list?.endsList == true)
+    }
 
     package init(
         screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
@@ -71,24 +73,29 @@ extension UserReference: Coded {
         try self.init(head: head, body: &reader)
     }
 
+    @inline(__always)
     fileprivate var head: UInt8 {
-        let length = screenName.folded.utf8.count
+        let length = screenName.ascii.count
         return (length <= Head.nameLength ? UInt8(length) : 0) | Head.hasAccount.when(accountID != nil)
     }
 
+    @inline(__always)
     fileprivate func writeBody(to writer: inout ByteWriter) {
-        var name = screenName.folded
-        name.withUTF8 {
+        screenName.ascii.withBytes {
             if $0.count > Head.nameLength { writer.put($0.count) }
             writer.raw($0)
         }
-        accountID?.write(to: &writer)
+        accountID?.ascii.withBytes {
+            writer.put($0.count)
+            writer.raw($0)
+        }
     }
 
+    @inline(__always)
     fileprivate init(head: UInt8, body reader: inout ByteReader) throws(CodingError) {
         let length = head.has(Head.nameLength) ? Int(head & Head.nameLength) : try reader.take(Int.self)
-        screenName = try ScreenName(reader.text(length)).orMalformed()
-        accountID = try reader.take(if: head.has(Head.hasAccount))
+        screenName = try ScreenName(reader.shortText(length)).orMalformed()
+        accountID = head.has(Head.hasAccount) ? .some(try AccountID(reader.shortText(reader.take())).orMalformed()) : nil
     }
 }
 
@@ -100,13 +107,13 @@ extension ReportedResult: Coded {
     package func write(to writer: inout ByteWriter) {
         let user = UserReference(screenName: screenName, accountID: accountID)
         writer.byte(
-            user.head | Head.hasTime.when(checkedAt != nil) | Head.hasNote.when(note != nil)
-                | Head.hasList.when(list != nil))
-        writer.byte(verdict.rawValue | Self.follows.when(followsChecker) | Self.hasFields.when(details.fields != nil))
+            user.head | Head.hasTime.when(checkedAt != nil) | Head.hasNote.when(details.hasNote)
+                | Head.hasList.when(hasList))
+        writer.byte(verdict.rawValue | Self.follows.when(followsChecker) | Self.hasFields.when(details.hasFields))
         user.writeBody(to: &writer)
         checkedAt?.write(to: &writer)
         details.write(to: &writer)
-        list?.write(to: &writer)
+        if hasList { list?.write(to: &writer) }
     }
 
     package init(from reader: inout ByteReader) throws(CodingError) {
@@ -129,6 +136,9 @@ package enum Boxed<Value: Hashable & Sendable>: Hashable, Sendable {
     indirect case present(Value)
 
     package init(wrappedValue: Value?) { self = if let wrappedValue { .present(wrappedValue) } else { .absent } }
+
+    /// Unlike a test of the value, it copies nothing.
+    var isPresent: Bool { if case .absent = self { false } else { true } }
 
     package var wrappedValue: Value? {
         get { if case .present(let value) = self { value } else { nil } }

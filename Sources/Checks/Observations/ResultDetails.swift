@@ -33,8 +33,12 @@ package struct ResultDetails: Hashable, Sendable {
     /// In the order of their names; `nil` if there are none.
     package var fields: [EventRecord.Detail]? { contents?.fields }
 
+    // Most rows have no details, and these tests run for every row.
+    var hasNote: Bool { _contents.isPresent && note != nil }
+    var hasFields: Bool { _contents.isPresent && fields != nil }
+
     /// The bytes that count against ``Limits/noteLength``.
-    var size: Int { (note?.utf8.count ?? 0) + (fields?.encoded().count ?? 0) }
+    var size: Int { _contents.isPresent ? (note?.utf8.count ?? 0) + (fields?.encoded().count ?? 0) : 0 }
 
     /// A named field; `nil` if it is absent.
     package subscript(name: String) -> EventRecord.Value? {
@@ -48,11 +52,13 @@ package struct ResultDetails: Hashable, Sendable {
 
     /// Writes the parts that are present. The row has a bit for each of them.
     func write(to writer: inout ByteWriter) {
+        guard _contents.isPresent else { return }
         note?.write(to: &writer)
         fields?.write(to: &writer)
     }
 
     init(from reader: inout ByteReader, hasNote: Bool, hasFields: Bool) throws(CodingError) {
-        try self.init(note: reader.take(if: hasNote), fields: reader.take(if: hasFields))
+        guard hasNote || hasFields else { return }
+        contents = try Contents(note: reader.take(if: hasNote), fields: reader.take(if: hasFields))
     }
 }

@@ -54,6 +54,6 @@ extension SingleRowKind {
 struct VerdictKind: SingleRowKind {
     static let stateVersion: UInt32 = 1
     static let verdicts: [Verdict] = [.dm, .nonDM, .unknown, .nonexistent, .protected, .suspended]
-    static func accepts(_ row: ReportedResult) -> Bool { !row.hasList && verdicts.contains(row.verdict) }
+    static func accepts(_ row: ReportedResult) -> Bool { !row.hasList && row.verdict.schema == .verdict }
     static func agree(_ first: ObservationRow, _ second: ObservationRow) -> Bool { true }
 }

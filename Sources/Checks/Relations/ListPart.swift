@@ -165,7 +165,7 @@ extension ReportedResult {
 
     fileprivate var packedSizeBound: Int {
         func size(_ name: ScreenName, _ account: AccountID?) -> Int {
-            5 + name.folded.utf8.count + (account?.text.utf8.count ?? 0)
+            5 + name.ascii.count + (account?.ascii.count ?? 0)
         }
         let own = 40 + size(screenName, accountID) + details.size
         return (list?.related ?? []).reduce(own) { $0 + size($1.screenName, $1.accountID) }

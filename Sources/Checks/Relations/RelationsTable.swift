@@ -63,7 +63,7 @@ struct NameChunk {
         var text: [UInt8] = []
         text.reserveCapacity(names.count * 16)
         for name in names {
-            if let name { text.append(contentsOf: name.folded.utf8) }
+            name?.ascii.withBytes { text.append(contentsOf: $0) }
             text.append(Self.alphabet[0])
         }
         // Padding is not followed by a blank, so it is not read as a name.
@@ -89,7 +89,7 @@ struct NameChunk {
             text.append(alphabet[word % 40])
         }
         return text.split(separator: alphabet[0], omittingEmptySubsequences: false).dropLast().map {
-            $0.isEmpty ? nil : ScreenName(stored: String(decoding: $0, as: UTF8.self))
+            $0.isEmpty ? nil : ScreenName(stored: $0.withUnsafeBytes(ShortText.init))
         }
     }
 }

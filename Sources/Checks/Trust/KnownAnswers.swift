@@ -167,7 +167,7 @@ final class KnownAnswers {
         while try statement.next() {
             guard let verdict = Verdict(rawValue: UInt8(clamping: statement.int(3))) else { continue }
             let user = UserReference(
-                screenName: ScreenName(stored: statement.text(1)), accountID: UsersTable.account(statement, 2))
+                screenName: ScreenName(stored: statement.withBytes(1, ShortText.init)), accountID: UsersTable.account(statement, 2))
             rows.append(
                 Row(
                     uid: statement.int(0), answer: KnownAnswer(user: user, verdict: verdict),

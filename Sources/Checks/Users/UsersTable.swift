@@ -1,3 +1,4 @@
+import Coding
 import ShardStore
 
 /// A user's row. A deleted user's row stays, without a name, so that its tasks stay in their ranges.
@@ -111,11 +112,9 @@ final class UsersTable {
         var entries: [BucketUsers.Entry] = []
         entries.reserveCapacity(uids.count)
         while try references.next() {
-            let user =
-                references.isNull(1)
-                ? nil
-                : UserReference(
-                    screenName: ScreenName(stored: references.text(1)), accountID: Self.account(references, 2))
+            let user = Self.name(references, 1).map {
+                UserReference(screenName: $0, accountID: Self.account(references, 2))
+            }
             entries.append(BucketUsers.Entry(uid: references.int(0), user: user))
         }
         return entries
@@ -157,14 +156,22 @@ final class UsersTable {
     }
 
     static func account(_ statement: Statement, _ column: Int32) -> AccountID? {
-        if statement.isNull(column) { return nil }
-        return AccountID(statement.isText(column) ? statement.text(column) : String(statement.int(column)))
+        switch statement.storageClass(column) {
+        case .null: nil
+        case .integer: AccountID(number: statement.int(column))
+        case .real, .text, .blob: AccountID(statement.withBytes(column, ShortText.init))
+        }
+    }
+
+    /// `nil` for a deleted user.
+    private static func name(_ statement: Statement, _ column: Int32) -> ScreenName? {
+        statement.withBytes(column) { $0.isEmpty ? nil : ScreenName(stored: ShortText($0)) }
     }
 
     private static func row(_ statement: Statement) -> UserRow {
         let last = statement.int(4)
         return UserRow(
-            uid: statement.int(0), name: statement.isNull(1) ? nil : ScreenName(stored: statement.text(1)),
+            uid: statement.int(0), name: name(statement, 1),
             account: account(statement, 2), added: Timestamp(milliseconds: statement.int(3)),
             last: last == 0 ? nil : TaskKey(rawValue: last), generation: statement.int(5),
             possiblyRenamed: statement.int(6) & 1 != 0)

@@ -6,21 +6,37 @@ import HashRing
 /// Digits are kept as text, too, because 64-bit ids do not survive JavaScript.
 package struct AccountID: Hashable, Sendable, CustomStringConvertible {
     /// The id as it was given. A DID is case-sensitive.
-    package let text: String
+    package let ascii: ShortText
+    package var text: String { ascii.string }
 
     /// The longest DID, in bytes.
     package static let maximumDIDLength = 128
 
     /// `nil` when `text` is neither 1 to 19 decimal digits nor a DID.
-    package init?(_ text: String) {
-        let utf8 = text.utf8
-        let isNumber = (1...19).contains(utf8.count) && utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
-        guard isNumber || Self.isDID(utf8) else { return nil }
-        self.text = text
+    package init?(_ text: ShortText) {
+        let isNumber = (1...19).contains(text.count) && text.count(from: "0", through: "9") == text.count
+        guard isNumber || text.withBytes(Self.isDID) else { return nil }
+        ascii = text
+    }
+
+    package init?(_ text: String) { self.init(ShortText(text)) }
+
+    /// `nil` for a negative number.
+    init?(number: Int64) {
+        guard number >= 0 else { return nil }
+        ascii = withUnsafeTemporaryAllocation(byteCount: 19, alignment: 1) { digits in
+            var (rest, start) = (UInt64(number), digits.count)
+            repeat {
+                start -= 1
+                digits[start] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)
+                rest /= 10
+            } while rest > 0
+            return ShortText(UnsafeRawBufferPointer(rebasing: digits[start...]))
+        }
     }
 
     /// `did:METHOD:IDENTIFIER`, by the DID syntax of the AT Protocol.
-    private static func isDID(_ text: String.UTF8View) -> Bool {
+    private static func isDID(_ text: UnsafeRawBufferPointer) -> Bool {
         guard text.count <= maximumDIDLength, text.starts(with: "did:".utf8) else { return false }
         let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
         let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
@@ -33,7 +49,7 @@ package struct AccountID: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Only a DID starts with a letter.
-    package var platform: Platform { text.utf8.first == UInt8(ascii: "d") ? .bluesky : .x }
+    package var platform: Platform { ascii.withBytes { $0.first == UInt8(ascii: "d") } ? .bluesky : .x }
 
     /// The id.
     package var description: String { text }

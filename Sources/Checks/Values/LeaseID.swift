@@ -72,9 +72,12 @@ package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible 
 }
 
 extension LeaseID: Coded {
-    package func write(to writer: inout ByteWriter) { writer.raw(bytes) }
+    package func write(to writer: inout ByteWriter) {
+        writer.bigEndian(shard.rawValue)
+        writer.bigEndian(secret)
+    }
 
     package init(from reader: inout ByteReader) throws(CodingError) {
-        self = try Self(bytes: reader.raw(18)).orMalformed()
+        try self.init(shard: ShardID(rawValue: reader.bigEndian()).orMalformed(), secret: reader.bigEndian())
     }
 }

@@ -11,10 +11,11 @@ extension Platform: CodedByProxy {
 
 /// The key of a user, folded to lower case: an X screen name (1 to 15 of `a-z 0-9 _`) or a Bluesky handle (a domain name).
 ///
-/// A value that exists is valid. Swift keeps up to 15 bytes inline, so an X screen name needs no allocation.
+/// A value that exists is valid.
 package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The folded name.
-    package let folded: String
+    package let ascii: ShortText
+    package var folded: String { ascii.string }
 
     /// The longest X screen name, in bytes.
     package static let maximumLength = 15
@@ -26,52 +27,40 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     private static let brokenHandle = "handle.invalid"
 
     /// Only a handle has a dot.
-    package var platform: Platform {
-        var text = folded
-        return text.withUTF8 { $0.contains(UInt8(ascii: ".")) } ? .bluesky : .x
-    }
+    package var platform: Platform { ascii.count(from: ".", through: ".") > 0 ? .bluesky : .x }
 
     /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
-    package init?(_ text: String) {
+    package init?(_ text: ShortText) {
         // This runs for every row of every report, and those names are folded already.
-        var text = text
-        if text.withUTF8(Self.isFoldedScreenName) {
-            folded = text
-        } else if let name = text.withUTF8({ Self.foldedScreenName($0) ?? Self.foldedHandle($0) }) {
-            folded = name
+        let valid =
+            text.count(from: "a", through: "z") + text.count(from: "0", through: "9")
+            + text.count(from: "_", through: "_")
+        if valid == text.count, (1...Self.maximumLength).contains(valid) {
+            ascii = text
+        } else if let name = text.withBytes({ Self.foldedScreenName($0) ?? Self.foldedHandle($0) }) {
+            ascii = name.withUnsafeBytes(ShortText.init)
         } else {
             return nil
         }
     }
 
-    /// Folds and checks `text`; `nil` when it is neither a screen name nor a handle. O(length).
+    package init?(_ text: String) { self.init(ShortText(text)) }
     package init?(_ text: Substring) { self.init(String(text)) }
 
-    private static func isFoldedScreenName(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
-        // A bit for each of `0-9`, `_` and `a-z`. Comparisons would be branches that the processor cannot predict.
-        let allowed: UInt128 = 0x07FF_FFFE_8000_0000_03FF_0000_0000_0000
-        return (1...maximumLength).contains(text.count)
-            && text.allSatisfy { $0 < 0x80 && allowed &>> UInt128($0) & 1 == 1 }
-    }
-
-    private static func foldedScreenName(_ text: UnsafeBufferPointer<UInt8>) -> String? {
+    private static func foldedScreenName(_ text: UnsafeRawBufferPointer) -> [UInt8]? {
         guard (1...maximumLength).contains(text.count), text.allSatisfy({ fold($0) != nil }) else { return nil }
-        return String(unsafeUninitializedCapacity: text.count) { name in
-            for index in text.indices { name[index] = fold(text[index]) ?? 0 }
-            return text.count
-        }
+        return text.map { fold($0) ?? $0 }
     }
 
     /// Follows the handle syntax of the AT Protocol. The last label starts with a letter, which excludes numbers and addresses.
-    private static func foldedHandle(_ text: some Collection<UInt8>) -> String? {
+    private static func foldedHandle(_ text: UnsafeRawBufferPointer) -> [UInt8]? {
         guard text.count <= maximumHandleLength else { return nil }
         let bytes = text.map { fold($0) ?? $0 }
         let labels = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
         guard labels.count >= 2, labels.allSatisfy(isLabel), let initial = labels.last?.first,
             initial >= UInt8(ascii: "a")
         else { return nil }
-        let handle = String(decoding: bytes, as: UTF8.self)
-        return handle == brokenHandle ? nil : handle
+        return bytes.elementsEqual(brokenHandle.utf8) ? nil : bytes
     }
 
     private static func isLabel(_ label: ArraySlice<UInt8>) -> Bool {
@@ -89,9 +78,9 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     /// Takes a name that was folded and checked before it was stored.
-    package init(stored: String) {
-        assert(ScreenName(stored)?.folded == stored, "a stored screen name is valid and folded")
-        folded = stored
+    init(stored: ShortText) {
+        assert(ScreenName(stored)?.ascii == stored, "a stored screen name is valid and folded")
+        ascii = stored
     }
 
     /// The folded byte, or `nil` for a byte that no X screen name holds.
@@ -104,7 +93,7 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     /// By folded name.
-    package static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.folded < rhs.folded }
+    package static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.ascii < rhs.ascii }
     /// The name in lower case.
     package var description: String { folded }
 }

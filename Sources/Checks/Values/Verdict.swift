@@ -36,26 +36,15 @@ package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// The length of `nonexistent`.
-    private static let longestName = 11
+    private static let names = allCases.map { (text: ShortText($0.name), verdict: $0) }
 
     /// The verdict of that name in the interface, if any.
-    package init?(name: String) {
-        // This runs for every row of a report, so it avoids `allCases`. The length is checked first because the name is
-        // untrusted, and comparing a long text of combining marks takes quadratic time.
-        guard name.utf8.count <= Self.longestName else { return nil }
-        switch name {
-        case "dm": self = .dm
-        case "non_dm": self = .nonDM
-        case "unknown": self = .unknown
-        case "nonexistent": self = .nonexistent
-        case "protected": self = .protected
-        case "suspended": self = .suspended
-        case "listed": self = .listed
-        case "skipped": self = .skipped
-        default: return nil
-        }
+    package init?(name: ShortText) {
+        guard let found = Self.names.first(where: { $0.text == name }) else { return nil }
+        self = found.verdict
     }
+
+    package init?(name: String) { self.init(name: ShortText(name)) }
 }
 
 extension Verdict: CodedByProxy {}

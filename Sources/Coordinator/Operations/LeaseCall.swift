@@ -129,7 +129,7 @@ struct LeaseCall: Operation {
         guard case .outcome(.reported(let receipt)) = reply, case .report(_, _, let source) = kind else {
             throw reply.failure
         }
-        let known = receipt.accepted - rows.count { !$0.isConclusive }
+        let known = receipt.accepted - rows.inconclusiveCount
         if known > 0 { node.leasing.note(SourceTally(source: source, reported: known)) }
         return receipt
     }
