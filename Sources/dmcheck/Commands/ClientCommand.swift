@@ -220,7 +220,7 @@ struct ClientUnregisterCommand: AsyncParsableCommand {
                 throw CommandFailure("there is no profile at \(profile); check --profile")
             }
             let profile = try Profile.open(profile)
-            try await cluster.asVolunteer().show(.unregister(profile.id), as: profile) { _ in
+            try await cluster.node.show(.unregister(profile.id), as: profile) { _ in
                 "\(profile.id) is unregistered"
             }
         }

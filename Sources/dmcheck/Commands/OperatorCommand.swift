@@ -109,7 +109,7 @@ extension ClusterOptions {
     fileprivate func ownedNode() throws -> OwnedNode? {
         let environment = ProcessInfo.processInfo.environment
         func isGiven(_ name: String) -> Bool { environment[name]?.isEmpty == false }
-        guard url.isEmpty, tokenFile == nil else { return nil }
+        guard node.url.isEmpty, tokenFile == nil else { return nil }
         if data == nil, isGiven("DMCHECK_URL") || isGiven("DMCHECK_TOKEN_FILE") { return nil }
         return try OwnedNode.find(data ?? environment["DMCHECK_DATA"] ?? "./dmcheck-data")
     }

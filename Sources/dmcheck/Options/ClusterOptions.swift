@@ -4,13 +4,7 @@ import Foundation
 
 /// The options of every command that talks to a cluster as its operator.
 struct ClusterOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("A node's base URL; may be repeated.", valueName: "url"))
-    var url: [String] = []
-
-    @Option(
-        help: ArgumentHelp("The authority that signed the nodes' certificates (PEM).", valueName: "file"),
-        completion: .file())
-    var ca: String?
+    @OptionGroup var node: NodeOptions
 
     @Option(help: ArgumentHelp("The file with the operator's token.", valueName: "file"), completion: .file())
     var tokenFile: String?
@@ -18,8 +12,7 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The local data folder.", valueName: "dir"), completion: .directory)
     var data: String?
 
-    @Flag(help: "Print JSON.")
-    var json = false
+    var json: Bool { node.json }
 
     /// Runs `body` with an operator's client. With `socket`, connects as the owner of that data folder instead.
     func connected<Result: Sendable>(
@@ -29,7 +22,7 @@ struct ClusterOptions: ParsableArguments {
         let environment = ProcessInfo.processInfo.environment
         let folder = data ?? environment["DMCHECK_DATA"] ?? "./dmcheck-data"
         let location = ClusterLocation(
-            urls: url, authority: ca, tokenFile: tokenFile, environment: environment, folder: folder,
+            urls: node.url, authority: node.ca, tokenFile: tokenFile, environment: environment, folder: folder,
             read: { FileManager.default.contents(atPath: $0) })
         guard let tokenFile = location.tokenFile else {
             throw ValidationError(

@@ -110,7 +110,7 @@ struct VolunteerOptions: ParsableArguments {
     }
 }
 
-/// The options of a command that talks to a cluster as a volunteer.
+/// The options of every command that talks to a cluster. The methods are for a volunteer's commands.
 struct NodeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("A node's base URL; may be repeated.", valueName: "url"))
     var url: [String] = []
@@ -148,14 +148,5 @@ struct NodeOptions: ParsableArguments {
     func show<Answer>(_ call: Call<Answer>, as profile: Profile, _ render: (Answer) -> String) async throws {
         let answer = try await ClusterClient.with(try client(as: profile)) { try await $0.send(call.verbatim) }
         Terminal.output(json ? try answer.json.line : render(answer.value))
-    }
-}
-
-extension ClusterOptions {
-    /// Converts to a volunteer's options. They are parsed again, because ArgumentParser allows reading only parsed
-    /// values.
-    func asVolunteer() throws -> NodeOptions {
-        try NodeOptions.parse(
-            url.map { "--url=\($0)" } + (ca.map { ["--ca=\($0)"] } ?? []) + (json ? ["--json"] : []))
     }
 }
