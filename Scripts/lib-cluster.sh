@@ -33,17 +33,17 @@ check_base_port() {
     [[ $1 =~ ^[1-9][0-9]{3,4}$ && $(($1 + 10 * $2 + 1)) -le 65535 ]] || wrong_usage "'$1' is not a base port for $2 nodes"
 }
 
-# Sets `tool` to a program that has the command `local`: the one built here, DMCHECK_BIN, or the one that made the cluster.
+# Sets `tool` to a program that knows `local ACTION`: the one built here, DMCHECK_BIN, or the one that made the cluster.
 find_tool() {
     for tool in "$root/.build/release/dmcheck" "${DMCHECK_BIN:-}" "$(cat "${dir:-}/.program" 2>/dev/null)"; do
-        if "$tool" local pids --dir /dev/null &>/dev/null; then return 0; fi
+        if [[ $("$tool" local --help 2>/dev/null) == *"$1"* ]]; then return 0; fi
     done
     return 1
 }
 
 # Replaces this shell with `dmcheck local ACTION ...`. The nodes run DMCHECK_BIN, which may be an older version.
 exec_local() {
-    if ! find_tool; then
+    if ! find_tool "$1"; then
         [[ ! $1 =~ kill-node|cluster-down|cluster-status ]] || fail "dmcheck is not built; build it, or set DMCHECK_BIN"
         build_product dmcheck
         tool=$root/.build/release/dmcheck
@@ -58,23 +58,6 @@ hand_over() {
     exec_local "$1" --dir "$dir" "${numbers[@]}" "${flag[@]}"
 }
 
-# For scripts that run a cluster of their own. The first argument is its folder, or for free_base_port a number of nodes.
+# For scripts that run a cluster of their own: free_base_port NODES, node_pids DIR.
 free_base_port() (exec_local free-base-port --count "$1")
-bring_up() (exec_local cluster-up --dir "$1" --count "$2" >/dev/null)
-stop_nodes() (exec_local cluster-down --dir "$1" ${2:+"${2#n}"} >/dev/null) # all, or the named one
 node_pids() (exec_local pids --dir "$1")
-url_of() { echo "https://127.0.0.1:$(($(<"$1/base-port") + 10 * ${2#n}))"; }
-members_of() { awk -F: -v base="$(<"$1/base-port")" '{ print "n" ($3 - base) / 10 }' "$1/endpoints"; }
-
-# Runs an operator's command against the members: operate DIR COMMAND ...
-operate() {
-    local endpoint urls=()
-    while read -r endpoint; do urls+=(--url "$endpoint"); done <"$1/endpoints"
-    "$binary" "${@:2}" "${urls[@]}" --ca "$1/ca.pem" --token-file "$1/operator.token"
-}
-
-# Ends a child of this shell, by force after 30 seconds.
-stop_process() {
-    kill -TERM "$1" 2>/dev/null || return 0
-    timeout 30 tail --pid "$1" --sleep-interval 0.1 --follow /dev/null || kill -KILL "$1" 2>/dev/null || true
-}

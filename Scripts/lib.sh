@@ -133,13 +133,6 @@ absolute() {
     esac
 }
 
-# number_in NAME JSON: the first integer field with that name.
-number_in() {
-    local value
-    value=$(tr -d ' \n\t' <<<"$2" | grep -o "\"$1\":[0-9]*" | head -n 1)
-    echo "${value##*:}"
-}
-
 # Groups of tests that Scripts/test and Scripts/sanitize run separately.
 #
 # Suites that occupy all threads for a minute. Network tests beside them would time out.

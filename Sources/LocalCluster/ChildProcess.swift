@@ -83,6 +83,14 @@ package final class ChildProcess: Sendable {
         wait()
     }
 
+    /// Sends SIGTERM to all, and kills those that still run after 30 seconds.
+    package static func stop(_ children: [ChildProcess]) {
+        for child in children { child.signal(SIGTERM) }
+        let deadline = ContinuousClock.now + .seconds(30)
+        while children.contains(where: \.isRunning), .now < deadline { usleep(5000) }
+        for child in children { child.kill() }
+    }
+
     /// Blocks until the program has ended, and returns its exit status.
     @discardableResult
     package func wait() -> Int32 {

@@ -4,8 +4,8 @@ import Foundation
 ///
 /// The folder holds `base-port`, `endpoints` (a URL for each member), `ca.pem`, `operator.token`, and `nI/` for each node.
 /// All questions go through the nodes' own program and `curl`, so the nodes may be of another version.
-package struct ClusterFolder {
-    let path: String
+package struct ClusterFolder: Sendable {
+    package let path: String
     let basePort: Int
 
     /// `basePort` applies only if the folder has none yet.
@@ -13,6 +13,9 @@ package struct ClusterFolder {
         self.path = path
         self.basePort = Files.lines("\(path)/base-port").first.flatMap { Int($0) } ?? basePort
     }
+
+    package var authority: String { "\(path)/ca.pem" }
+    package var tokenFile: String { "\(path)/operator.token" }
 
     package func node(_ number: Int) -> NodeProcess { NodeProcess(number, in: path, basePort: basePort) }
 
@@ -23,7 +26,7 @@ package struct ClusterFolder {
             .filter { Files.exists($0.data) || $0.isRunning }
     }
 
-    var members: [NodeProcess] {
+    package var members: [NodeProcess] {
         Files.lines("\(path)/endpoints").compactMap { URL(string: $0)?.port }.map { node(($0 - basePort) / 10) }
     }
 
@@ -36,10 +39,10 @@ package struct ClusterFolder {
 
     func copyAuthority(of node: NodeProcess) throws {
         let mode = try FileManager.default.attributesOfItem(atPath: node.authority)[.posixPermissions] as? Int
-        try Files.write(Files.lines(node.authority), to: "\(path)/ca.pem", isSecret: mode == 0o600)
+        try Files.write(Files.lines(node.authority), to: authority, isSecret: mode == 0o600)
     }
 
-    var credentials: [String] { ["--ca", "\(path)/ca.pem", "--token-file", "\(path)/operator.token"] }
+    var credentials: [String] { ["--ca", authority, "--token-file", tokenFile] }
 
     /// Runs an operator's command against the members.
     @discardableResult

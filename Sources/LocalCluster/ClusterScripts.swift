@@ -1,5 +1,4 @@
 import Foundation
-import Synchronization
 
 /// What the scripts for a local cluster do, one method each. A script's `--help` describes its behaviour.
 package struct ClusterScripts {
@@ -7,7 +6,6 @@ package struct ClusterScripts {
     private let readySeconds = 60, settleSeconds = 600
     /// By then, the nodes that run have connected and elected their leaders.
     private let electionTime = Duration.seconds(6)
-    private static let isInterrupted = Atomic(false)
 
     private let cluster: ClusterFolder
     private let progress: ((String) -> Void)?
@@ -28,11 +26,12 @@ package struct ClusterScripts {
         } catch {
             if !"\(error)".isEmpty { note("\(name): \(error)") }
             do { try scripts.undo?() } catch { note("\(name): \(error)") }
-            return isInterrupted.load(ordering: .relaxed) ? 130 : (error as? LocalFailure)?.status ?? 1
+            return StopRequest.signal != nil ? 130 : (error as? LocalFailure)?.status ?? 1
         }
     }
 
-    package mutating func up(count: Int) throws {
+    /// Makes a cluster. Returns the line that tells how to reach it.
+    package mutating func up(count: Int) throws -> String {
         let nodes = (1...count).map(cluster.node)
         let (founder, others) = (nodes[0], Array(nodes.dropFirst()))
         guard cluster.nodes.isEmpty else { throw LocalFailure("\(path) holds a cluster; \(wipeHint)") }
@@ -45,7 +44,7 @@ package struct ClusterScripts {
         try Files.write(
             [FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")], to: "\(path)/.program")
         onFailure { [self] in
-            stop(nodes)
+            Self.stop(nodes)
             note("the folder \(path) is kept for inspection; \(wipeHint)")
         }
         try launch(founder)
@@ -55,7 +54,7 @@ package struct ClusterScripts {
         let token = try ChildProcess.call([
             NodeProcess.program, "operator", "create", "scripts", "--data", founder.data,
         ])
-        try Files.write([token], to: "\(path)/operator.token", isSecret: true)
+        try Files.write([token], to: cluster.tokenFile, isSecret: true)
         try cluster.set(founder, isMember: true)
         note("n1 has founded a cluster: \(founder.base)")
         if count > 1 {
@@ -70,7 +69,7 @@ package struct ClusterScripts {
             note("\(count) nodes, healthy and balanced")
         }
         let options = (["--url", founder.base] + cluster.credentials).joined(separator: " ")
-        say("\(count == 1 ? "1 node serves" : "\(count) nodes serve"); operator: \(options)")
+        return "\(count == 1 ? "1 node serves" : "\(count) nodes serve"); operator: \(options)"
     }
 
     package mutating func add(_ node: NodeProcess) throws {
@@ -173,7 +172,7 @@ package struct ClusterScripts {
     package func down(_ nodes: [NodeProcess], wipe: Bool) throws {
         guard Files.exists("\(path)/base-port") else { throw LocalFailure("no cluster in \(path)") }
         let restart = "Scripts/start-node \(cluster.members.map(\.name).joined(separator: " ")) --dir \(path)"
-        stop(nodes.isEmpty || wipe ? cluster.nodes : nodes)
+        Self.stop(nodes.isEmpty || wipe ? cluster.nodes : nodes)
         if wipe { try Files.remove(path) }
         say(wipe ? "stopped, and removed \(path)" : "stopped; \(path) is kept (\(restart) starts it again)")
     }
@@ -194,12 +193,12 @@ package struct ClusterScripts {
         for node in newcomers { try launch(node, options) }
     }
 
-    private func stop(_ nodes: [NodeProcess]) {
+    package static func stop(_ nodes: [NodeProcess]) {
         for pid in NodeProcess.stop(nodes) { note("process \(pid) does not end: killing it") }
     }
 
     private func discard(_ node: NodeProcess) throws {
-        stop([node])
+        Self.stop([node])
         try node.wipe()
     }
 
@@ -245,16 +244,12 @@ package struct ClusterScripts {
     /// From now on, Ctrl-C and SIGTERM make the next sleep fail, so that the script cleans up.
     private mutating func onFailure(_ undo: @escaping () throws -> Void) {
         self.undo = undo
-        for number in [SIGINT, SIGTERM, SIGHUP] {
-            // A signal that is ignored, as under `nohup`, stays ignored.
-            guard signal(number, SIG_IGN) == nil else { continue }
-            signal(number) { _ in ClusterScripts.isInterrupted.store(true, ordering: .relaxed) }
-        }
+        StopRequest.listen()
     }
 
     private func sleep(milliseconds: UInt32) throws {
         usleep(1000 * milliseconds)
-        if Self.isInterrupted.load(ordering: .relaxed) { throw LocalFailure("") }
+        if StopRequest.signal != nil { throw LocalFailure("") }
     }
 }
 

@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 
 /// A failure with the exit status that it calls for. The description is empty if it has been reported already.
 package struct LocalFailure: Error, CustomStringConvertible {
@@ -6,6 +7,26 @@ package struct LocalFailure: Error, CustomStringConvertible {
     package let status: Int32
 
     package init(_ description: String, status: Int32 = 1) { (self.description, self.status) = (description, status) }
+}
+
+/// Ctrl-C, SIGTERM and SIGHUP, for a program that must clean up before it ends.
+package enum StopRequest {
+    private static let received = Atomic<Int32>(0)
+
+    /// The signal that has arrived since ``listen()``.
+    package static var signal: Int32? {
+        let number = received.load(ordering: .relaxed)
+        return number == 0 ? nil : number
+    }
+
+    /// From now on, the signals are only recorded. Call it once.
+    static func listen() {
+        for number in [SIGINT, SIGTERM, SIGHUP] {
+            // A signal that is ignored, as under `nohup`, stays ignored.
+            guard Foundation.signal(number, SIG_IGN) == nil else { continue }
+            Foundation.signal(number) { StopRequest.received.store($0, ordering: .relaxed) }
+        }
+    }
 }
 
 /// Tests `condition` at least once, and again until it holds or the time is up. Returns whether it held.

@@ -62,23 +62,10 @@ struct UsersAddCommand: AsyncParsableCommand {
                     user.map { UserReference(screenName: $0) }, mark: marking, replaceAccountIDs: replaceIds)
                 return try await client.send(call.verbatim)
             }
-            let pieces = try FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
-            defer { Terminal.endProgress() }
-            let format = try format ?? StreamFormat(beginning: pieces.beginning)
-            return try await client.importUsers(pieces, format: format, mark: marking, replaceAccountIDs: replaceIds)
+            return try await client.importUsers(file: file, format: format, mark: marking, replaceIDs: replaceIds)
         }
         Terminal.output(cluster.json ? try outcome.json.line : Self.text(outcome.value, isMarking: marks))
-        if outcome.value.added + outcome.value.existing == 0 { throw Self.failure(outcome.value) }
-    }
-
-    /// The error for a list without valid rows, so that a script does not continue as if users had been added.
-    private static func failure(_ outcome: ImportOutcome) -> CommandFailure {
-        guard let first = outcome.invalid.first else {
-            return CommandFailure("no user was added: the list has none")
-        }
-        return CommandFailure(
-            "no user was added: invalid rows: \(outcome.invalidCount), the first on line \(first.line) "
-                + "(\(first.reason)); correct the list and add it again")
+        try outcome.value.requireUsers()
     }
 
     private static func text(_ outcome: ImportOutcome, isMarking: Bool) -> String {
@@ -98,6 +85,29 @@ struct UsersAddCommand: AsyncParsableCommand {
             facts.append(("", "another account id is stored; if the list is right, add it again with --replace-ids"))
         }
         return TextTable.facts(facts)
+    }
+}
+
+extension ClusterClient {
+    /// Uploads a file and shows the progress. Without `format`, the file's first bytes decide.
+    func importUsers(
+        file: String, format: StreamFormat? = nil, mark: Mark? = nil, replaceIDs: Bool = false
+    ) async throws -> Verbatim<ImportOutcome> {
+        let pieces = try FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
+        defer { Terminal.endProgress() }
+        let format = try format ?? StreamFormat(beginning: pieces.beginning)
+        return try await importUsers(pieces, format: format, mark: mark, replaceAccountIDs: replaceIDs)
+    }
+}
+
+extension ImportOutcome {
+    /// Fails for a list without valid rows, so that a script does not continue as if users had been added.
+    func requireUsers() throws(CommandFailure) {
+        guard added + existing == 0 else { return }
+        guard let first = invalid.first else { throw CommandFailure("no user was added: the list has none") }
+        throw CommandFailure(
+            "no user was added: invalid rows: \(invalidCount), the first on line \(first.line) "
+                + "(\(first.reason)); correct the list and add it again")
     }
 }
 

@@ -62,24 +62,21 @@ package enum Terminal {
     }
 
     /// Replaces the progress line, on a terminal only.
-    package static func progress(_ line: String) {
-        guard showsProgress else { return }
-        _ = writeAll(Array(("\r\u{1B}[K" + fitted(line.shown(), columns: columns)).utf8), to: STDERR_FILENO)
+    package static func progress(_ line: String, on stream: Int32 = STDERR_FILENO) {
+        guard isatty(stream) == 1 else { return }
+        _ = writeAll(Array(("\r\u{1B}[K" + fitted(line.shown(), columns: columns(of: stream))).utf8), to: stream)
     }
 
     /// Clears the progress line.
-    static func endProgress() {
-        guard showsProgress else { return }
-        _ = writeAll(Array("\r\u{1B}[K".utf8), to: STDERR_FILENO)
-    }
+    static func endProgress() { progress("") }
 
     /// Truncates a line to the terminal's width, because a wrapped line cannot be overwritten.
     package static func fitted(_ line: String, columns: Int) -> String { String(line.prefix(max(0, columns - 1))) }
 
     /// The width of the terminal now; it can change at any time.
-    private static var columns: Int {
+    private static func columns(of stream: Int32) -> Int {
         var size = winsize()
-        guard ioctl(STDERR_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return 80 }
+        guard ioctl(stream, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return 80 }
         return Int(size.ws_col)
     }
 }

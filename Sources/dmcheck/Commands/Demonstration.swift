@@ -1,0 +1,230 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+import LocalCluster
+import Node
+
+/// The work of `Scripts/run` on a new local cluster: imports a list, has volunteers check it, and shows the outcome.
+struct Demonstration {
+    /// The script checks these and chooses their defaults.
+    struct Options: ParsableArguments {
+        @Option var file = ""
+        @Option var service = ""
+        @Option var volunteers = 1
+        @Option var speed = "1"
+    }
+
+    let cluster: ClusterFolder
+    let options: Options
+
+    private var service: String { options.service }
+    private var isLive: Bool { service == "dmcheck-bluesky" }
+    private var isGraph: Bool { ListDirection(service: service) != nil }
+    /// The run fails after this time without progress. A live run may wait for a whole window of Bluesky's rate limit.
+    private var stalledSeconds: Int { isLive ? 330 : 90 }
+    /// Takes what differs between runs. For a graph, standard output gets only what was found.
+    private var commentary: Int32 { isGraph ? STDERR_FILENO : STDOUT_FILENO }
+    private var volunteersFolder: String { "\(cluster.path)/volunteers" }
+    private var dashboard: String { "\(cluster.node(1).base)/" }
+
+    /// Returns the exit status, as `startCluster` does. The volunteers and the nodes are stopped in every case.
+    func run(startCluster: () -> Int32) async -> Int32 {
+        // The nodes must be stopped even if the reader of the output has gone.
+        signal(SIGPIPE, SIG_IGN)
+        var status = startCluster()
+        if status == 0 {
+            status = await runUntilStopped()
+            ClusterScripts.stop(cluster.nodes)
+        }
+        if isatty(commentary) == 1 { try? say("", to: commentary) }
+        return StopRequest.signal.map { 128 + $0 } ?? status
+    }
+
+    private func runUntilStopped() async -> Int32 {
+        let work = Task {
+            let client = try ClusterClient(
+                nodes: NodeAddress.list(cluster.members.map(\.base)),
+                credential: Credential(token: Files.lines(cluster.tokenFile).joined()),
+                trust: .authority(file: cluster.authority))
+            try await ClusterClient.with(client, demonstrate)
+        }
+        // Ends with the program.
+        Task {
+            while StopRequest.signal == nil { try await Task.sleep(for: .milliseconds(50)) }
+            work.cancel()
+        }
+        guard case .failure(let error) = await work.result, !work.isCancelled else { return 0 }
+        guard let failure = error as? LocalFailure else {
+            Terminal.printError(CommandExit(of: error).standardError)
+            return 1
+        }
+        if !failure.description.isEmpty { Terminal.printError("run: \(failure)") }
+        return failure.status
+    }
+
+    private func demonstrate(with client: ClusterClient) async throws {
+        Terminal.printError("dashboard while it runs: \(dashboard)")
+        if isGraph {
+            // With a small maxDepth the outcome would depend on the order of the work. maxConnections skips the few
+            // longest lists.
+            let change = ServiceChange(settings: ["maxDepth": .integer(100), "maxConnections": .integer(600)])
+            _ = try await client.send(.setService(service, change))
+        }
+        Terminal.printError("loading \(options.file)")
+        let imported = try await client.importUsers(file: options.file).value
+        try imported.requireUsers()
+        // A list may also hold users of the other platform, which are not marked.
+        let marked = try await client.send(.mark(.unmarked, service: service)).marked
+        let counts = try await check(marked, client)
+
+        if isLive { try await showVerdicts(client) }
+        try showOutcome(imported, counts)
+        if isGraph { try await showGraph(client) }
+        try showWhereToLook()
+    }
+
+    // MARK: The volunteers
+
+    /// Lets the volunteers work until nothing is left, and returns the last counts.
+    private func check(_ marked: Int, _ client: ClusterClient) async throws -> Counts {
+        let count = options.volunteers
+        Terminal.printError("\(count == 1 ? "1 volunteer checks" : "\(count) volunteers check") \(marked) users")
+        try FileManager.default.createDirectory(atPath: volunteersFolder, withIntermediateDirectories: true)
+        var volunteers: [ChildProcess] = []
+        defer { ChildProcess.stop(volunteers) }
+        for index in 0..<count { volunteers.append(try startVolunteer(index)) }
+
+        let began = ContinuousClock.now
+        var (moved, nextLine) = ((finished: -1, second: 0), 0)
+        while true {
+            let counts = try await client.send(.counts(service: service))
+            let (finished, second) = (counts.done + counts.failed, Int((.now - began).components.seconds))
+            // Discovery adds users while the volunteers work.
+            let total = isGraph ? finished + counts.unfinished : marked
+            if finished != moved.finished { moved = (finished, second) }
+            let line = Self.progress(counts, of: total, after: second)
+            if isatty(commentary) == 1 {
+                Terminal.progress(line, on: commentary)
+            } else if second >= nextLine || finished == total {
+                try say(line, to: commentary)
+                nextLine = second + 3
+            }
+            if finished >= total, counts.discovery?.underWay ?? 0 == 0 {
+                if isatty(commentary) == 1 { try say("", to: commentary) }
+                return counts
+            }
+            guard volunteers.contains(where: \.isRunning) else {
+                for line in (0..<count).flatMap({ Files.lines(log(of: $0)).suffix(3) }) { Terminal.printError(line) }
+                throw LocalFailure("every volunteer has ended; their logs are in \(volunteersFolder)")
+            }
+            guard second - moved.second < stalledSeconds else {
+                let logs = "\(cluster.path)/n*/log and \(volunteersFolder)/*.log"
+                throw LocalFailure("nothing was checked for \(stalledSeconds) s; the logs are \(logs)")
+            }
+            try await Task.sleep(for: .milliseconds(500))
+        }
+    }
+
+    private func log(of volunteer: Int) -> String { "\(volunteersFolder)/v\(volunteer + 1).log" }
+
+    /// Each volunteer gets all URLs, starting with a different one.
+    private func startVolunteer(_ index: Int) throws -> ChildProcess {
+        let members = cluster.members
+        let urls = members.indices.flatMap { ["--url", members[(index + $0) % members.count].base] }
+        let settings = [
+            "--ca", cluster.authority, "--profile", "\(volunteersFolder)/v\(index + 1).json",
+            "--checker", isLive ? "bluesky" : "builtin:demo", "--service", service, "--speed", options.speed,
+        ]
+        return try ChildProcess(
+            [NodeProcess.program, "work"] + urls + settings, output: .file(log(of: index)), detached: true)
+    }
+
+    private static func progress(_ counts: Counts, of total: Int, after seconds: Int) -> String {
+        let checked = counts.done + counts.failed
+        let rate = seconds == 0 ? 0 : checked / seconds
+        let share = String(format: "%3d", total == 0 ? 100 : 100 * checked / total)
+        return "\(share) %  \(checked) of \(total) checked, \(counts.pending + counts.bucketed) waiting, "
+            + "\(counts.leased) leased, \(rate) users/s, \(rate == 0 ? "-" : "\((total - checked) / rate)") s left"
+    }
+
+    // MARK: The outcome
+
+    private func showOutcome(_ imported: ImportOutcome, _ counts: Counts) throws {
+        let verdicts =
+            (isGraph ? ["listed", "skipped"] : ["dm", "non_dm", "unknown"]) + ["nonexistent", "protected", "suspended"]
+        var rows = [("added", imported.added), ("duplicates", imported.existing), ("invalid", imported.invalidCount)]
+        if isGraph { rows.append(("discovered", counts.discovery?.discovered ?? 0)) }
+        rows.append(("checked", counts.done))
+        rows += verdicts.map { ("  \($0)", counts.byVerdict[$0] ?? 0) }
+        try show("Outcome", rows + [("failed", counts.failed)])
+    }
+
+    /// The first accounts by name: real verdicts are worth reading.
+    private func showVerdicts(_ client: ClusterClient) async throws {
+        let users: [ExportedUser] = try await rows(of: .users, client)
+        let first = users.filter { $0.state == "done" }.sorted { $0.screenName < $1.screenName }.prefix(30)
+        try show(
+            "Who accepts direct messages from anyone (dm)", first.map { ($0.screenName, $0.verdict ?? "") }, width: 32)
+    }
+
+    private func showGraph(_ client: ClusterClient) async throws {
+        /// Goes from the owner of a list to a user in it.
+        struct Edge: Decodable { let from, to: String }
+        func mostFrequent(_ names: [String]) -> [(String, Int)] {
+            let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
+            return counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(10).map { ($0.key, $0.value) }
+        }
+
+        for format in [ExportFormat.csv, .graphml] {
+            try await export(.relations, format, client).write(to: URL(filePath: "\(cluster.path)/relations.\(format)"))
+        }
+        let edges: [Edge] = try await rows(of: .relations, client)
+        let isFollowings = ListDirection(service: service) == .followings
+        try show(nil, [("relations", edges.count)])
+        try show("Most followers", mostFrequent(edges.map { isFollowings ? $0.to : $0.from }))
+        try show("Most followings", mostFrequent(edges.map { isFollowings ? $0.from : $0.to }))
+    }
+
+    private func showWhereToLook() throws {
+        let (path, names) = (cluster.path, cluster.members.map(\.name).joined(separator: " "))
+        let variables =
+            "DMCHECK_URL=\(cluster.node(1).base) DMCHECK_CA=\(cluster.authority) DMCHECK_TOKEN_FILE=\(cluster.tokenFile)"
+        var rows = isGraph ? [("for Gephi or networkx", "\(path)/relations.graphml")] : []
+        rows += [
+            ("the nodes' data and logs", "\(path)/n*"),
+            ("the volunteers' logs", volunteersFolder),
+            ("serve it again", "Scripts/start-node \(names) --dir \(path)"),
+            ("then the dashboard", dashboard),
+            ("then the command line", "export \(variables)"),
+            ("", "\(NodeProcess.program) export --service \(service)\(isGraph ? " --what relations" : "")"),
+        ]
+        try show("Where to look", rows, on: commentary)
+    }
+
+    private func export(_ what: ExportContent, _ format: ExportFormat, _ client: ClusterClient) async throws -> Data {
+        try await client.export(what, service: service, format: format).reduce(into: Data()) { $0 += $1 }
+    }
+
+    private func rows<Row: Decodable>(of what: ExportContent, _ client: ClusterClient) async throws -> [Row] {
+        try await export(what, .ndjson, client).split(separator: UInt8(ascii: "\n"))
+            .map { try JSONCoding.decode(Row.self, from: Array($0)) }
+    }
+
+    private func show(
+        _ title: String?, _ rows: [(String, some Any)], width: Int = 24, on stream: Int32 = STDOUT_FILENO
+    ) throws {
+        if let title { try say("\n\(title)", to: stream) }
+        for (name, value) in rows {
+            try say("  \(name)\(String(repeating: " ", count: max(0, width - name.count))) \(value)", to: stream)
+        }
+    }
+
+    /// Unlike ``Terminal/output(_:)``, it does not end the program after a failure, because the nodes must be stopped.
+    private func say(_ line: String, to stream: Int32) throws {
+        guard let fault = Terminal.writeAll(Array("\(line.shown(keepingLines: true))\n".utf8), to: stream) else {
+            return
+        }
+        if fault == EPIPE { throw LocalFailure("", status: 128 + SIGPIPE) }
+        throw LocalFailure("cannot write the output: \(String(cString: strerror(fault)).lowercased())")
+    }
+}
