@@ -62,3 +62,17 @@ package struct API: Sendable {
         try await call(method, path, token: operatorToken, body: body)
     }
 }
+
+extension HTTPClient.Configuration {
+    /// For calls to the nodes whose certificates are signed by the authority in this file.
+    package init(authority: String) throws {
+        var tls = TLSConfiguration.makeClientConfiguration()
+        tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
+        self.init(tlsConfiguration: tls)
+        httpVersion = .http1Only
+        timeout.connect = .seconds(2)
+        // The tests do their own retries.
+        connectionPool.retryConnectionEstablishment = false
+        connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 128
+    }
+}

@@ -3,7 +3,6 @@ import Foundation
 import LocalCluster
 import NIOCore
 import NIOHTTP1
-import NIOSSL
 import Synchronization
 import Testing
 
@@ -53,14 +52,7 @@ package final class TestCluster: Sendable {
         try founder.launch(["--shards", String(shards)])
         do {
             try await founder.waitUntilFounded(within: .seconds(30))
-            var tls = TLSConfiguration.makeClientConfiguration()
-            tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(founder.authority))
-            var settings = HTTPClient.Configuration(tlsConfiguration: tls)
-            settings.httpVersion = .http1Only
-            settings.timeout.connect = .seconds(2)
-            // The tests do their own retries.
-            settings.connectionPool.retryConnectionEstablishment = false
-            settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 128
+            let settings = try HTTPClient.Configuration(authority: founder.authority)
             let cluster = TestCluster(
                 folder: folder, http: HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings),
                 operatorToken: try founder.token(), basePort: basePort, founder: founder)

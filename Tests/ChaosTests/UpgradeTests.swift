@@ -1,0 +1,176 @@
+import Foundation
+import LocalCluster
+import NIOHTTP1
+import TestSupport
+import Testing
+
+private let oldProgram = ProcessInfo.processInfo.environment["DMCHECK_PREVIOUS_BIN"]
+private let folder = ProcessInfo.processInfo.environment["DMCHECK_UPGRADE_DIR"]
+
+@Suite("A rolling upgrade", .enabled(if: oldProgram != nil, "Scripts/test-upgrade builds the previous version for it"))
+final class UpgradeTests {
+    private typealias Member = MixedCluster.Member
+
+    private var oldStateVersion = 0
+    private var lastClient = 100
+
+    @Test("nodes of both versions serve together, and the new features work on the old data afterwards")
+    func rollingUpgrade() async throws {
+        try await MixedCluster.run(in: #require(folder), oldProgram: #require(oldProgram)) { cluster in
+            let heldLease = try await fill(cluster)
+            let steps: [(Int, MixedCluster.Version)] = [
+                (1, .new), (1, .old), (4, .new), (1, .new), (2, .new), (5, .old), (3, .new),
+            ]
+            for (number, version) in steps {
+                if number > cluster.nodes.count {
+                    try await cluster.join(number, with: version)
+                } else {
+                    try await cluster.replace(number, with: version)
+                }
+                try await checkMixed(cluster)
+            }
+            try await cluster.replace(5, with: .new)
+            try await checkUpgraded(cluster, heldLease: heldLease)
+            try await checkNewFeatures(cluster)
+            print(
+                "the upgrade from state version \(oldStateVersion) works: \(cluster.imported) users were checked "
+                    + "meanwhile, and all digests are equal")
+        }
+    }
+
+    /// Gives the old cluster data and volunteers. Client 1 is reverted after the upgrade. Client 2 holds the returned
+    /// lease throughout.
+    private func fill(_ cluster: MixedCluster) async throws -> String {
+        let node = cluster.node(1)
+        oldStateVersion = try #require(try await node.call(.GET, "/v1/cluster").json["stateVersion"].int)
+        try await node.call(
+            .PATCH, "/v1/settings", ["unreportedUsersPerSource": 1_000_000, "malfunction": ["enabled": false]])
+        try await node.call(.PUT, "/v1/services/dmcheck", ["redundancy": 2, "bucketSize": 20])
+        try await node.call(.PUT, "/v1/services/manual", ["coolDownSeconds": 0, "leaseSeconds": 3600], status: [201])
+        try await node.register(1)
+        let lease = try await node.lease("early", of: "manual", as: 1)
+        try await node.report(["screenName": "early", "verdict": "protected"], under: lease, as: 1)
+        try await node.register(2)
+        let held = try await node.lease("held", of: "manual", as: 2)
+        for version in [MixedCluster.Version.old, .old, .new] { try cluster.startVolunteer(version) }
+        try await cluster.importUsers()
+        try await node.eventually("/v1/counts") { $0["done"].int ?? 0 > 0 }
+        return held
+    }
+
+    private func checkMixed(_ cluster: MixedCluster) async throws {
+        for node in cluster.nodes {
+            try await checkOldCalls(at: node)
+            // These features came with state version 3.
+            if node.version == .new, oldStateVersion < 3 { try await checkNewFeaturesAreRefused(at: node) }
+        }
+        let node = try #require(cluster.nodes.last)
+        try await node.call(.GET, "/v1/cluster") { $0["stateVersion"].int == oldStateVersion }
+        try await checkDigests(at: node)
+    }
+
+    private func checkOldCalls(at node: Member) async throws {
+        lastClient += 1
+        let (id, name) = (lastClient, "manual\(lastClient)")
+        let (client, user) = ("/v1/clients/\(id)", "/v1/users/\(name)")
+        try await node.register(id)
+        var lease = try await node.lease(name, of: "manual", as: id)
+        for path in ["/v1/leases", lease, client, "\(client)/services"] { try await node.call(.GET, path, as: id) }
+        try await node.call(.POST, "\(lease)/renew", as: id)
+        try await node.call(.DELETE, lease, as: id, status: [204])
+        lease = try await node.lease(name, of: "manual", as: id)
+        try await node.report(["screenName": .string(name), "verdict": "dm", "note": "by hand"], under: lease, as: id)
+        try await node.call(.GET, user) { $0["verdicts"][0]["clients"] == [.string("\(id)")] }
+        let listings = [
+            "users", "clients", "counts", "stats", "limits", "export", "services", "settings", "operators", "backup",
+            "users/early?consistency=stale",
+        ]
+        for path in listings.map({ "/v1/\($0)" }) + ["\(user)/events", client, "\(client)/activity", "/", "/metrics"] {
+            try await node.call(.GET, path)
+        }
+        try await node.call(.POST, "/v1/rechecks", ["service": "manual", "users": [.string(name)]])
+        try await node.call(.POST, "/v1/marks", ["service": "manual", "priority": "urgent", "users": [.string(name)]])
+        try await node.call(.DELETE, user, status: [204])
+        try await node.call(.GET, user, status: [404])
+        try await node.call(.PUT, "/v1/services/manual", ["maxWaitSeconds": .number(Double(86400 + id))])
+        try await node.call(.PATCH, "/v1/settings", ["replaceAfterSeconds": .number(Double(300 + id))])
+        try await node.call(.POST, "\(client)/quarantine", ["reason": "a test"])
+        for path in [
+            "/v1/services/manual/pause", "/v1/services/manual/resume", "\(client)/reinstate", "\(client)/reset",
+        ] {
+            try await node.call(.POST, path, status: [200, 204])
+        }
+        let invitation = try await node.call(.POST, "/v1/invites", ["uses": 1, "expiresInSeconds": 600], status: [201])
+        try await node.register(id, name: "invited", invite: invitation.json["invite"])
+        try await node.call(.DELETE, client, as: id, status: [204])
+    }
+
+    private func checkNewFeaturesAreRefused(at node: Member) async throws {
+        let calls: [(HTTPMethod, String, JSON?)] = [
+            (.PUT, "/v1/services/friends", ["schema": "users"]),
+            (.PUT, "/v1/services/manual", ["trust": "sampled"]),
+            (.POST, "/v1/known", ["users": [["screenName": "known", "verdict": "dm"]]]),
+            (.POST, "/v1/clients/1/revert", [:]),
+            (.GET, "/v1/users/early/relations", nil),
+            (.DELETE, "/v1/users/early?block=true", nil),
+        ]
+        for (method, path, body) in calls {
+            try await node.call(method, path, body, status: [409]) {
+                $0["detail"].string?.contains("finish the upgrade") == true
+            }
+        }
+        try await node.call(.GET, "/v1/services/followers", status: [404])
+        for path in ["/dashboard/users/early", "/dashboard/clients/1"] { try await node.call(.GET, path) }
+    }
+
+    private func checkDigests(at node: Member) async throws {
+        func digests(_ shard: JSON) -> Set<JSON> { Set(shard["replicas"].array.map { $0["digest"] }) }
+        let view = try await node.eventually("/v1/cluster?digest=true") { view in
+            !view["shards"].array.isEmpty && !view["shards"].array.contains { digests($0).contains(.null) }
+        }
+        let unequal = view["shards"].array.filter { digests($0).count != 1 }
+        try #require(unequal.isEmpty)
+    }
+
+    private func checkUpgraded(_ cluster: MixedCluster, heldLease: String) async throws {
+        for node in cluster.nodes {
+            try await node.eventually("/v1/cluster") { $0["stateVersion"].int ?? 0 > oldStateVersion }
+            try await node.eventually("/v1/services") {
+                Set($0["items"].array.filter { $0["schema"] == "users" }.map { $0["name"] })
+                    .isSuperset(of: ["followers", "followings"])
+            }
+            try await checkOldCalls(at: node)
+        }
+        let node = cluster.node(5)
+        try await node.report(["screenName": "held", "verdict": "dm"], under: heldLease, as: 2)
+        try await node.eventually("/v1/counts") { $0["done"].int == cluster.imported && $0["failed"] == 0 }
+        let allWork = cluster.volunteers.allSatisfy(\.isRunning)
+        try #require(allWork, "a volunteer has stopped; see volunteers.log")
+    }
+
+    private func checkNewFeatures(_ cluster: MixedCluster) async throws {
+        func names(_ page: JSON) -> [String] { page["items"].array.map { $0["screenName"].string ?? "" }.sorted() }
+        func manual(_ list: JSON) -> [JSON] { list.array.filter { $0["service"] == "manual" } }
+
+        let node = cluster.node(5)
+        let lease = try await node.lease("early", of: "followings", as: 2)
+        let related: JSON = [["screenName": "user1"], ["screenName": "found"]]
+        try await node.report(["screenName": "early", "related": related], under: lease, as: 2)
+        let revert = try await node.call(.POST, "/v1/clients/1/revert", [:], status: [202]).json
+        try await node.eventually("/v1/reverts/\(revert.id)") { $0["state"] == "done" && $0["observations"] == 1 }
+        try await node.call(.PUT, "/v1/services/manual", ["trust": "sampled"])
+        // The new tables must survive a restart.
+        try await cluster.replace(1, with: .new)
+        for node in cluster.nodes {
+            try await node.eventually("/v1/users/early/relations?direction=out") { names($0) == ["found", "user1"] }
+            try await node.eventually("/v1/users/user1/relations?direction=in") { names($0) == ["early"] }
+            try await node.eventually("/v1/users?service=followings&prefix=found") { names($0).count == 1 }
+            try await node.call(.GET, "/v1/users/early") { user in
+                manual(user["verdicts"]).map { !$0["validTo"].isNull } == [true]
+                    && manual(user["tasks"]).map { $0["state"] != "done" } == [true]
+            }
+        }
+        try await node.eventually("/v1/counts") { $0["done"].int == cluster.imported }
+        try await checkDigests(at: node)
+    }
+}
