@@ -111,6 +111,6 @@ extension ClusterOptions {
         func isGiven(_ name: String) -> Bool { environment[name]?.isEmpty == false }
         guard node.url.isEmpty, tokenFile == nil else { return nil }
         if data == nil, isGiven("DMCHECK_URL") || isGiven("DMCHECK_TOKEN_FILE") { return nil }
-        return try OwnedNode.find(data ?? environment["DMCHECK_DATA"] ?? "./dmcheck-data")
+        return try OwnedNode.find(folder)
     }
 }

@@ -13,6 +13,7 @@ struct ClusterOptions: ParsableArguments {
     var data: String?
 
     var json: Bool { node.json }
+    var folder: String { data ?? ProcessInfo.processInfo.environment["DMCHECK_DATA"] ?? "./dmcheck-data" }
 
     /// Runs `body` with an operator's client. With `socket`, connects as the owner of that data folder instead.
     func connected<Result: Sendable>(
@@ -20,7 +21,6 @@ struct ClusterOptions: ParsableArguments {
     ) async throws -> Result {
         if let socket { return try await connected(toOwnersSocket: socket, body) }
         let environment = ProcessInfo.processInfo.environment
-        let folder = data ?? environment["DMCHECK_DATA"] ?? "./dmcheck-data"
         let location = ClusterLocation(
             urls: node.url, authority: node.ca, tokenFile: tokenFile, environment: environment, folder: folder,
             read: { FileManager.default.contents(atPath: $0) })
