@@ -1,3 +1,4 @@
+import Foundation
 import NIOCore
 
 /// An HTTP/1.1 response, as far as a measurement needs it.
@@ -59,49 +60,20 @@ struct ResponseParser: ReplyParser {
         }
     }
 
-    /// Parses the status and the framing, and ignores other fields.
+    /// Parses the status and the framing, and ignores other fields. It relies on the node's spelling of field names.
     private mutating func parseHead() throws(Failure) -> Head? {
-        let view = buffer.readableBytesView
-        guard let end = Self.endOfHead(view) else { return nil }
-        let text = String(decoding: view[view.startIndex..<end], as: UTF8.self)
-        buffer.moveReaderIndex(forwardBy: end - view.startIndex + 4)
-        let lines = text.split(separator: "\r\n")
-        guard let first = lines.first, first.hasPrefix("HTTP/1.1 "), let status = Int(first.dropFirst(9).prefix(3))
-        else {
-            throw .malformedHead
+        let found = buffer.withUnsafeReadableBytes { bytes -> (end: Int, status: Int?, length: Int?, Bool)? in
+            guard let end = bytes.index(after: "\r\n\r\n") else { return nil }
+            let head = UnsafeRawBufferPointer(rebasing: bytes[..<end])
+            let isChunked = head.index(after: "\r\nTransfer-Encoding: chunked") != nil
+            return (end, head.number(after: "HTTP/1.1 "), head.number(after: "\r\nContent-Length: "), isChunked)
         }
-        var length: Int? = status == 204 || status == 304 || status < 200 ? 0 : nil
-        var chunked = false
-        for line in lines.dropFirst() {
-            if let value = Self.value(of: "content-length", in: line) {
-                length = Int(value)
-            } else if Self.value(of: "transfer-encoding", in: line)?.lowercased() == "chunked" {
-                chunked = true
-            }
-        }
-        guard length != nil || chunked else { throw .malformedHead }
-        return Head(status: status, length: chunked ? nil : length)
-    }
-
-    /// Where the empty line begins; ABNF `CRLF CRLF` of RFC 9112, section 2.1.
-    private static func endOfHead(_ view: ByteBufferView) -> Int? {
-        view.withUnsafeBytes { bytes in
-            var index = 0
-            while index + 3 < bytes.count {
-                if bytes[index] == 13, bytes[index + 1] == 10, bytes[index + 2] == 13, bytes[index + 3] == 10 {
-                    return view.startIndex + index
-                }
-                index += 1
-            }
-            return nil
-        }
-    }
-
-    private static func value(of name: String, in line: Substring) -> Substring? {
-        guard line.utf8.count > name.utf8.count, line.prefix(name.count).lowercased() == name,
-            let colon = line.firstIndex(of: ":")
-        else { return nil }
-        return line[line.index(after: colon)...].drop { $0 == " " }
+        guard let (end, status, length, isChunked) = found else { return nil }
+        buffer.moveReaderIndex(forwardBy: end)
+        guard let status else { throw .malformedHead }
+        if status == 204 || status == 304 || status < 200 { return Head(status: status, length: 0) }
+        guard length != nil || isChunked else { throw .malformedHead }
+        return Head(status: status, length: isChunked ? nil : length)
     }
 
     /// Chunks up to the last one, of length 0; trailers are not expected.
@@ -123,5 +95,24 @@ struct ResponseParser: ReplyParser {
                 return whole
             }
         }
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// The index behind the first occurrence of `text` from `start` on.
+    @inline(__always)
+    func index(after text: StaticString, from start: Int = 0) -> Int? {
+        let (pattern, length) = (text.utf8Start, text.utf8CodeUnitCount)
+        guard let base = baseAddress else { return nil }
+        var index = start
+        while index + length <= count {
+            if self[index] == pattern[0], memcmp(base + index, pattern, length) == 0 { return index + length }
+            index += 1
+        }
+        return nil
+    }
+
+    fileprivate func number(after text: StaticString) -> Int? {
+        index(after: text).map { self[$0...].prefix { $0 &- 48 < 10 }.prefix(18).reduce(0) { $0 * 10 + Int($1 - 48) } }
     }
 }

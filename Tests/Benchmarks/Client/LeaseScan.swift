@@ -22,37 +22,25 @@ enum LeaseScan {
             var users = 0
             var index = id.upperBound
             while let name = string(after: nameKey, in: bytes, from: index) {
-                body.writeStaticString(users == 0 ? "{\"screenName\":\"" : ",{\"screenName\":\"")
-                body.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[name]))
-                body.writeStaticString("\",")
+                body.writeStaticString(users == 0 ? "{\"screenName\":\"" : "},{\"screenName\":\"")
+                body.writeBytes(UnsafeRawBufferPointer(rebasing: bytes[name.lowerBound...name.upperBound]))
                 checker.write(UnsafeRawBufferPointer(rebasing: bytes[name]), &body)
-                body.writeStaticString("}")
                 users += 1
                 index = name.upperBound
             }
-            body.writeStaticString("]}")
+            body.writeStaticString(users == 0 ? "]}" : "}]}")
             return Report(lease: String(decoding: bytes[id], as: UTF8.self), body: body, users: users)
         }
     }
 
     /// The bytes between a key and the quote that ends its string.
+    @inline(__always)
     private static func string(after key: StaticString, in bytes: UnsafeRawBufferPointer, from start: Int) -> Range<
         Int
     >? {
-        let length = key.utf8CodeUnitCount
-        let pattern = UnsafeRawBufferPointer(start: key.utf8Start, count: length)
-        var index = start
-        while index + length < bytes.count {
-            if bytes[index] == pattern[0], bytes[index + 1] == pattern[1],
-                pattern.elementsEqual(UnsafeRawBufferPointer(rebasing: bytes[index..<index + length]))
-            {
-                let first = index + length
-                var end = first
-                while end < bytes.count, bytes[end] != UInt8(ascii: "\"") { end += 1 }
-                return first..<end
-            }
-            index += 1
-        }
-        return nil
+        guard let first = bytes.index(after: key, from: start),
+            let end = bytes[first...].firstIndex(of: UInt8(ascii: "\""))
+        else { return nil }
+        return first..<end
     }
 }

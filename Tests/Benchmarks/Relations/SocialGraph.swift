@@ -43,7 +43,7 @@ struct SocialGraph: Sendable {
     /// Reports each user's list of that round.
     func checker(round: Int) -> Checker {
         Checker(service: "followings") { name, body in
-            body.writeStaticString("\"related\":[")
+            body.writeStaticString(",\"related\":[")
             for (position, other) in list(of: Names.index(of: name), round: round).enumerated() {
                 body.writeStaticString(position == 0 ? "{\"screenName\":\"" : ",{\"screenName\":\"")
                 body.writeString(names[other])
