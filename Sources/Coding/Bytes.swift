@@ -26,7 +26,12 @@ package struct ByteWriter: ~Copyable {
     deinit { buffer.deallocate() }
 
     /// A copy of everything that was written.
-    @usableFromInline package var bytes: [UInt8] { Array(UnsafeRawBufferPointer(rebasing: buffer[..<count])) }
+    @usableFromInline package var bytes: [UInt8] { withBytes { Array($0) } }
+
+    @inlinable
+    package func withBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+        body(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+    }
 
     @usableFromInline
     mutating func grow(by extra: Int) {
@@ -67,6 +72,10 @@ package struct ByteWriter: ~Copyable {
         UnsafeMutableRawBufferPointer(rebasing: buffer[count...]).copyMemory(from: bytes)
         count &+= bytes.count
     }
+
+    /// Appends UTF-8 without a length.
+    @inlinable
+    package mutating func raw(_ text: String) { text.withBytes { raw($0) } }
 
     @inlinable
     package mutating func raw(_ bytes: some Collection<UInt8>) {

@@ -98,14 +98,14 @@ extension String: Coded {
     @usableFromInline
     package func write(to writer: inout ByteWriter) {
         writer.put(utf8.count)
-        writer.raw(utf8)
+        writer.raw(self)
     }
 
     @usableFromInline
     package init(from reader: inout ByteReader) throws(CodingError) { self = try reader.text(reader.take()) }
 
     @usableFromInline
-    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key) { $0.raw(utf8) } }
+    package func write(as key: FieldKey, to writer: inout ByteWriter) { writer.delimited(key) { $0.raw(self) } }
 
     @usableFromInline
     package init(field: Field) throws(CodingError) {

@@ -1,8 +1,7 @@
 import Checks
 import Coordinator
-import HTTPTypes
 import HashRing
-import HummingbirdCore
+import NIOHTTP1
 
 /// Which node serves a route's calls. The head of a request is enough to tell.
 ///
@@ -75,8 +74,8 @@ struct ForwardingAttempts {
             return answer
         case .elsewhere: return nil
         case .lost, .silent:
-            if route.method != .get { outcome = .unknown }
-            let lacksKey = route.takesIdempotencyKey && call.headers[.idempotencyKey] == nil
+            if route.method != .GET { outcome = .unknown }
+            let lacksKey = route.takesIdempotencyKey && call.idempotencyKey == nil
             let isGone = route.timeout == .longPoll && PeerPresence.current?.isGone == true
             guard case .lost = answer, !lacksKey, !isGone else { throw refusal }
             return nil
@@ -99,26 +98,26 @@ extension ForwardedCall {
     /// Copies the parts of a request that routes use.
     init(_ exchange: Exchange, body: [UInt8]) {
         let request = exchange.request
-        var headers: [(name: String, value: String)] = []
-        for name in [HTTPField.Name.authorization, .contentType, .idempotencyKey] {
-            if let value = request.headers[name] { headers.append((name.rawName, value)) }
-        }
-        headers.append((HTTPField.Name.traceparent.rawName, exchange.trace.traceparent))
+        let fields = [
+            ("Authorization", request.authorization), ("Content-Type", request.contentType),
+            ("Idempotency-Key", request.idempotencyKey), ("traceparent", exchange.trace.traceparent),
+        ]
         self.init(
-            method: request.method.rawValue, path: request.head.path ?? "/", headers: headers,
-            peer: exchange.peer.address, body: body)
+            method: request.method.rawValue, path: request.target,
+            headers: fields.compactMap { name, value in value.map { (name, $0) } }, peer: exchange.peer.address,
+            body: body)
     }
 
-    /// The call as an HTTP request head; `nil` if the method is invalid. Headers with invalid names are dropped.
-    package var head: HTTPRequest? {
-        guard let method = HTTPRequest.Method(method) else { return nil }
-        var fields = HTTPFields()
-        for header in headers {
-            if let name = HTTPField.Name(header.name) { fields.append(HTTPField(name: name, value: header.value)) }
+    /// The call as a request head; `nil` if no client could have sent it. Invalid fields are left out.
+    package var head: RequestHead? {
+        let valid = headers.filter {
+            $0.name.utf8.allSatisfy { (0x21..<0x7F).contains($0) } && $0.value.isValidFieldText
         }
-        return HTTPRequest(method: method, scheme: "https", authority: nil, path: path, headerFields: fields)
+        let fields = HTTPHeaders(valid + [("Host", "peer")])
+        let method = HTTPMethod(rawValue: method)
+        if case .RAW = method { return nil }
+        return try? RequestHead(HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: fields))
     }
-
 }
 
 extension ForwardedAnswer {

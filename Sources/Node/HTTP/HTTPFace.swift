@@ -1,8 +1,7 @@
-import HTTPTypes
-import HummingbirdCore
 import Logging
 import NIOCore
 import NIOHTTP1
+import NIOPosix
 import NIOSSL
 import ServiceLifecycle
 
@@ -43,16 +42,35 @@ package struct HTTPFaceConfiguration: Sendable {
     }
 }
 
-/// The node's HTTP server: Hummingbird with ``GuardedHTTP1`` connections.
+/// What all connections of a server share.
+struct ConnectionSettings: Sendable {
+    let limits: HTTPLimits
+    let node: String
+    let routes: RouteTable
+}
+
+/// The node's HTTP server. Each connection has a pipeline of handlers, and a task that answers its requests:
+///
+///     (PROXY header) | TLS | ConnectionGate | NIO's decoder | HTTPConnection → NodeResponder
 ///
 /// On graceful shutdown it stops accepting, closes idle connections and finishes the requests in progress.
 package struct HTTPFace: Service {
+    private struct Accepted {
+        let channel: any Channel
+        let presence: PeerPresence
+        let requests: AsyncStream<IncomingRequest>
+    }
+
     /// Heartbeat interval for detecting process pauses.
     private static let beat = TimeAmount.milliseconds(500)
 
-    private let server: any Service
-    private let pauseDetector: PauseDetector
-    private let eventLoop: any EventLoop
+    private let configuration: HTTPFaceConfiguration
+    private let settings: ConnectionSettings
+    private let environment: HTTPEnvironment
+    private let connections: OpenConnections
+    private let responder: NodeResponder
+    private let group: any EventLoopGroup
+    private let running: @Sendable (Int) async -> Void
 
     /// - Parameters:
     ///   - routes: the calls it answers.
@@ -61,57 +79,112 @@ package struct HTTPFace: Service {
         configuration: HTTPFaceConfiguration, environment: HTTPEnvironment, routes: RouteTable,
         eventLoopGroup: any EventLoopGroup, running: @escaping @Sendable (Int) async -> Void
     ) {
-        pauseDetector = environment.pauseDetector
-        eventLoop = eventLoopGroup.next()
-        let bodies = BodyBudget(
-            total: configuration.limits.bodyMemory, share: configuration.limits.bodyMemoryPerSource)
-        let connections = OpenConnections(
-            limits: configuration.limits, proxies: configuration.proxies, protectsPages: configuration.protectsPages,
+        let limits = configuration.limits
+        (self.configuration, self.environment, self.running) = (configuration, environment, running)
+        group = eventLoopGroup
+        settings = ConnectionSettings(limits: limits, node: configuration.node, routes: routes)
+        connections = OpenConnections(
+            limits: limits, proxies: configuration.proxies, protectsPages: configuration.protectsPages,
             logger: environment.logger)
-        let responder = NodeResponder(table: routes, environment: environment, bodies: bodies, connections: connections)
+        let bodies = BodyBudget(total: limits.bodyMemory, share: limits.bodyMemoryPerSource)
+        responder = NodeResponder(table: routes, environment: environment, bodies: bodies, connections: connections)
         environment.forwardedCalls?.connect(responder)
-        let http = GuardedHTTP1(
-            limits: configuration.limits, node: configuration.node, connections: connections,
-            isStream: { routes.isStream($0) }, responder: responder.respond)
-        let listening = ServerConfiguration(
-            address: configuration.socket.map { .unixDomainSocket(path: $0) }
-                ?? .hostname(configuration.host, port: configuration.port),
-            availableConnectionsDelegate: MaximumAvailableConnections(
-                configuration.limits.connections + HTTPLimits.closingConnections))
-        let logger = environment.logger
-        let report: @Sendable (any Channel) async -> Void = { channel in
-            try? await AcceptingPause.guardSocket(channel, option: "--http", logger: logger)
-            await running(channel.localAddress?.port ?? 0)
-        }
-        if let certificate = configuration.certificate {
-            server = CountedConnection(
-                base: TLSConnection(
-                    base: http, certificate: certificate, node: configuration.node, linger: configuration.limits.linger),
-                connections: connections
-            ).server(
-                configuration: listening, onServerRunning: report, eventLoopGroup: eventLoopGroup, logger: logger)
-        } else {
-            server = CountedConnection(base: http, connections: connections).server(
-                configuration: listening, onServerRunning: report, eventLoopGroup: eventLoopGroup, logger: logger)
-        }
     }
 
     package func run() async throws {
-        let beats = eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.beat) { [pauseDetector] _ in
-            pauseDetector.beat()
+        let beats = group.next().scheduleRepeatedTask(initialDelay: .zero, delay: Self.beat) { _ in
+            environment.pauseDetector.beat()
         }
         defer { beats.cancel() }
-        try await server.run()
+        let (accepted, accept) = AsyncStream.makeStream(of: Accepted.self)
+        let listener = try await listen { channel in
+            if case .terminated = accept.yield(try open(channel)) { channel.abort() }
+        }
+        listener.closeFuture.whenComplete { _ in accept.finish() }
+        await running(listener.localAddress?.port ?? 0)
+        await withGracefulShutdownHandler {
+            await withDiscardingTaskGroup { tasks in
+                for await connection in accepted {
+                    let executor = EventLoopTasks(connection.channel.eventLoop)
+                    tasks.addTask(executorPreference: executor) { await serve(connection) }
+                }
+            }
+        } onGracefulShutdown: {
+            listener.close(promise: nil)
+            connections.quiesce()
+        }
+        // After a cancellation the listener is still open.
+        try? await listener.close()
+    }
+
+    private func listen(_ accept: @escaping @Sendable (any Channel) throws -> Void) async throws -> any Channel {
+        let bootstrap = ServerBootstrap(group: group)
+            .serverChannelOption(.backlog, value: HTTPLimits.backlog)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandlers(
+                        AcceptingPause(option: "--http", logger: environment.logger),
+                        AcceptingLimit(connections: settings.limits.connections + HTTPLimits.closingConnections))
+                }
+            }
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try accept(channel) } }
+        guard let socket = configuration.socket else {
+            return try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
+        }
+        return try await bootstrap.bind(unixDomainSocketPath: socket, cleanupExistingSocketFile: true).get()
+    }
+
+    /// Builds the pipeline of a new connection. It uses the certificate that is current now.
+    private func open(_ channel: any Channel) throws -> Accepted {
+        let (pipeline, id, linger) = (
+            channel.pipeline.syncOperations, ObjectIdentifier(channel), settings.limits.linger
+        )
+        try connections.add(channel)
+        if let certificate = configuration.certificate {
+            try pipeline.addHandlers(
+                PlainRequestHandler(node: settings.node, linger: linger),
+                NIOSSLServerHandler(context: certificate.current))
+        }
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        limits.maxHeaderFieldSize = HTTPLimits.headFieldBytes
+        limits.maxHeaderListSize = HTTPLimits.headBytes
+        limits.maxHeaderFieldCount = HTTPLimits.headFields
+        let gate = ConnectionGate(linger: linger)
+        let reportIdle: @Sendable (Bool) -> Void = { [connections] in connections.set(id, isIdle: $0) }
+        let presence = PeerPresence(waits: reportIdle)
+        let (requests, continuation) = AsyncStream.makeStream(of: IncomingRequest.self)
+        // The decoder also keeps bytes that count against none of its limits: blanks, and what follows an upgrade.
+        let decoder = ByteToMessageHandler(
+            HTTPRequestDecoder(limitConfiguration: limits), maximumBufferSize: HTTPLimits.headBytes)
+        try pipeline.addHandlers(
+            gate, decoder,
+            HTTPConnection(settings, gate: gate, presence: presence, requests: continuation, reportIdle: reportIdle))
+        return Accepted(channel: channel, presence: presence, requests: requests)
+    }
+
+    /// Answers the requests of a connection until it has closed. An error closes it, so that a client cannot mistake a
+    /// part of a streamed answer for the whole.
+    private func serve(_ connection: Accepted) async {
+        await PeerPresence.$current.withValue(connection.presence) {
+            await withTaskCancellationHandler {
+                for await request in connection.requests {
+                    do { try await responder.respond(to: request) } catch { connection.channel.close(promise: nil) }
+                }
+            } onCancel: {
+                connection.channel.abort()
+            }
+        }
     }
 }
 
 extension RouteTable {
     /// Whether a request's body is a stream of rows, which may take as long as it needs.
-    func isStream(_ head: HTTPRequestHead) -> Bool {
-        let type = MediaType(head.headers.first(name: "Content-Type"))
-        guard type == .ndjson || type == .csv, let method = HTTPRequest.Method(head.method.rawValue),
-            let target = try? RequestTarget(head.uri),
-            case .route(let position, _) = match(method, target.segments),
+    func isStream(_ head: RequestHead) -> Bool {
+        let type = MediaType(head.contentType)
+        guard type == .ndjson || type == .csv, let target = try? RequestTarget(head.target),
+            case .route(let position, _) = match(head.method, target.segments),
             case .jsonOrRows = routes[position].body
         else { return false }
         return true

@@ -38,6 +38,10 @@ package struct HTTPLimits: Sendable {
     /// Bytes of each body that are exempt from these budgets. Registrations and typical reports fit, so other traffic
     /// cannot block them. The connection limit bounds their total.
     package static let uncountedBody = 16 * 1024
+    /// Bytes of a body at which a connection stops reading until the responder has taken them.
+    static let unreadBody = 64 * 1024
+    /// Connections that wait in the kernel to be accepted.
+    static let backlog: Int32 = 256
     /// The budget charged for a row stream of any length: one batch being read and one being stored.
     static let streamMemory = 2 * 1024 * 1024
 

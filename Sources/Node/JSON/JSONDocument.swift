@@ -1,3 +1,4 @@
+import Coding
 import Cryptography
 import Foundation
 
@@ -78,11 +79,20 @@ package struct JSONValue: Sendable {
         return document.bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }
     }
 
+    /// The text of a string, for a name, an id or a word; `nil` for anything else.
+    @inline(__always)
+    var shortText: ShortText? {
+        let node = node
+        guard node.kind == .string else { return nil }
+        guard !node.isEscaped else { return string.map { ShortText($0) } }
+        return document.withText(of: node) { ShortText($0) }
+    }
+
     package var boolean: Bool? {
         switch node.kind {
         case .true: true
         case .false: false
-        default: nil
+        case .null, .number, .string, .array, .object: nil
         }
     }
 
@@ -97,7 +107,7 @@ package struct JSONValue: Sendable {
     package var count: Int {
         switch node.kind {
         case .array, .object: Int(node.length)
-        default: 0
+        case .null, .false, .true, .number, .string: 0
         }
     }
 
@@ -129,17 +139,29 @@ package struct JSONValue: Sendable {
 }
 
 extension JSONDocument {
+    /// Passes the bytes of a string or a number as they were written.
+    @inline(__always)
+    func withText<Result>(of node: JSONNode, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+        bytes.withUnsafeBytes { body(.init(rebasing: $0[Int(node.start)..<Int(node.start) + Int(node.length)])) }
+    }
+
+    @inline(__always)
     func key(at index: Int, equals key: StaticString) -> Bool {
+        self.key(at: index, equals: UnsafeRawBufferPointer(start: key.utf8Start, count: key.utf8CodeUnitCount))
+    }
+
+    @inline(__always)
+    func key(at index: Int, equals key: UnsafeRawBufferPointer) -> Bool {
         let node = nodes[index]
-        if node.isEscaped {
-            // An escape takes at most six bytes (`\u0041`). A longer key cannot match, so skip decoding it.
-            guard Int(node.length) <= 6 * key.utf8CodeUnitCount else { return false }
-            return bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }.isExactly("\(key)")
-        }
-        guard Int(node.length) == key.utf8CodeUnitCount else { return false }
-        return bytes.withUnsafeBufferPointer { text in
-            text.baseAddress.map { memcmp($0 + Int(node.start), key.utf8Start, key.utf8CodeUnitCount) } == 0
-        }
+        guard !node.isEscaped else { return escapedKey(node, equals: key) }
+        guard Int(node.length) == key.count, let start = key.baseAddress else { return false }
+        return withText(of: node) { $0.baseAddress.map { memcmp($0, start, key.count) } == 0 }
+    }
+
+    /// An escape takes at most six bytes (`\u0041`). A longer key cannot match, so it is not decoded.
+    private func escapedKey(_ node: JSONNode, equals key: UnsafeRawBufferPointer) -> Bool {
+        Int(node.length) <= 6 * key.count
+            && bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }.utf8.elementsEqual(key)
     }
 }
 
@@ -178,9 +200,9 @@ package struct JSONKey: Sendable {
 
     package var text: String { JSONValue(document: document, index: index).string ?? "" }
 
-    /// An escape takes at most six bytes, so a longer key is not decoded.
-    func equals(_ name: String) -> Bool { document.nodes[index].length <= 6 * name.utf8.count && text.isExactly(name) }
+    func equals(_ name: String) -> Bool { name.withBytes { document.key(at: index, equals: $0) } }
 
+    @inline(__always)
     package static func == (key: JSONKey, text: StaticString) -> Bool {
         key.document.key(at: key.index, equals: text)
     }

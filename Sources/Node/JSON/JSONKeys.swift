@@ -12,7 +12,7 @@ struct JSONKeys {
     }
 
     /// - Returns: whether the key at that node is new in this object.
-    mutating func insert(_ key: Int, nodes: [JSONNode], input: UnsafeBufferPointer<UInt8>) -> Bool {
+    mutating func insert(_ key: Int, nodes: UnsafeBufferPointer<JSONNode>, input: UnsafeBufferPointer<UInt8>) -> Bool {
         defer { count += 1 }
         if count < JSONLimits.pairwiseKeys {
             var earlier = object + 1

@@ -2,27 +2,29 @@
 struct JSONParser {
     let input: UnsafeBufferPointer<UInt8>
     var position = 0
-    var nodes: [JSONNode] = []
+    /// The first `count` nodes are initialized.
+    private let nodes: UnsafeMutableBufferPointer<JSONNode>
+    private var count = 0
     private var depth = 0
 
-    init(input: UnsafeBufferPointer<UInt8>) {
-        self.input = input
-        // A typical body has one value for every ten bytes; growing is cheap when it has more.
-        nodes.reserveCapacity(input.count / 8 + 4)
+    private init(input: UnsafeBufferPointer<UInt8>, nodes: UnsafeMutableBufferPointer<JSONNode>) {
+        (self.input, self.nodes) = (input, nodes)
     }
 
     static func parse(_ bytes: [UInt8]) throws(JSONSyntaxError) -> [JSONNode] {
         guard bytes.count <= JSONLimits.bytes else { throw JSONSyntaxError(reason: .tooLong, offset: JSONLimits.bytes) }
-        let result: Result<[JSONNode], JSONSyntaxError> = bytes.withUnsafeBufferPointer { input in
-            var parser = JSONParser(input: input)
-            do throws(JSONSyntaxError) {
-                try parser.text()
-                return .success(parser.nodes)
-            } catch {
-                return .failure(error)
+        var failure: JSONSyntaxError?
+        // A value takes two bytes with its separator or closing bracket, unless it is still open. Pages that are not
+        // used cost no memory.
+        let nodes = [JSONNode](unsafeUninitializedCapacity: bytes.count / 2 + JSONLimits.depth + 1) { nodes, count in
+            bytes.withUnsafeBufferPointer { input in
+                var parser = JSONParser(input: input, nodes: nodes)
+                do throws(JSONSyntaxError) { try parser.text() } catch { failure = error }
+                count = parser.count
             }
         }
-        return try result.get()
+        if let failure { throw failure }
+        return nodes
     }
 
     private mutating func text() throws(JSONSyntaxError) {
@@ -60,7 +62,7 @@ struct JSONParser {
 
     private mutating func array() throws(JSONSyntaxError) {
         let index = open(.array)
-        var count = 0
+        var elements = 0
         if try peek() == UInt8(ascii: "]") {
             position += 1
             return close(index, count: 0)
@@ -69,9 +71,9 @@ struct JSONParser {
             do throws(JSONSyntaxError) {
                 try value()
             } catch {
-                throw error.within(.index(count))
+                throw error.within(.index(elements))
             }
-            count += 1
+            elements += 1
             skipWhitespace()
             switch try peek() {
             case UInt8(ascii: ","):
@@ -79,7 +81,7 @@ struct JSONParser {
                 skipWhitespace()
             case UInt8(ascii: "]"):
                 position += 1
-                return close(index, count: count)
+                return close(index, count: elements)
             default: throw failure(.unexpectedByte)
             }
         }
@@ -96,9 +98,9 @@ struct JSONParser {
             guard try peek() == UInt8(ascii: "\"") else { throw failure(.unexpectedByte) }
             let keyOffset = position
             position += 1
-            let key = nodes.count
+            let key = count
             try string()
-            guard keys.insert(key, nodes: nodes, input: input) else {
+            guard keys.insert(key, nodes: UnsafeBufferPointer(nodes), input: input) else {
                 throw JSONSyntaxError(reason: .duplicateKey, offset: keyOffset).within(.key(keyText(key)))
             }
             skipWhitespace()
@@ -124,13 +126,13 @@ struct JSONParser {
     }
 
     private mutating func open(_ kind: JSONKind) -> Int {
-        nodes.append(JSONNode(kind: kind, isEscaped: false, start: UInt32(position - 1), length: 0, end: 0))
-        return nodes.count - 1
+        append(kind, start: position - 1, length: 0)
+        return count - 1
     }
 
-    private mutating func close(_ index: Int, count: Int) {
-        nodes[index].length = UInt32(count)
-        nodes[index].end = UInt32(nodes.count)
+    private mutating func close(_ index: Int, count length: Int) {
+        nodes[index].length = UInt32(length)
+        nodes[index].end = UInt32(count)
     }
 
     private func keyText(_ key: Int) -> String {
@@ -143,13 +145,15 @@ extension JSONParser {
         JSONSyntaxError(reason: reason, offset: position)
     }
 
+    @inline(__always)
     func peek() throws(JSONSyntaxError) -> UInt8 {
         guard position < input.count else { throw failure(.unexpectedEnd) }
         return input[position]
     }
 
+    @inline(__always)
     mutating func skipWhitespace() {
-        while position < input.count {
+        while position < input.count, input[position] <= 0x20 {
             switch input[position] {
             case 0x20, 0x0A, 0x0D, 0x09: position += 1
             default: return
@@ -166,11 +170,16 @@ extension JSONParser {
         append(kind, start: start, length: text.utf8CodeUnitCount)
     }
 
+    @inline(__always)
     mutating func append(_ kind: JSONKind, start: Int, length: Int, isEscaped: Bool = false) {
-        nodes.append(
-            JSONNode(
-                kind: kind, isEscaped: isEscaped, start: UInt32(start), length: UInt32(length),
-                end: UInt32(nodes.count + 1)))
+        precondition(count < nodes.count, "there is room for every value of the text")
+        // The size of the text was checked, so the numbers fit.
+        nodes.initializeElement(
+            at: count,
+            to: JSONNode(
+                kind: kind, isEscaped: isEscaped, start: UInt32(truncatingIfNeeded: start),
+                length: UInt32(truncatingIfNeeded: length), end: UInt32(truncatingIfNeeded: count + 1)))
+        count += 1
     }
 }
 
@@ -226,6 +235,7 @@ extension JSONParser {
     }
 
     /// Stops at, or up to seven bytes before, the next quote, backslash, control character or byte above 0x7F.
+    @inline(__always)
     private mutating func skipPlain() {
         guard let base = UnsafeRawPointer(input.baseAddress) else { return }
         let ones: UInt64 = 0x0101_0101_0101_0101

@@ -1,6 +1,7 @@
 import Checks
+import Coding
 
-/// Appends JSON to a byte array, without an intermediate tree.
+/// Appends JSON to a buffer, without an intermediate tree.
 ///
 /// ```swift
 /// var json = JSONWriter()
@@ -9,13 +10,13 @@ import Checks
 ///     $0.array("leases") { for lease in leases { write(lease, to: &$0) } }
 /// }
 /// ```
-package struct JSONWriter: Sendable {
-    package private(set) var bytes: [UInt8] = []
+package struct JSONWriter: ~Copyable {
+    private var output: ByteWriter
     private var needsComma = false
 
-    package init(capacity: Int = 512) {
-        bytes.reserveCapacity(capacity)
-    }
+    package init(capacity: Int = 512) { output = ByteWriter(capacity: capacity) }
+
+    package var bytes: [UInt8] { output.bytes }
 
     package mutating func object(_ body: (inout JSONWriter) throws -> Void) rethrows {
         open(UInt8(ascii: "{"))
@@ -29,12 +30,13 @@ package struct JSONWriter: Sendable {
         close(UInt8(ascii: "]"))
     }
 
+    @inline(__always)
     package mutating func key(_ name: StaticString) {
         comma()
-        bytes.append(UInt8(ascii: "\""))
-        bytes.append(contentsOf: UnsafeBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount))
-        bytes.append(UInt8(ascii: "\""))
-        bytes.append(UInt8(ascii: ":"))
+        output.byte(UInt8(ascii: "\""))
+        output.raw(UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount))
+        output.byte(UInt8(ascii: "\""))
+        output.byte(UInt8(ascii: ":"))
         needsComma = false
     }
 
@@ -42,30 +44,25 @@ package struct JSONWriter: Sendable {
     package mutating func key(named name: String) {
         comma()
         quoted(name)
-        bytes.append(UInt8(ascii: ":"))
+        output.byte(UInt8(ascii: ":"))
         needsComma = false
     }
 
     package mutating func null() {
         comma()
-        bytes.append(contentsOf: [0x6E, 0x75, 0x6C, 0x6C])
+        output.raw("null")
         needsComma = true
     }
 
     package mutating func value(_ flag: Bool) {
         comma()
-        let text: StaticString = flag ? "true" : "false"
-        bytes.append(contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
+        output.raw(flag ? "true" : "false")
         needsComma = true
     }
 
     package mutating func value(_ number: some BinaryInteger) {
         comma()
-        if let small = Int(exactly: number) {
-            decimal(small)
-        } else {
-            bytes.append(contentsOf: String(number).utf8)
-        }
+        output.raw(String(number))
         needsComma = true
     }
 
@@ -74,7 +71,7 @@ package struct JSONWriter: Sendable {
         guard number.isFinite else { return null() }
         if number == number.rounded(), abs(number) < 1e15 { return value(Int(number)) }
         comma()
-        bytes.append(contentsOf: number.description.utf8)
+        output.raw(number.description)
         needsComma = true
     }
 
@@ -84,59 +81,56 @@ package struct JSONWriter: Sendable {
         needsComma = true
     }
 
+    /// Writes a name or an id, which needs no escaping.
+    @inline(__always)
+    mutating func field(_ name: StaticString, plain text: ShortText) {
+        key(name)
+        output.byte(UInt8(ascii: "\""))
+        text.withBytes { output.raw($0) }
+        output.byte(UInt8(ascii: "\""))
+        needsComma = true
+    }
+
     /// Appends already encoded JSON.
     package mutating func raw(_ json: some Collection<UInt8>) {
         comma()
-        bytes.append(contentsOf: json)
+        output.raw(json)
         needsComma = true
     }
 
     /// Ends a line of NDJSON.
     mutating func endLine() {
-        bytes.append(UInt8(ascii: "\n"))
+        output.byte(UInt8(ascii: "\n"))
         needsComma = false
     }
 
     mutating func open(_ bracket: UInt8) {
         comma()
-        bytes.append(bracket)
+        output.byte(bracket)
         needsComma = false
     }
 
     mutating func close(_ bracket: UInt8) {
-        bytes.append(bracket)
+        output.byte(bracket)
         needsComma = true
     }
 
     private mutating func comma() {
-        if needsComma { bytes.append(UInt8(ascii: ",")) }
-    }
-
-    private mutating func decimal(_ number: Int) {
-        if (0..<10).contains(number) { return bytes.append(UInt8(ascii: "0") + UInt8(number)) }
-        if number < 0 { bytes.append(UInt8(ascii: "-")) }
-        let start = bytes.count
-        var rest = number.magnitude
-        while rest > 0 {
-            bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10))
-            rest /= 10
-        }
-        bytes[start...].reverse()
+        if needsComma { output.byte(UInt8(ascii: ",")) }
     }
 
     private mutating func quoted(_ text: String) {
-        bytes.append(UInt8(ascii: "\""))
-        var text = text
-        text.withUTF8 { utf8 in
+        output.byte(UInt8(ascii: "\""))
+        text.withBytes { utf8 in
             var plainStart = 0
             for index in utf8.indices where Self.needsEscape(utf8[index]) {
-                bytes.append(contentsOf: utf8[plainStart..<index])
+                output.raw(UnsafeRawBufferPointer(rebasing: utf8[plainStart..<index]))
                 escape(utf8[index])
                 plainStart = index + 1
             }
-            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[plainStart...]))
+            output.raw(UnsafeRawBufferPointer(rebasing: utf8[plainStart...]))
         }
-        bytes.append(UInt8(ascii: "\""))
+        output.byte(UInt8(ascii: "\""))
     }
 
     @inline(__always)
@@ -145,19 +139,19 @@ package struct JSONWriter: Sendable {
     }
 
     private mutating func escape(_ byte: UInt8) {
-        bytes.append(UInt8(ascii: "\\"))
+        output.byte(UInt8(ascii: "\\"))
         switch byte {
-        case UInt8(ascii: "\""), UInt8(ascii: "\\"): bytes.append(byte)
-        case 0x08: bytes.append(UInt8(ascii: "b"))
-        case 0x09: bytes.append(UInt8(ascii: "t"))
-        case 0x0A: bytes.append(UInt8(ascii: "n"))
-        case 0x0C: bytes.append(UInt8(ascii: "f"))
-        case 0x0D: bytes.append(UInt8(ascii: "r"))
+        case UInt8(ascii: "\""), UInt8(ascii: "\\"): output.byte(byte)
+        case 0x08: output.byte(UInt8(ascii: "b"))
+        case 0x09: output.byte(UInt8(ascii: "t"))
+        case 0x0A: output.byte(UInt8(ascii: "n"))
+        case 0x0C: output.byte(UInt8(ascii: "f"))
+        case 0x0D: output.byte(UInt8(ascii: "r"))
         default:
             let hex: StaticString = "0123456789abcdef"
-            bytes.append(contentsOf: [0x75, 0x30, 0x30])
-            bytes.append(hex.utf8Start[Int(byte >> 4)])
-            bytes.append(hex.utf8Start[Int(byte & 15)])
+            output.raw("u00")
+            output.byte(hex.utf8Start[Int(byte >> 4)])
+            output.byte(hex.utf8Start[Int(byte & 15)])
         }
     }
 }

@@ -1,5 +1,5 @@
-import HTTPTypes
 import Metrics
+import NIOHTTP1
 
 /// Response counts and latencies per route.
 struct HTTPMetrics: Sendable {

@@ -1,8 +1,6 @@
 import API
 import Checks
 import Coordinator
-import HummingbirdCore
-import NIOCore
 
 /// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
 extension Endpoints {
@@ -44,17 +42,17 @@ extension Endpoints {
         // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
         let stale = StaleRead.current
         let first = try await read(PageRequest(limit: HTTPLimits.exportPage))
-        return .stream(format.contentType) { writer in
+        return .stream(format.contentType) { write in
             var (format, page) = (format, first)
-            if let header = format.header { try await writer.write(ByteBuffer(string: header)) }
+            if let header = format.header { try await write(Array(header.utf8)) }
             while true {
-                if !page.items.isEmpty { try await writer.write(ByteBuffer(bytes: format.encode(page.items))) }
+                try await write(format.encode(page.items))
                 guard let next = page.next else { break }
                 page = try await StaleRead.$current.withValue(stale) {
                     try await read(PageRequest(cursor: next, limit: HTTPLimits.exportPage))
                 }
             }
-            if let footer = format.footer { try await writer.write(ByteBuffer(string: footer)) }
+            if let footer = format.footer { try await write(Array(footer.utf8)) }
         }
     }
 }

@@ -1,7 +1,6 @@
 import API
 import Checks
 import Coordinator
-import HummingbirdCore
 import NIOCore
 
 /// Adding users, as JSON or as a stream of any length.

@@ -1,7 +1,8 @@
 import API
 import Checks
+import Coding
 import Coordinator
-import HTTPTypes
+import NIOHTTP1
 
 /// Taking, showing, renewing and giving back leases.
 extension Endpoints {
@@ -52,7 +53,8 @@ extension Endpoints {
         let response =
             try await order.waitSeconds > 0 ? longPoll(call, order) : perform(.lease(call.caller, order))
         guard case .leased(let grant) = response else { throw UnexpectedResponse(response: response) }
-        let answer = Answer.json {
+        let users = grant.leases.reduce(0) { $0 + $1.users.count }
+        let answer = Answer.json(capacity: 512 + 64 * users) {
             $0.field("requested", grant.requested)
             $0.field("granted", grant.leases.count)
             $0.field("cap", grant.cap)
@@ -85,7 +87,7 @@ extension Endpoints {
 
     /// Parses the key: 1 to 64 visible ASCII characters. An invalid key is reported only after authentication.
     private func idempotencyKey(_ call: Call) throws -> Reservation.Key? {
-        guard let key = call.headers[.idempotencyKey], let body = call.json else { return nil }
+        guard let key = call.idempotencyKey, let body = call.json else { return nil }
         guard (1...64).contains(key.utf8.count), key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw MalformedCall(
                 .invalidRequest(
@@ -93,7 +95,6 @@ extension Endpoints {
         }
         return Reservation.Key(key: key, body: body.canonicalDigest)
     }
-
 }
 
 /// Leases are written without their model, because every user passes through here. A test compares the two.
@@ -116,9 +117,9 @@ extension JSONWriter {
         field("maxConnections", ifPresent: lease.lists?.maxConnections)
         var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
         array("users") {
-            for user in lease.users {
+            for index in lease.users.indices {
                 $0.object {
-                    $0.members(of: user)
+                    $0.members(of: lease.users[index])
                     if let part = nextParts.next(), part > 0 { $0.field("nextPart", part) }
                 }
             }
@@ -126,8 +127,9 @@ extension JSONWriter {
         field("remaining", lease.users.count)
     }
 
+    @inline(__always)
     mutating func members(of user: Checks.UserReference) {
-        field("screenName", user.screenName.folded)
-        field("accountID", ifPresent: user.accountID?.text)
+        field("screenName", plain: user.screenName.ascii)
+        if let account = user.accountID { field("accountID", plain: account.ascii) }
     }
 }

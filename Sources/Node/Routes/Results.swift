@@ -1,5 +1,6 @@
 import API
 import Checks
+import Coding
 import Coordinator
 
 /// Reporting results.
@@ -77,17 +78,17 @@ private struct ReportRows {
         }
         let name = ScreenName(row.screenName)
         if let name, let account = row.accountID, account.platform != name.platform {
-            return reject(row.screenName, .malformedRow, field: "accountID")
+            return reject(row.screenName.string, .malformedRow, field: "accountID")
         }
         wellFormed += 1
-        guard let name else { return reject(row.screenName, .invalidScreenName) }
+        guard let name else { return reject(row.screenName.string, .invalidScreenName) }
         guard let verdict = Checks.Verdict(name: row.verdict),
             row.list == nil ? verdict.schema != .users : Self.outcomes.contains(verdict)
         else {
-            return reject(row.screenName, .invalidVerdict)
+            return reject(row.screenName.string, .invalidVerdict)
         }
         if let index = row.list?.firstInvalidName(on: name.platform) {
-            return reject(row.screenName, .invalidScreenName, field: "related[\(index)].screenName")
+            return reject(row.screenName.string, .invalidScreenName, field: "related[\(index)].screenName")
         }
         rows.append(
             ReportedResult(
@@ -136,8 +137,8 @@ private struct ReportRows {
 ///
 /// It is read without the model `CheckResult`, because every user passes through here. A test compares the two.
 private struct ReportRow {
-    var screenName: String
-    var verdict: String
+    var screenName: ShortText
+    var verdict: ShortText
     var accountID: AccountID?
     var followsChecker = false
     var checkedAt: Timestamp?
@@ -147,18 +148,19 @@ private struct ReportRow {
     var list: ListFields?
 
     /// Parses a row in one pass. Returns `nil` if it is malformed, and sets `fault` if a known field is the cause.
+    @inline(__always)
     init?(_ value: JSONValue, fault: inout String?) {
         guard value.kind == .object else { return nil }
-        var screenName: String?
-        var verdict: String?
+        var screenName: ShortText?
+        var verdict: ShortText?
         for (key, member) in value.members {
             if key == "screenName" {
-                screenName = member.string
+                screenName = member.shortText
             } else if key == "verdict" {
-                verdict = member.string
+                verdict = member.shortText
                 if verdict == nil { fault = "verdict" }
             } else if key == "accountID" {
-                accountID = member.string.flatMap { AccountID($0) }
+                accountID = member.shortText.flatMap { AccountID($0) }
                 if accountID == nil { fault = "accountID" }
             } else if key == "followsChecker" {
                 if let flag = member.boolean { followsChecker = flag } else { fault = "followsChecker" }
@@ -178,7 +180,7 @@ private struct ReportRow {
         }
         if verdict == nil, list == nil { list = ListFields() }
         if let list { fault = verdict != nil || value["followsChecker"] != nil ? "verdict" : list.contradiction }
-        guard fault == nil, let screenName, let verdict = verdict ?? list?.outcome else {
+        guard fault == nil, let screenName, let verdict = verdict ?? list.map({ ShortText($0.outcome) }) else {
             if screenName == nil { fault = "screenName" }
             return nil
         }
@@ -230,8 +232,8 @@ private struct ListFields {
     /// Returns the path of the first malformed entry.
     private mutating func readUsers(_ entries: JSONValue) -> String? {
         for (index, entry) in entries.elements.enumerated() {
-            let account = entry.count > 1 ? entry["accountID"]?.string.flatMap { AccountID($0) } : nil
-            guard let text = entry["screenName"]?.string, entry.count == (account == nil ? 1 : 2) else {
+            let account = entry.count > 1 ? entry["accountID"]?.shortText.flatMap { AccountID($0) } : nil
+            guard let text = entry["screenName"]?.shortText, entry.count == (account == nil ? 1 : 2) else {
                 return "related[\(index)]"
             }
             let name = ScreenName(text)

@@ -118,13 +118,6 @@ final class AcceptingPause: ChannelDuplexHandler {
         self.logger = logger
     }
 
-    static func guardSocket(_ channel: any Channel, option: String, logger: Logger) async throws {
-        try await channel.eventLoop.submit {
-            try channel.pipeline.syncOperations.addHandler(
-                AcceptingPause(option: option, logger: logger), position: .first)
-        }.get()
-    }
-
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard let error = error as? IOError, [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(error.errnoCode) else {
             return context.fireErrorCaught(error)

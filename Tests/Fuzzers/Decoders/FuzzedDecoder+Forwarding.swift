@@ -1,5 +1,5 @@
 import Coding
-import HTTPTypes
+import NIOHTTP1
 import Node
 
 /// Decoders of forwarded calls and their answers.
@@ -12,11 +12,11 @@ extension FuzzedDecoder {
         try expect(number.bytes + call.encoded() == bytes, "a call is written as it was read")
         guard let head = call.head else { return }
         try expect(head.method.rawValue == call.method, "a call keeps its method")
-        try expect(head.headerFields.count <= call.headers.count, "a call gains no headers")
-        try expect(
-            head.headerFields.allSatisfy { HTTPField.isValidValue($0.value) }, "every header value is valid"
-        )
-        _ = try? RequestTarget(head.path ?? "/")
+        try expect(head.target == call.path, "a call keeps its target")
+        let values = [head.authorization, head.contentType, head.idempotencyKey, head.traceparent].compactMap(\.self)
+        try expect(values.count <= call.headers.count, "a call gains no headers")
+        try expect(!values.joined().utf8.contains { [0, 10, 13].contains($0) }, "every header value is valid")
+        _ = try? RequestTarget(head.target)
     }
 
     /// An answer with the number of its call.

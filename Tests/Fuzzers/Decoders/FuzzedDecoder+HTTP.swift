@@ -1,8 +1,8 @@
 import Checks
 import Coordinator
 import Cryptography
-import HTTPTypes
 import Logging
+import NIOHTTP1
 import Node
 
 /// Decoders of requests from clients and operators.
@@ -45,9 +45,9 @@ extension FuzzedDecoder {
             let words = line.split(separator: UInt8(ascii: " "), maxSplits: 1).map {
                 String(decoding: $0, as: UTF8.self)
             }
-            guard words.count == 2, let method = HTTPRequest.Method(rawValue: words[0]),
-                let target = try? RequestTarget(words[1]),
-                case .route(let position, let parameters) = routes.match(method, target.segments)
+            guard words.count == 2, let target = try? RequestTarget(words[1]),
+                case .route(let position, let parameters) = routes.match(
+                    HTTPMethod(rawValue: words[0]), target.segments)
             else { return }
             let route = routes.routes[position]
             guard let query = try? QueryValues(target.query, for: route.query) else { return }
@@ -61,7 +61,7 @@ extension FuzzedDecoder {
                 value = root
             }
             let call = Call(
-                caller: .nobody, parameters: parameters, query: query, headers: HTTPFields(), json: value,
+                caller: .nobody, parameters: parameters, query: query, json: value,
                 peer: HTTPPeer(address: "192.0.2.1"), trace: trace, logger: silence)
             do {
                 _ = try await route.perform(call)

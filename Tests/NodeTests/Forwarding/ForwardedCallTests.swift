@@ -1,5 +1,5 @@
 import Coding
-import HTTPTypes
+import NIOHTTP1
 import Node
 import Testing
 
@@ -69,7 +69,7 @@ struct ForwardedCallTests {
     @Test("a call with an invalid method is not executed")
     func method() {
         var call = Self.calls[0]
-        #expect(call.head?.path == call.path)
+        #expect(call.head?.target == call.path)
         call.method = "GE T"
         #expect(call.head == nil)
     }
@@ -77,10 +77,10 @@ struct ForwardedCallTests {
     @Test("a header cannot hold another one")
     func headers() throws {
         var call = Self.calls[0]
-        call.headers = [("Authorization", "Bearer a\r\nX-Other: b"), ("a b", "c")]
-        let fields = try #require(call.head).headerFields
-        #expect(fields.count == 1)
-        #expect(fields.allSatisfy { !$0.value.contains(where: \.isNewline) })
+        call.headers = [("Authorization", "Bearer a\r\nX-Other: b"), ("a b", "c"), ("Idempotency-Key", "k")]
+        let head = try #require(call.head)
+        #expect(head.authorization == nil)
+        #expect(head.idempotencyKey == "k")
     }
 
     @Test("a call's number is its first eight bytes, and fewer bytes are refused")

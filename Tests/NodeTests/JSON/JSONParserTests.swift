@@ -26,6 +26,13 @@ struct JSONParserTests {
         #expect(error?.reason == reason)
     }
 
+    @Test("the texts with the most values for their length find room", arguments: [0, 1, 2, 1000])
+    func densest(values: Int) throws {
+        let open = String(repeating: "[", count: 32) + String(repeating: "0,", count: values) + "0"
+        #expect(throws: JSONSyntaxError.self) { try JSONDocument(parsing: Array(open.utf8)) }
+        #expect(try JSONDocument(parsing: Array((open + String(repeating: "]", count: 32)).utf8)).root.count == 1)
+    }
+
     @Test(
         "bytes that are not UTF-8 are refused",
         arguments: [

@@ -1,7 +1,7 @@
 import Checks
 import Coordinator
-import HTTPTypes
 import Logging
+import NIOHTTP1
 import Node
 import Testing
 
@@ -68,11 +68,11 @@ struct PublicPagesTests {
         }
 
         func get(_ path: String) async throws -> Reply {
-            guard case .route(let position, let parameters) = table.match(.get, try RequestTarget(path).segments),
+            guard case .route(let position, let parameters) = table.match(.GET, try RequestTarget(path).segments),
                 case .anyone = table.routes[position].access
             else { throw Problem.notFound() }
             let call = Call(
-                caller: .nobody, parameters: parameters, query: try QueryValues([], for: []), headers: [:],
+                caller: .nobody, parameters: parameters, query: try QueryValues([], for: []),
                 peer: HTTPPeer(address: "192.0.2.1"), trace: .new(), logger: logger)
             let answer: Answer
             do {

@@ -1,4 +1,4 @@
-import HTTPTypes
+import NIOHTTP1
 import Node
 import Testing
 
@@ -33,7 +33,7 @@ struct UnknownCallerTests {
                     let target = route.path.text.split(separator: "/").map { part in
                         part == "{lease}" ? lease.id : part.hasPrefix("{") ? "7" : String(part)
                     }.joined(separator: "/")
-                    let body = route.method == .get || route.method == .delete ? nil : #"{"results":[\#(rows)]}"#
+                    let body = route.method == .GET || route.method == .DELETE ? nil : #"{"results":[\#(rows)]}"#
                     for token in ["8.\(secret)", "7.\(secret)", "op-root.\(secret)"] {
                         let answer = try await node.call(route.method.rawValue, "/" + target, token: token, body)
                         #expect(answer.status == 401, "\(route.method) \(target) \(token)")

@@ -3,6 +3,7 @@ import NIOPosix
 
 /// A connection that sends arbitrary bytes and reads HTTP/1.1 answers.
 struct RawConnection {
+    private let channel: any Channel
     private let outbound: NIOAsyncChannelOutboundWriter<ByteBuffer>
     private var iterator: NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator
     private var received = ByteBuffer()
@@ -26,7 +27,8 @@ struct RawConnection {
                 }
             }
         return try await channel.executeThenClose { inbound, outbound in
-            var connection = RawConnection(outbound: outbound, iterator: inbound.makeAsyncIterator())
+            var connection = RawConnection(
+                channel: channel.channel, outbound: outbound, iterator: inbound.makeAsyncIterator())
             return try await body(&connection)
         }
     }
@@ -37,6 +39,13 @@ struct RawConnection {
 
     func send(_ text: String) async throws {
         try await send(Array(text.utf8))
+    }
+
+    /// Returns whether the socket took all bytes in time. If not, the connection is reset.
+    func send(_ bytes: [UInt8], within patience: TimeAmount) async -> Bool {
+        let giveUp = channel.eventLoop.scheduleTask(in: patience) { [channel] in channel.close(promise: nil) }
+        defer { giveUp.cancel() }
+        return (try? await channel.writeAndFlush(ByteBuffer(bytes: bytes)).get()) != nil
     }
 
     /// Closes this side; answers can still be read.

@@ -22,8 +22,6 @@ final class ConnectionGate: ChannelDuplexHandler {
     private var context: ChannelHandlerContext?
     /// Called before each batch of bytes is handed to the decoder.
     var bytesArrive: (() -> Void)?
-    /// Called on graceful shutdown. The event does not reach the later handlers.
-    var quiesces: (() -> Void)?
 
     init(linger: TimeAmount) {
         self.linger = linger
@@ -35,7 +33,6 @@ final class ConnectionGate: ChannelDuplexHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) {
         bytesArrive = nil
-        quiesces = nil
         self.context = nil
         if case .lingering(let closing) = state { closing.succeed() }
         state = .closed
@@ -44,13 +41,6 @@ final class ConnectionGate: ChannelDuplexHandler {
     /// Whether the connection is closing or closed.
     var isFinished: Bool {
         if case .open = state { false } else { true }
-    }
-
-    /// Writes a raw response, bypassing the HTTP encoder, and closes the connection.
-    func finish(answering bytes: [UInt8]) {
-        guard let context, case .open = state else { return }
-        context.writeAndFlush(wrapOutboundOut(context.channel.allocator.buffer(bytes: bytes)), promise: nil)
-        finish()
     }
 
     /// Flushes pending writes and starts the lingering close.
@@ -75,7 +65,6 @@ final class ConnectionGate: ChannelDuplexHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is ChannelShouldQuiesceEvent { quiesces?() }
         if isFinished, let event = event as? ChannelEvent, event == .inputClosed { return closeNow() }
         context.fireUserInboundEventTriggered(event)
     }

@@ -1,7 +1,5 @@
 import Checks
 import Coordinator
-import HTTPTypes
-import HummingbirdCore
 import Logging
 import NIOCore
 import Synchronization
@@ -26,6 +24,7 @@ final class OpenConnections: Sendable {
         var sources: SlotPool<ObjectIdentifier, Source>
         var clients: SlotPool<ObjectIdentifier, Caller>
         var isFull = false
+        var isQuiescing = false
     }
 
     private let proxies: TrustedProxies
@@ -45,7 +44,16 @@ final class OpenConnections: Sendable {
                 clients: SlotPool(limit: limits.connections, share: limits.connectionsPerClient)))
     }
 
-    /// Registers a new connection, or closes it if no slot can be freed.
+    /// Closes the idle connections, and each of the others after its answer.
+    func quiesce() {
+        let open = state.withLock { state in
+            state.isQuiescing = true
+            return state.connections.values.map(\.channel)
+        }
+        for channel in open { channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent()) }
+    }
+
+    /// Registers a new connection, or closes it if no slot can be freed or the server is stopping.
     func add(_ channel: any Channel) throws {
         let address = channel.remoteAddress?.ipAddress.flatMap { InternetAddress($0) }
         let isProxy = address.map(proxies.contains) ?? false
@@ -62,6 +70,7 @@ final class OpenConnections: Sendable {
         if protectsPages || isProxy { peer.isLoopback = false }
         let source = isProxy ? nil : peer.source
         let (loser, becameFull) = state.withLock { state -> ((any Channel)?, Bool) in
+            guard !state.isQuiescing else { return (channel, false) }
             state.connections[id] = Connection(channel: channel, proxy: isProxy ? address : nil, peer: peer)
             let entry = state.sources.enter(id, of: source)
             let wasFull = state.isFull
@@ -119,11 +128,11 @@ final class OpenConnections: Sendable {
     }
 
     /// Determines the origin of a request.
-    func peer(of request: HTTPRequest, on channel: any Channel) -> HTTPPeer {
+    func peer(of request: RequestHead, on channel: any Channel) -> HTTPPeer {
         let connection = state.withLock { $0.connections[ObjectIdentifier(channel)] }
         guard let connection else { return HTTPPeer(address: "") }
         guard let proxy = connection.proxy else { return connection.peer }
-        let client = proxies.client(behind: proxy, forwardedFor: request.headerFields[values: .forwardedFor])
+        let client = proxies.client(behind: proxy, forwardedFor: request.forwardedFor)
         var peer = HTTPPeer(address: client.description)
         peer.hasSentWrongToken = connection.peer.hasSentWrongToken
         peer.isLoopback = false
@@ -131,37 +140,27 @@ final class OpenConnections: Sendable {
     }
 }
 
-extension HTTPRequest {
-    /// Whether a loopback request is really local. Rejects a foreign `Host` (DNS rebinding) and proxy headers.
-    var isDirect: Bool {
-        guard let authority, !headerFields.contains(where: { Self.proxyHeaders.contains($0.name) })
-        else { return false }
-        let host =
-            authority.hasPrefix("[")
-            ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
-        return host.lowercased() == "localhost" || InternetAddress(host)?.isLoopback == true
+/// Stops accepting while this many connections are open. Evicted connections count until they have closed.
+final class AcceptingLimit: ChannelDuplexHandler {
+    typealias InboundIn = any Channel
+    typealias OutboundIn = Never
+
+    private var room: Int
+    private var isReadHeld = false
+
+    init(connections: Int) { room = connections }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        room -= 1
+        unwrapInboundIn(data).closeFuture.hop(to: context.eventLoop).assumeIsolated().whenComplete { _ in
+            self.room += 1
+            if self.isReadHeld { self.read(context: context) }
+        }
+        context.fireChannelRead(data)
     }
 
-    /// Headers that proxies add.
-    private static let proxyHeaders = Set(
-        ["X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via"]
-            .compactMap { HTTPField.Name($0) })
-}
-
-/// Wraps a child channel and registers it with ``OpenConnections``.
-struct CountedConnection<Base: ServerChildChannel>: ServerChildChannel {
-    let base: Base
-    let connections: OpenConnections
-
-    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Base.Value> {
-        let (base, connections) = (base, connections)
-        return channel.eventLoop.makeCompletedFuture { try connections.add(channel) }
-            .flatMap { base.setup(channel: channel, logger: logger) }
+    func read(context: ChannelHandlerContext) {
+        isReadHeld = room <= 0
+        if !isReadHeld { context.read() }
     }
-
-    func handle(value: Base.Value, logger: Logger) async { await base.handle(value: value, logger: logger) }
-}
-
-extension HTTPField.Name {
-    static let forwardedFor = HTTPField.Name(token: "X-Forwarded-For")
 }

@@ -1,5 +1,3 @@
-import HummingbirdCore
-import Logging
 import NIOCore
 import NIOSSL
 import Synchronization
@@ -39,27 +37,6 @@ package final class ServedCertificate: Sendable {
     }
 }
 
-/// Wraps a child channel in TLS, using the certificate that is current when the connection is accepted.
-struct TLSConnection<Base: ServerChildChannel>: ServerChildChannel {
-    let base: Base
-    let certificate: ServedCertificate
-    /// `node` and `linger` configure the ``PlainRequestHandler``.
-    let node: String
-    let linger: TimeAmount
-
-    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Base.Value> {
-        let (base, context, node, linger) = (base, certificate.current, node, linger)
-        return channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(PlainRequestHandler(node: node, linger: linger))
-            try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: context))
-        }.flatMap {
-            base.setup(channel: channel, logger: logger)
-        }
-    }
-
-    func handle(value: Base.Value, logger: Logger) async { await base.handle(value: value, logger: logger) }
-}
-
 /// Answers plain HTTP on a TLS port with a hint to use `https://`. A failed handshake would only tell the caller that
 /// the connection was closed.
 ///
@@ -89,8 +66,7 @@ final class PlainRequestHandler: ChannelInboundHandler, RemovableChannelHandler 
         }
         hasAnswered = true
         let problem = Problem.invalidRequest("This port speaks TLS: write https:// instead of http://.")
-        let bytes = problem.wireBytes(node: node, trace: .new())
-        context.writeAndFlush(wrapOutboundOut(context.channel.allocator.buffer(bytes: bytes)), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(problem.wireBytes(node: node, trace: .new())), promise: nil)
         context.close(mode: .output, promise: nil)
         context.eventLoop.assumeIsolated().scheduleTask(in: linger) { context.close(promise: nil) }
     }

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import Coordinator
 import Cryptography
 import Synchronization
@@ -7,21 +8,22 @@ import Synchronization
 extension Caller {
     /// Parses an `Authorization` value. The scheme is case-insensitive. A malformed value gives ``Caller/nobody``.
     package init(authorization: String) {
-        self = Self.parse(authorization) ?? .nobody
+        self = authorization.withBytes(Self.parse) ?? .nobody
     }
 
     /// A token is at most `Bearer ` + 35 + 1 + 128 characters.
     private static let longestField = 256
 
-    private static func parse(_ field: String) -> Caller? {
-        guard field.utf8.count <= longestField, let space = field.utf8.firstIndex(of: UInt8(ascii: " ")),
-            field[..<space].lowercased() == "bearer"
+    private static func parse(_ field: UnsafeRawBufferPointer) -> Caller? {
+        let scheme = field.prefix { $0 != UInt8(ascii: " ") }
+        guard field.count <= longestField, scheme.elementsEqual("bearer".utf8, by: { $0 | 0x20 == $1 }) else {
+            return nil
+        }
+        let token = field[scheme.endIndex...].drop { $0 == UInt8(ascii: " ") }
+        guard let dot = token.firstIndex(of: UInt8(ascii: ".")),
+            let secret = SecretHash(ofSecret: UnsafeRawBufferPointer(rebasing: token[(dot + 1)...]))
         else { return nil }
-        let token = field[space...].drop { $0 == " " }
-        guard let dot = token.utf8.firstIndex(of: UInt8(ascii: ".")),
-            let secret = SecretHash(ofSecret: token[token.utf8.index(after: dot)...].utf8)
-        else { return nil }
-        let id = token[..<dot]
+        let id = String(decoding: UnsafeRawBufferPointer(rebasing: token[..<dot]), as: UTF8.self)
         if let client = ClientID(id) { return .client(client, secret) }
         guard id.hasPrefix("op-"), Registry.Operator.isName(id.dropFirst(3)) else { return nil }
         return .operator(name: String(id.dropFirst(3)), secret)
@@ -33,7 +35,7 @@ extension SecretHash {
     /// Returns `nil` unless the secret has 43 to 128 characters of `A-Z a-z 0-9 - _`.
     package init?(ofSecret secret: some Collection<UInt8>) {
         guard (43...128).contains(secret.count), secret.allSatisfy(Self.isURLSafe) else { return nil }
-        self.init(Array(SHA256.hash(Array(secret))))
+        self.init(SHA256.hash(Array(secret)))
     }
 
     private static func isURLSafe(_ byte: UInt8) -> Bool {

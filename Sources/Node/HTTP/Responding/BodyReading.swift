@@ -1,11 +1,7 @@
 import Checks
-import HTTPTypes
-import HummingbirdCore
 import NIOCore
+import NIOHTTP1
 import Synchronization
-
-/// Hummingbird's request type. Plain `Request` is a request to the coordinator.
-typealias IncomingRequest = HummingbirdCore.Request
 
 /// The result of reading a body. A problem is returned, not thrown, because the caller must be authenticated first.
 enum ReadBody {
@@ -13,16 +9,6 @@ enum ReadBody {
     case bytes([UInt8])
     case rows(RowStream)
     case refused(Problem)
-}
-
-extension IncomingRequest {
-    /// Whether a body follows the head. ``RequestFraming`` has already rejected invalid lengths.
-    var hasBody: Bool { headers[.transferEncoding] != nil || (contentLength ?? 0) > 0 }
-
-    var contentLength: Int? { headers[.contentLength].flatMap { Int($0) } }
-
-    /// Whether the client waits for `100 Continue` before sending the body.
-    var waitsForContinue: Bool { hasBody && headers[.expect]?.lowercased() == "100-continue" }
 }
 
 extension Route.Body {
@@ -41,35 +27,35 @@ extension Route.Body {
     }
 
     /// The problem to answer if the head announces an unsupported encoding or too large a body.
-    func objection(to request: IncomingRequest) -> Problem? {
-        if let coding = request.headers[.contentEncoding], coding.lowercased() != "identity" {
+    func objection(to request: RequestHead) -> Problem? {
+        if let coding = request.contentEncoding, coding.lowercased() != "identity" {
             return .unsupportedMediaType(expected: ["a body without Content-Encoding"]).closing()
         }
-        guard let length = request.contentLength, length > limit, !isStream(MediaType(request.headers[.contentType]))
+        guard let length = request.contentLength, length > limit, !isStream(MediaType(request.contentType))
         else { return nil }
         return tooLarge
     }
 
     /// Whether the request has a body that must be read. The body of a `GET` or `HEAD` is ignored.
-    func isRead(of request: IncomingRequest) -> Bool {
+    func isRead(of request: RequestHead) -> Bool {
         guard case .none = self else { return request.hasBody }
-        return request.hasBody && request.method != .get && request.method != .head
+        return request.hasBody && request.method != .GET && request.method != .HEAD
     }
 
     /// The bytes to reserve from the head alone: a fixed amount for a row stream, otherwise `Content-Length` or 0.
-    func announcedBytes(of request: IncomingRequest) -> Int {
-        isStream(MediaType(request.headers[.contentType])) ? HTTPLimits.streamMemory : request.contentLength ?? 0
+    func announcedBytes(of request: RequestHead) -> Int {
+        isStream(MediaType(request.contentType)) ? HTTPLimits.streamMemory : request.contentLength ?? 0
     }
 
     /// Reads a request's body in the form that the route expects.
     ///
     /// - Parameter hold: reserves memory for the given total of bytes.
     func read(_ request: IncomingRequest, hold: (Int) throws(Problem) -> Void) async throws -> ReadBody {
-        let type = MediaType(request.headers[.contentType])
+        let type = MediaType(request.head.contentType)
         if isStream(type) { return .rows(RowStream(format: type == .csv ? .csv : .ndjson, chunks: request.body)) }
         var bytes: [UInt8] = []
-        if isRead(of: request) {
-            bytes.reserveCapacity(request.contentLength ?? 0)
+        if isRead(of: request.head) {
+            bytes.reserveCapacity(request.head.contentLength ?? 0)
             for try await chunk in request.body {
                 guard bytes.count + chunk.readableBytes <= limit else { return .refused(tooLarge) }
                 try hold(bytes.count + chunk.readableBytes)

@@ -1,7 +1,5 @@
 import Checks
 import Coordinator
-import HTTPTypes
-import HummingbirdCore
 import Logging
 import Synchronization
 
@@ -11,7 +9,7 @@ package struct Call: Sendable {
     /// The values of the path's parameters, in order.
     package var parameters: [String]
     package var query: QueryValues
-    package var headers: HTTPFields
+    package var idempotencyKey: String?
     /// The body, which fits the route's schema.
     package var json: JSONValue?
     /// The rows of a stream, still to be read.
@@ -25,13 +23,13 @@ package struct Call: Sendable {
     var allowsStale: Bool { query["consistency"] == "stale" }
 
     package init(
-        caller: Caller, parameters: [String], query: QueryValues, headers: HTTPFields, json: JSONValue? = nil,
+        caller: Caller, parameters: [String], query: QueryValues, idempotencyKey: String? = nil, json: JSONValue? = nil,
         rows: RowStream? = nil, peer: HTTPPeer, trace: TraceContext, logger: Logger
     ) {
         self.caller = caller
         self.parameters = parameters
         self.query = query
-        self.headers = headers
+        self.idempotencyKey = idempotencyKey
         self.json = json
         self.rows = rows
         self.peer = peer

@@ -1,13 +1,12 @@
 import API
 import Checks
 import Coordinator
-import HTTPTypes
-import HummingbirdCore
 import NIOCore
+import NIOHTTP1
 
 /// The state of one request.
 struct Exchange {
-    let request: IncomingRequest
+    let request: RequestHead
     let peer: HTTPPeer
     /// Whether another node forwarded the request. That node has applied the limits and read the body.
     let isForwarded: Bool
@@ -22,12 +21,12 @@ struct Exchange {
     /// Whether an authenticated operator is sending the body.
     fileprivate(set) var isOperatorsUpload = false
 
-    init(_ request: IncomingRequest, from peer: HTTPPeer, isForwarded: Bool, _ environment: HTTPEnvironment) {
+    init(_ request: RequestHead, from peer: HTTPPeer, isForwarded: Bool, _ environment: HTTPEnvironment) {
         self.request = request
         self.peer = peer
         self.isForwarded = isForwarded
-        caller = request.headers[.authorization].map { Caller(authorization: $0) } ?? environment.anonymous
-        trace = request.headers[.traceparent].flatMap { TraceContext(traceparent: $0) } ?? .new()
+        caller = request.authorization.map { Caller(authorization: $0) } ?? environment.anonymous
+        trace = request.traceparent.flatMap { TraceContext(traceparent: $0) } ?? .new()
         readAt = environment.pauseDetector.now
     }
 }
@@ -51,7 +50,7 @@ final class Gatekeeper: Sendable {
     /// Matches the route, applies rate limits, checks the query, and authenticates a caller that sends a body.
     func admit(_ exchange: inout Exchange) async throws -> (Route, Call) {
         let request = exchange.request
-        let target = try RequestTarget(request.head.path ?? "/")
+        let target = try RequestTarget(request.target)
         let match = table.match(request.method, target.segments)
         guard case .route(let position, let parameters) = match else {
             if target.segments.first == "v1" {
@@ -66,7 +65,7 @@ final class Gatekeeper: Sendable {
         switch route.access {
         case .anyone: break
         case .operatorUnlessLoopback:
-            if !exchange.peer.isLoopback || !request.head.isDirect {
+            if !exchange.peer.isLoopback || !request.isDirect {
                 try await countRequest(&exchange)
                 try await authenticate(exchange.caller, as: .operator)
             }
@@ -75,7 +74,8 @@ final class Gatekeeper: Sendable {
         }
         var call = Call(
             caller: exchange.caller, parameters: parameters, query: try QueryValues([], for: []),
-            headers: request.headers, peer: exchange.peer, trace: exchange.trace, logger: environment.logger)
+            idempotencyKey: request.idempotencyKey, peer: exchange.peer, trace: exchange.trace,
+            logger: environment.logger)
         do throws(Problem) {
             call.query = try QueryValues(target.query, for: route.query)
             if let objection = route.body.objection(to: request) { throw objection }
@@ -198,5 +198,4 @@ final class Gatekeeper: Sendable {
         case .anyone, .operatorUnlessLoopback: break
         }
     }
-
 }

@@ -1,9 +1,8 @@
 import Checks
 import Coordinator
-import HTTPTypes
-import HummingbirdCore
 import Logging
 import NIOCore
+import NIOHTTP1
 
 /// Answers a request: admits it from its head, finds its owner, and then forwards its bytes or decodes them here.
 ///
@@ -23,11 +22,10 @@ final class NodeResponder: ForwardedCallResponding {
     }
 
     /// Answers a client.
-    @Sendable
-    func respond(_ request: IncomingRequest, _ writer: consuming ResponseWriter, _ channel: any Channel) async throws {
-        let begun = ContinuousClock.now
+    func respond(to request: IncomingRequest) async throws {
+        let (begun, channel) = (ContinuousClock.now, request.connection.channel)
         let peer = connections.peer(of: request.head, on: channel)
-        var exchange = Exchange(request, from: peer, isForwarded: false, environment)
+        var exchange = Exchange(request.head, from: peer, isForwarded: false, environment)
         var answer: Answer
         do {
             // Before the answer is written, so that the caller's next request finds the room.
@@ -35,9 +33,6 @@ final class NodeResponder: ForwardedCallResponding {
             let (route, call) = try await gatekeeper.admit(&exchange)
             let owner = route.owner.resolve(call)
             if exchange.isOperatorsUpload { connections.set(ObjectIdentifier(channel), isIdle: false) }
-            if request.waitsForContinue, route.body.isRead(of: request) {
-                try await writer.writeInformationalHead(HTTPResponse(status: .continue))
-            }
             let body = try await route.body.read(request) { bytes throws(Problem) in
                 try gatekeeper.hold(bytes, &exchange)
             }
@@ -49,14 +44,14 @@ final class NodeResponder: ForwardedCallResponding {
         }
         gatekeeper.remember(exchange, answer, on: channel)
         note(answer, exchange, after: ContinuousClock.now - begun)
-        try await write(answer, exchange, to: writer)
+        addCommonFields(to: &answer, exchange)
+        try await request.connection.write(answer, to: request.head.method)
     }
 
     /// Answers a call that another node forwarded. After `.elsewhere` that node retries, if its client still waits.
     func answer(_ forwarded: ForwardedCall) async -> ForwardedAnswer {
         guard let head = forwarded.head else { return .elsewhere }
-        let request = IncomingRequest(head: head, body: RequestBody(buffer: ByteBuffer()))
-        var exchange = Exchange(request, from: HTTPPeer(address: forwarded.peer), isForwarded: true, environment)
+        var exchange = Exchange(head, from: HTTPPeer(address: forwarded.peer), isForwarded: true, environment)
         do {
             let (route, call) = try await gatekeeper.admit(&exchange)
             let decision = try? await decide(route.owner.resolve(call), exchange)
@@ -117,7 +112,7 @@ final class NodeResponder: ForwardedCallResponding {
         } catch let refusal as Refusal where !isServedHere {
             // The owner is unavailable. A malformed body gets its own answer, because a retry cannot help.
             do throws(MalformedCall) {
-                _ = try route.body.parse(bytes, MediaType(call.headers[.contentType]))
+                _ = try route.body.parse(bytes, MediaType(exchange.request.contentType))
             } catch {
                 try await gatekeeper.authenticateMalformed(call.caller, route)
                 throw error.problem
@@ -137,7 +132,7 @@ final class NodeResponder: ForwardedCallResponding {
     /// Whether a write may have waited through a process pause. Its client may have timed out and sent the opposite
     /// call to another node since.
     private func isDelayedWrite(_ exchange: Exchange, of route: Route) -> Bool {
-        route.method != .get && environment.pauseDetector.mayHaveDelayed(callReadAt: exchange.readAt)
+        route.method != .GET && environment.pauseDetector.mayHaveDelayed(callReadAt: exchange.readAt)
     }
 
     // MARK: The call
@@ -148,11 +143,11 @@ final class NodeResponder: ForwardedCallResponding {
         var call = admitted
         do {
             switch body {
-            case .bytes(let bytes): call.json = try route.body.parse(bytes, MediaType(call.headers[.contentType]))
+            case .bytes(let bytes): call.json = try route.body.parse(bytes, MediaType(exchange.request.contentType))
             case .rows(let rows): call.rows = rows
             case .refused(let problem): throw MalformedCall(problem)
             }
-            if exchange.request.method == .head, let contentType = route.streams {
+            if exchange.request.method == .HEAD, let contentType = route.streams {
                 // Do not produce the stream for a HEAD request.
                 try await gatekeeper.authenticateMalformed(call.caller, route)
                 return .stream(contentType) { _ in }
@@ -177,7 +172,7 @@ final class NodeResponder: ForwardedCallResponding {
         case let refusal as Refusal: return Answer(Problem(refusal, trace: exchange.trace.traceID))
         case let error as JSONFieldError: return Answer(Problem(error))
         case is RequestCutShort:
-            // RequestGuard has already answered.
+            // The connection has already answered.
             throw RequestCutShort()
         case let error as CancellationError: throw error
         case let error as ChannelError:
@@ -185,7 +180,7 @@ final class NodeResponder: ForwardedCallResponding {
             throw error
         default:
             exchange.trace.tagging(environment.logger).error(
-                "a request failed", metadata: ["error": "\(error)", "path": "\(exchange.request.uri.path)"])
+                "a request failed", metadata: ["error": "\(error)", "path": "\(exchange.request.path)"])
             return Answer(.internalError(trace: exchange.trace.traceID))
         }
     }
@@ -195,50 +190,17 @@ final class NodeResponder: ForwardedCallResponding {
         environment.logger.log(
             level: answer.status >= 500 ? .warning : .debug, "answered \(answer.status)",
             metadata: [
-                "method": "\(exchange.request.method)", "path": "\(exchange.request.uri.path)",
+                "method": "\(exchange.request.method)", "path": "\(exchange.request.path)",
                 "peer": "\(exchange.peer.address)", "trace": "\(exchange.trace.traceID)",
             ])
     }
 
-    private func write(_ answer: Answer, _ exchange: Exchange, to writer: consuming ResponseWriter) async throws {
-        var fields = HTTPFields()
-        for header in answer.headers {
-            if let name = HTTPField.Name(header.name) { fields[name] = header.value }
-        }
-        fields[.traceparent] = exchange.trace.traceparent
-        if let policy = exchange.policy {
-            fields[.rateLimitPolicy] = policy.policyField
-            fields[.rateLimit] = policy.limitField
-        }
-        fields[.cacheControl] = "no-store"
-        let body: ResponseBody
-        switch answer.body {
-        case .none:
-            body = ResponseBody()
-        case .bytes(let contentType, let bytes):
-            fields[.contentType] = contentType
-            fields[.contentLength] = String(bytes.count)
-            body = ResponseBody(byteBuffer: ByteBuffer(bytes: bytes))
-        case .stream(let contentType, let write):
-            fields[.contentType] = contentType
-            body = ResponseBody { writer in
-                try await withTaskExecutorPreference(globalConcurrentExecutor) { try await write(&writer) }
-                try await writer.finish(nil)
-            }
-        }
-        let status = HTTPResponse.Status(integerLiteral: answer.status)
-        try await writer.write(response: HTTPResponse(status: status, headerFields: fields), body: body)
-    }
-}
-
-extension HTTPField.Name {
-    static let traceparent = HTTPField.Name(token: "traceparent")
-    static let idempotencyKey = HTTPField.Name(token: "Idempotency-Key")
-    static let rateLimitPolicy = HTTPField.Name(token: "RateLimit-Policy")
-    static let rateLimit = HTTPField.Name(token: "RateLimit")
-
-    init(token name: StaticString) {
-        guard let parsed = HTTPField.Name("\(name)") else { preconditionFailure("a field's name is a token") }
-        self = parsed
+    private func addCommonFields(to answer: inout Answer, _ exchange: Exchange) {
+        answer.headers.reserveCapacity(4)
+        answer.headers.append(("traceparent", exchange.trace.traceparent))
+        answer.headers.append(("Cache-Control", "no-store"))
+        guard let policy = exchange.policy else { return }
+        answer.headers.append(("RateLimit-Policy", policy.policyField))
+        answer.headers.append(("RateLimit", policy.limitField))
     }
 }

@@ -1,6 +1,6 @@
 import API
 import Coordinator
-import NIOHTTP1
+import NIOCore
 
 /// An error as a client sees it: RFC 9457, with the fields of the Interface article (Conventions).
 package struct Problem: Error, Equatable, Sendable {
@@ -33,9 +33,9 @@ extension Problem {
         return body.jsonBytes
     }
 
-    /// The header fields that belong to it, `Content-Type` included.
+    /// The header fields that belong to it.
     package var headerFields: [(name: String, value: String)] {
-        var fields = [("Content-Type", Self.contentType)]
+        var fields: [(String, String)] = []
         if let retryAfterSeconds { fields.append(("Retry-After", String(retryAfterSeconds))) }
         if slug == .methodNotAllowed { fields.append(("Allow", allow.joined(separator: ", "))) }
         if slug == .unauthenticated { fields.append(("WWW-Authenticate", "Bearer realm=\"dmcheck\"")) }
@@ -43,15 +43,9 @@ extension Problem {
         return fields
     }
 
-    /// The complete HTTP response as bytes. It is used when no request could be parsed, because the HTTP pipeline does
-    /// not allow a response without a request.
-    func wireBytes(node: String, trace: TraceContext) -> [UInt8] {
-        let body = json
-        var head = "HTTP/1.1 \(status) \(HTTPResponseStatus(statusCode: status).reasonPhrase)\r\n"
-        for field in closing().headerFields { head += "\(field.name): \(field.value)\r\n" }
-        head += "Content-Length: \(body.count)\r\nX-Dmcheck-Node: \(node)\r\n"
-        head += "traceparent: \(trace.traceparent)\r\n\r\n"
-        return Array(head.utf8) + body
+    /// The response to a request that could not be read. It closes the connection.
+    func wireBytes(node: String, trace: TraceContext) -> ByteBuffer {
+        Answer(self).with("traceparent", trace.traceparent).wireBytes(to: nil, node: node, isLast: true)
     }
 }
 

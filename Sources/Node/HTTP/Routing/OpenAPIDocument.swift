@@ -1,5 +1,5 @@
 import API
-import HTTPTypes
+import NIOHTTP1
 
 /// The interface as OpenAPI 3.1, made from the same table as the router.
 enum OpenAPIDocument {
@@ -121,7 +121,7 @@ extension Route {
         var kinds = problems + [.invalidRequest, .headersTooLarge, .requestTimeout, .internalError]
         if access.role != nil { kinds += [.unauthenticated, .rateLimited, .unavailable, .timeout] }
         if access == .operator { kinds.append(.forbidden) }
-        if method != .get { kinds += [.tooLarge, .unsupportedMediaType, .invalidFields] }
+        if method != .GET { kinds += [.tooLarge, .unsupportedMediaType, .invalidFields] }
         let content = [Problem.contentType: ["schema": Shape.problem.described()]]
         return Object(Set(kinds.map(\.status)).sorted()) { status in
             let names = Set(kinds).filter { $0.status == status }.map(\.rawValue).sorted()

@@ -5,7 +5,7 @@ import Foundation
 /// Fills an operation from the path, the query and the body of a call. They have passed validation already.
 struct OperationDecoder: Decoder, SingleValueDecodingContainer {
     private enum Source {
-        case call(Call, pathNames: [String])
+        indirect case call(Call, pathNames: [String])
         case json(JSONValue)
         /// A parameter of the path or the query.
         case text(String)
@@ -36,14 +36,15 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
 
     private func member(_ key: some CodingKey) -> Self {
         let name = key.stringValue
-        let field = fields.first { $0.name == name }
-        if case .rows = field?.rule { return Self(.absent) }
-        if case .call(let call, let pathNames) = source, let field {
+        let index = fields.indices.first { fields[$0].name == name }
+        guard let index else { return Self(json?.member(name).map(Source.json)) }
+        if case .rows = fields[index].rule { return Self(.absent) }
+        if case .call(let call, let pathNames) = source {
             if let index = pathNames.firstIndex(of: name) { return Self(.text(call.parameters[index])) }
-            if field.role == Roles.Query.self { return Self(call.query[name].map(Source.text)) }
-            if field.role == Roles.Body.self { return Self(json.map(Source.json), field.shape.fields) }
+            if fields[index].role == Roles.Query.self { return Self(call.query[name].map(Source.text)) }
+            if fields[index].role == Roles.Body.self { return Self(json.map(Source.json), fields[index].shape.fields) }
         }
-        return Self(json?.member(name).map(Source.json), field?.shape.fields ?? [])
+        return Self(json?.member(name).map(Source.json), fields[index].shape.fields)
     }
 
     func decodeNil() -> Bool { if case .absent = source { true } else { false } }

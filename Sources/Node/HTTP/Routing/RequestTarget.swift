@@ -12,27 +12,31 @@ package struct RequestTarget: Equatable, Sendable {
 
     /// - Throws: `invalid-request` for a bad percent-escape, invalid UTF-8, or duplicate or too many parameters.
     package init(_ target: String) throws(Problem) {
-        let parts = target.utf8.split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
-        segments = []
-        for raw in parts[0].split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).dropFirst() {
-            guard let segment = Self.decoded(Substring(raw)) else {
-                throw .invalidRequest("The path holds a percent-escape that cannot be decoded.")
+        (segments, query) = ([], [])
+        var text = target
+        if let problem = text.withUTF8({ read($0) }) { throw problem }
+    }
+
+    private mutating func read(_ target: UnsafeBufferPointer<UInt8>) -> Problem? {
+        let path = target.prefix { $0 != UInt8(ascii: "?") }
+        for raw in path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).dropFirst() {
+            guard let segment = Self.decoded(raw) else {
+                return .invalidRequest("The path holds a percent-escape that cannot be decoded.")
             }
             segments.append(segment)
         }
-        query = []
-        guard parts.count > 1 else { return }
-        for pair in Substring(parts[1]).split(separator: "&") {
-            let sides = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        for pair in target.dropFirst(path.count + 1).split(separator: UInt8(ascii: "&")) {
+            let sides = pair.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = Self.decoded(sides[0]), let value = sides.count > 1 ? Self.decoded(sides[1]) : "" else {
-                throw .invalidRequest("The query holds a percent-escape that cannot be decoded.")
+                return .invalidRequest("The query holds a percent-escape that cannot be decoded.")
             }
             guard !query.contains(where: { $0.name == name }) else {
-                throw .invalidRequest("A query parameter appears twice.", field: name)
+                return .invalidRequest("A query parameter appears twice.", field: name)
             }
             query.append((name, value))
-            guard query.count <= Self.parameters else { throw .invalidRequest("There are too many query parameters.") }
+            guard query.count <= Self.parameters else { return .invalidRequest("There are too many query parameters.") }
         }
+        return nil
     }
 
     /// Maximum number of query parameters; more than any route has.
@@ -42,10 +46,11 @@ package struct RequestTarget: Equatable, Sendable {
         left.segments == right.segments && left.query.elementsEqual(right.query) { $0 == $1 }
     }
 
-    private static func decoded(_ text: Substring) -> String? {
-        guard text.utf8.contains(UInt8(ascii: "%")) else { return String(text) }
+    private static func decoded(_ text: Slice<UnsafeBufferPointer<UInt8>>) -> String? {
+        let written = String(decoding: UnsafeBufferPointer(rebasing: text), as: UTF8.self)
+        guard text.contains(UInt8(ascii: "%")) else { return written }
         var bytes: [UInt8] = []
-        var rest = text.utf8[...]
+        var rest = text
         while let byte = rest.popFirst() {
             guard byte == UInt8(ascii: "%") else {
                 bytes.append(byte)
@@ -57,7 +62,7 @@ package struct RequestTarget: Equatable, Sendable {
             bytes.append(high << 4 | low)
         }
         guard let decoded = String(validating: bytes, as: UTF8.self) else { return nil }
-        return bytes.allSatisfy { $0 < 0x80 } ? decoded : String(text)
+        return bytes.allSatisfy { $0 < 0x80 } ? decoded : written
     }
 }
 

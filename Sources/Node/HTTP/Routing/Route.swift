@@ -1,6 +1,6 @@
 import API
 import Coordinator
-import HTTPTypes
+import NIOHTTP1
 
 /// An operation or a page, with its handler. The router and the OpenAPI document are both built from
 /// routes, so they always agree.
@@ -15,7 +15,7 @@ package struct Route: Sendable {
         case jsonOrRows(JSONSchema, limit: Int)
     }
 
-    package var method: HTTPRequest.Method
+    package var method: HTTPMethod
     package var path: RoutePath
     var summary: String
     package var access: Audience
@@ -33,7 +33,7 @@ package struct Route: Sendable {
     package var perform: @Sendable (Call) async throws -> Answer
 
     /// Whether the route accepts `consistency=stale`.
-    var mayReadStale: Bool { method == .get && path.text.hasPrefix("/v1/") }
+    var mayReadStale: Bool { method == .GET && path.text.hasPrefix("/v1/") }
 
     /// The media type of an answer that is streamed.
     var streams: String? {
@@ -66,7 +66,8 @@ extension Route {
         let endpoint = Operation.endpoint
         let path = RoutePath(stringLiteral: endpoint.path)
         let pathNames = endpoint.fields.filter { $0.role == Roles.Path.self }.map(\.name)
-        guard pathNames == path.parameters, let method = HTTPRequest.Method(endpoint.method.rawValue) else {
+        let method = HTTPMethod(rawValue: endpoint.method.rawValue)
+        guard pathNames == path.parameters else {
             preconditionFailure("\(Operation.self) needs a @Path property for each parameter of its path, in order")
         }
         let query = endpoint.fields.filter { $0.role == Roles.Query.self }.map(QueryParameter.init)

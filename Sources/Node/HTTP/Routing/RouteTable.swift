@@ -1,4 +1,4 @@
-import HTTPTypes
+import NIOHTTP1
 
 /// All routes of a node.
 package struct RouteTable: Sendable {
@@ -19,14 +19,14 @@ package struct RouteTable: Sendable {
     }
 
     /// Looks a call up; `HEAD` finds the route of `GET`.
-    package func match(_ method: HTTPRequest.Method, _ path: [String]) -> Match {
-        let wanted = method == .head ? HTTPRequest.Method.get : method
+    package func match(_ method: HTTPMethod, _ path: [String]) -> Match {
+        let wanted = method == .HEAD ? HTTPMethod.GET : method
         var allow: [String] = []
         for position in byLength[path.count] ?? [] {
             guard let values = routes[position].path.match(path) else { continue }
             if routes[position].method == wanted { return .route(position, values) }
             allow.append(routes[position].method.rawValue)
-            if routes[position].method == .get { allow.append("HEAD") }
+            if routes[position].method == .GET { allow.append("HEAD") }
         }
         return allow.isEmpty ? .unknown : .wrongMethod(allow: allow)
     }

@@ -1,7 +1,7 @@
 import API
 import Checks
 import Coordinator
-import HTTPTypes
+import NIOHTTP1
 
 /// The dashboard's routes. Its pages are rendered on the node, only read, and use no scripts or external resources.
 extension Endpoints {
@@ -37,7 +37,7 @@ extension Endpoints {
     ) -> Route {
         let cursors = cursors.map { QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section") }
         return Route(
-            method: .get, path: path, summary: summary, access: .operatorUnlessLoopback, query: query + cursors,
+            method: .GET, path: path, summary: summary, access: .operatorUnlessLoopback, query: query + cursors,
             replies: [.text("text/html", "A page")], problems: [.unauthenticated, .forbidden, .notFound]
         ) { call in
             // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.

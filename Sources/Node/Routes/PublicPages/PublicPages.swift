@@ -1,7 +1,7 @@
 import API
 import Checks
 import Coordinator
-import HTTPTypes
+import NIOHTTP1
 
 /// The page for volunteers, the thanks page and their figures. They answer `404` unless the setting `publicPage` is on.
 ///
@@ -48,7 +48,7 @@ extension Endpoints {
     ) -> Route {
         let summary = "\(summary); only while publicPage is on"
         return Route(
-            method: .get, path: path, summary: summary, access: .anyone, replies: replies, problems: [.notFound]
+            method: .GET, path: path, summary: summary, access: .anyone, replies: replies, problems: [.notFound]
         ) { call in
             try await publicAnswer { try answer(call) }
         }

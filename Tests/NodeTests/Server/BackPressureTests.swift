@@ -1,0 +1,126 @@
+import Coordinator
+import NIOCore
+import Node
+import Synchronization
+import Testing
+
+@Suite("A connection goes no faster than its peer", .timeLimit(.minutes(1)))
+struct BackPressureTests {
+    /// A request with a large answer, and one that the coordinator records.
+    private static let pair = TestServer.request("GET", "/openapi.json") + TestServer.request("GET", "/readyz")
+
+    @Test("a peer that reads no answers gets no more of them, and its connection is closed")
+    func unreadAnswers() async throws {
+        var limits = HTTPLimits()
+        limits.unread = .milliseconds(300)
+        try await TestServer.run(limits: limits) { server in
+            let burst = Array(repeatElement(Self.pair, count: 1000).joined())
+            await #expect(throws: (any Error).self) {
+                // Far more than the sockets can buffer.
+                try await RawConnection.open(port: server.port) { connection in
+                    for _ in 0..<1000 { try await connection.send(burst) }
+                }
+            }
+            #expect((1..<500).contains(server.coordinator.requests.count))
+        }
+    }
+
+    @Test("endless blanks in a field are 431, although they count against no field's length")
+    func blanks() async throws {
+        try await TestServer.run { server in
+            try await RawConnection.open(port: server.port) { connection in
+                try await connection.send("GET / HTTP/1.1\r\nX:" + String(repeating: " ", count: 100_000))
+                #expect(try await connection.answer()?.status == 431)
+            }
+        }
+    }
+
+    @Test("what follows a request for an upgrade is not read into memory while the request waits")
+    func afterUpgrade() async throws {
+        try await TestServer.run { server in
+            try await RawConnection.open(port: server.port) { connection in
+                try await connection.send(
+                    TestServer.request(
+                        "POST", "/v1/leases", token: StandInCoordinator.clientToken,
+                        headers: ["Connection: upgrade", "Upgrade: x"], body: Array(#"{"waitSeconds":30}"#.utf8)))
+                for await _ in server.coordinator.longPolls.stream { break }
+                // 64 MiB are more than the sockets can buffer, so the last bytes leave only if the node reads on.
+                let sent = await connection.send([UInt8](repeating: 0, count: 64 << 20), within: .seconds(2))
+                #expect(!sent)
+            }
+        }
+    }
+
+    @Test("a head that begins while an answer is pending gets its deadline after the answer")
+    func headDuringAnswer() async throws {
+        var limits = HTTPLimits()
+        limits.head = .milliseconds(500)
+        let (held, release) = AsyncStream<Void>.makeStream()
+        let (forwarded, note) = AsyncStream<Void>.makeStream()
+        try await TestServer.run(
+            limits: limits,
+            forward: { _, _ in
+                note.yield()
+                for await _ in held {}
+                return .answered(status: 204, headers: [("A", "b\r\nInjected: c")], contentType: nil, body: [])
+            },
+            { server in
+                server.coordinator.leader.withLock { $0 = .peer }
+                try await RawConnection.open(port: server.port) { connection in
+                    try await connection.send(
+                        TestServer.request("GET", "/v1/leases", token: StandInCoordinator.clientToken))
+                    for await _ in forwarded { break }
+                    try await connection.send("GET /healthz HT")
+                    // By the time of this answer the node has very likely read those bytes.
+                    _ = try await server.send("GET", "/healthz")
+                    release.finish()
+                    let answer = try #require(try await connection.answer())
+                    #expect(answer.status == 204)
+                    #expect(answer.header("Injected") == nil, "a field cannot hold another one")
+                    #expect(try await connection.answer()?.status == 408)
+                }
+            })
+    }
+
+    @Test("when the peer reads again, all waiting requests are answered in order")
+    func resumes() async throws {
+        try await TestServer.run { server in
+            try await RawConnection.open(port: server.port) { connection in
+                try await connection.send(Array(repeatElement(Self.pair, count: 200).joined()))
+                connection.finishSending()
+                var areLarge: [Bool] = []
+                while let answer = try await connection.answer() { areLarge.append(answer.body.count > 10_000) }
+                #expect(areLarge == (0..<400).map { $0.isMultiple(of: 2) })
+            }
+        }
+    }
+
+    @Test("a body that is many times the buffer arrives whole, and the next request is answered after it")
+    func largeBody() async throws {
+        try await TestServer.run { server in
+            try await RawConnection.open(port: server.port) { connection in
+                let body = Array(#"{"users":["a"]"#.utf8) + repeatElement(UInt8(ascii: " "), count: 4 << 20) + [0x7D]
+                try await connection.send(
+                    TestServer.request("POST", "/v1/marks", token: StandInCoordinator.operatorToken, body: body)
+                        + TestServer.request("GET", "/nothing"))
+                #expect(try await connection.answer()?.status == 200)
+                #expect(try await connection.answer()?.status == 404)
+            }
+        }
+    }
+
+    @Test("a streamed answer ends with its last chunk, or for HTTP/1.0 with the connection")
+    func streams() async throws {
+        try await TestServer.run { server in
+            try await RawConnection.open(port: server.port) { connection in
+                let export = TestServer.request("GET", "/v1/export", token: StandInCoordinator.operatorToken)
+                try await connection.send(export + export.replacing("HTTP/1.1".utf8, with: "HTTP/1.0".utf8))
+                let chunked = try #require(try await connection.answer())
+                let plain = try #require(try await connection.answer())
+                #expect(chunked.header("Transfer-Encoding") == "chunked" && !chunked.closes)
+                #expect(plain.header("Transfer-Encoding") == nil && plain.closes)
+                #expect(!plain.body.isEmpty && plain.body == chunked.body)
+            }
+        }
+    }
+}
