@@ -1,3 +1,4 @@
+import Checks
 import Foundation
 import LocalCluster
 import NIOHTTP1
@@ -134,7 +135,7 @@ final class UpgradeTests {
 
     private func checkUpgraded(_ cluster: MixedCluster, heldLease: String) async throws {
         for node in cluster.nodes {
-            try await node.eventually("/v1/cluster") { $0["stateVersion"].int ?? 0 > oldStateVersion }
+            try await node.eventually("/v1/cluster") { $0["stateVersion"].int == Int(StateVersion.newest) }
             try await node.eventually("/v1/services") {
                 Set($0["items"].array.filter { $0["schema"] == "users" }.map { $0["name"] })
                     .isSuperset(of: ["followers", "followings"])
