@@ -181,8 +181,8 @@ struct NodeContext: Sendable {
     // MARK: Commands and queries
 
     /// Without a continuation, the operation does not wait for the outcome.
-    mutating func propose(_ command: Command, to shard: ShardID, _ next: Continuation? = nil) {
-        node.propose(command, to: shard, ticket: next.map(ticket))
+    mutating func propose(_ command: Command, to shard: ShardID, _ next: Continuation? = nil, mayWait: Bool = false) {
+        node.propose(command, to: shard, ticket: next.map(ticket), mayWait: mayWait)
     }
 
     mutating func propose(_ command: RegistryCommand, _ next: Continuation? = nil) {
@@ -256,6 +256,7 @@ struct NodeContext: Sendable {
     /// Waits until there is a registry.
     mutating func awaitFounding(_ next: Continuation) { node.registryReplica.awaitFounding(ticket(next)) }
     func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? { node.outboxes.undelivered(on: pair) }
+    func isAwaited(_ pair: OutboxPair) -> Bool { node.outboxes.isAwaited(pair) }
     func cachedEvents(on pair: OutboxPair) -> [OutboxEvent] { node.outboxes.cachedEvents(on: pair) }
     mutating func send(_ tallies: [SourceTally], to shard: ShardID, _ next: Continuation) {
         node.send(tallies, to: shard, ticket: ticket(next))
@@ -308,12 +309,11 @@ struct LeasingContext: Sendable {
     }
 
     /// Whether the client's credentials are cached.
-    func isAdmitted(_ reservation: Reservation) -> Bool {
-        node.duties[node.home(of: reservation.client).index].callers.covers(.mayLease(reservation))
+    func isAdmitted(_ reservation: Reservation, at home: ShardID) -> Bool {
+        node.duties[home.index].callers.covers(.mayLease(reservation))
     }
 
-    mutating func noteAdmitted(_ reservation: Reservation) {
-        let home = node.home(of: reservation.client)
+    mutating func noteAdmitted(_ reservation: Reservation, at home: ShardID) {
         if node.leads(home) { node.duties[home.index].callers.noteAdmitted(reservation) }
     }
 

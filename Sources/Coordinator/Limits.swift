@@ -43,9 +43,11 @@ package enum Limits {
     /// Long polls woken by one increase of available work.
     static let wakesAtOnce = 256
 
+    /// Background commands are proposed together with the next urgent command, or at the next multiple of this time.
+    static let proposalGrid = Duration.milliseconds(20)
     /// The batching delay of `granted` commands. Its only effect is that the slot stays undecided at its home shard.
     static let settlementDelay = Duration.milliseconds(50)
-    /// The batch size at which a home shard's `granted` commands are sent without delay.
+    /// The batch size at which a home shard's `granted` commands are sent before that delay ends.
     static let settlementsAtOnce = 64
 
     /// Networks tracked per shard, a few hundred bytes each. An attacker who can fill the table already has that many
@@ -66,10 +68,10 @@ package enum Limits {
     static let eventsPerDelivery = 128
     /// Undelivered events kept in memory per pair of shards; more are read from the outbox again.
     static let eventsKept = 1024
-    /// The number of delivered events at which they are acknowledged without delay.
+    /// The number of delivered events at which they are acknowledged early.
     static let acknowledgedEvents = 64
     /// The batching delay of acknowledgements. They only free outbox rows.
-    static let acknowledgementDelay = Duration.milliseconds(100)
+    static let acknowledgementDelay = Duration.seconds(1)
     /// How long a passed spot check waits for another event to share a log entry with.
     static let routineDelay = Duration.seconds(1)
     /// The retry delay of a failed delivery.

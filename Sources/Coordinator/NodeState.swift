@@ -140,6 +140,7 @@ struct NodeState: ClusterFacts, Sendable {
     mutating func handleTimer(_ work: TimedWork, operations: [OperationID: any Operation]) {
         switch work {
         case .group(let key): groups[key.position].tick(in: &agenda)
+        case .proposals(let key): groups[key.position].proposeNow(in: &agenda)
         case .request(let request):
             guard let id = requests.operation(of: request) else { return }
             requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)

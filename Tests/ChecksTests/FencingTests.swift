@@ -123,7 +123,7 @@ struct FencingTests {
         let home = shards.home(of: one.id)
         for lease in try shards.lease(one, count: 2) { try shards.report(one, lease) }
         for source in shards.ids {
-            for head in shards.summaries[source]?.outbox ?? [] {
+            for head in shards.machine(source).channels.heads {
                 guard
                     case .outbox(let first, let events) = try shards.query(
                         .outbox(target: head.target, after: 0, limit: 100), of: source)

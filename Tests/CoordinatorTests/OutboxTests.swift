@@ -37,4 +37,49 @@ struct OutboxTests {
         #expect(acknowledged.last == 100)
         #expect(acknowledged.count < 20)
     }
+
+    @Test("the end of a lease reaches its home before the home's next command, and shares a write with it")
+    func sharedWrite() throws {
+        let (test, source, target) = try nodeThatEndsLeases()
+        var shared = 0
+        test.node.onEffect = { effect in
+            if case .persist(_, let write) = effect, write.group == .shard(target), write.entries.count == 2 {
+                shared += 1
+            }
+        }
+        for round in 0..<20 {
+            test.script.forget()
+            for shard in [source, target] {
+                _ = try test.answer(to: .deleteUser(test.operatorCaller, #require(test.name(on: shard))))
+            }
+            guard case .inbox = test.script.commands.first(where: { $0.shard == target })?.command else {
+                Issue.record("the event was overtaken in round \(round)")
+                return
+            }
+            // The rounds begin at different points of the timer's grid.
+            try test.node.run(for: .milliseconds(2003))
+        }
+        #expect(shared > 10)
+    }
+
+    @Test("without another command, the end of a lease waits only for a moment")
+    func shortWait() throws {
+        let (test, source, target) = try nodeThatEndsLeases()
+        _ = try test.answer(to: .deleteUser(test.operatorCaller, #require(test.name(on: source))))
+        try test.node.run(for: .milliseconds(50))
+        #expect(test.script.commands.count { $0.shard == target } == 1)
+    }
+
+    /// Deleting a user at `source` sends the end of a lease to `target`.
+    private func nodeThatEndsLeases() throws -> (TestNode, source: ShardID, target: ShardID) {
+        let test = try TestNode()
+        let (source, target) = (test.shards[0], test.shards[1])
+        let ended = OutboxEvent.leaseEnded(
+            client: test.client, slot: SlotID(rawValue: 1), lease: LeaseID(shard: source, secret: 1), ending: .done,
+            users: 1, at: Timestamp(milliseconds: 1))
+        test.script.onEmit = { command, shard in
+            if case .deleteUser = command, shard == source { [(target, ended)] } else { [] }
+        }
+        return (test, source, target)
+    }
 }

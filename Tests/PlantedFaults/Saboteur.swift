@@ -90,7 +90,7 @@ struct Saboteur {
             let event = OutboxEvent.resultsAccepted(
                 client: lease.client, counts: [VerdictCount(verdict: .dm, count: receipt.replayed)], conclusive: 0,
                 agreeing: 0, judged: 0, at: entry.stamp)
-            try machine.channels.emit(event, to: lease.home)
+            machine.channels.emit(event, to: lease.home)
         default: break
         }
     }

@@ -38,6 +38,8 @@ package final class Channels {
     private var channels: [ShardID: Channel] = [:]
     private var changed: Set<ShardID> = []
     private var emitted: [AppliedBatch.EmittedEvent] = []
+    /// Rows are written at commit, so an event that is acknowledged before then is never written.
+    private var unwritten: [ShardID: [(number: UInt64, event: OutboxEvent)]] = [:]
     private let insert: Statement
     private let delete: Statement
     private let select: Statement
@@ -63,14 +65,11 @@ package final class Channels {
     }
 
     /// Puts an event into the outbox.
-    package func emit(_ event: OutboxEvent, to target: ShardID) throws {
+    package func emit(_ event: OutboxEvent, to target: ShardID) {
         let number = channels[target, default: Channel()].sent + 1
         channels[target, default: Channel()].sent = number
         changed.insert(target)
-        insert.bind(1, Int(target.rawValue))
-        insert.bind(2, Int64(bitPattern: number))
-        insert.bind(3, record: event)
-        try insert.run()
+        unwritten[target, default: []].append((number, event))
         emitted.append(AppliedBatch.EmittedEvent(target: target, number: number, event: event))
     }
 
@@ -85,6 +84,7 @@ package final class Channels {
         guard let channel = channels[target], number > channel.delivered, number <= channel.sent else { return }
         channels[target]?.delivered = number
         changed.insert(target)
+        unwritten[target]?.removeAll { $0.number <= number }
         delete.bind(1, Int(target.rawValue))
         delete.bind(2, Int64(bitPattern: number))
         try delete.run()
@@ -108,7 +108,7 @@ package final class Channels {
     func taken(_ source: ShardID) -> UInt64 { channels[source]?.taken ?? 0 }
 
     /// Undelivered events by target.
-    var heads: [OutboxHead] {
+    package var heads: [OutboxHead] {
         channels.lazy.filter { $0.value.sent > $0.value.delivered }
             .map { OutboxHead(target: $0.key, first: $0.value.delivered + 1, last: $0.value.sent) }
             .sorted { $0.target < $1.target }
@@ -116,6 +116,7 @@ package final class Channels {
 
     /// Undelivered events for `target` after number `after`.
     func events(_ target: ShardID, after: UInt64, limit: Int) throws -> (first: UInt64, events: [OutboxEvent]) {
+        try write(to: target)
         select.bind(1, Int(target.rawValue))
         select.bind(2, Int64(bitPattern: after))
         select.bind(3, limit)
@@ -142,9 +143,19 @@ package final class Channels {
         try delivered(target, through: number)
     }
 
+    private func write(to target: ShardID) throws {
+        for (number, event) in unwritten.removeValue(forKey: target) ?? [] {
+            insert.bind(1, Int(target.rawValue))
+            insert.bind(2, Int64(bitPattern: number))
+            insert.bind(3, record: event)
+            try insert.run()
+        }
+    }
+
     /// Writes pending changes in a deterministic order.
     func flush() throws {
         for peer in changed.sorted() {
+            try write(to: peer)
             let channel = channels[peer, default: Channel()]
             save.bind(1, Int(peer.rawValue))
             save.bind(2, Int64(bitPattern: channel.delivered))

@@ -35,7 +35,7 @@ package struct CommandEnvelope: Hashable, Sendable, NumberedRecord {
 /// slots, statistics), and ``TaskStore`` for its users (tasks, buckets, leases).
 ///
 /// To add a command, add its case. The compiler then asks for each of its other parts, and all are in this file.
-package enum Command: Hashable, Sendable {
+package indirect enum Command: Hashable, Sendable {
     // The whole shard
     /// Adopts the registry's services and settings. An older version is ignored.
     case configure(DomainConfiguration)

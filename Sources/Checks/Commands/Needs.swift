@@ -40,14 +40,16 @@ package struct Needs: Sendable {
 
 extension [ReportedResult] {
     package var needs: Needs {
-        var (version, schemas) = (UInt32(1), (last: Service.Schema?.none, version: UInt32(1)))
+        var version: UInt32 = 1
+        var lastSchema: Service.Schema?
         for index in indices {
+            // Asking the schema is slow, and the rows of a report usually share one.
             let schema = self[index].hasList ? .users : self[index].verdict.schema
-            if schema != schemas.last { schemas = (schema, Swift.max(schemas.version, schema.stateVersion)) }
+            if schema != lastSchema { (lastSchema, version) = (schema, Swift.max(version, schema.stateVersion)) }
             if self[index].details.hasFields { version = Swift.max(version, StateVersion.resultFields) }
             if self[index].screenName.platform == .bluesky { version = Swift.max(version, StateVersion.bluesky) }
         }
-        return Needs(version: Swift.max(version, schemas.version))
+        return Needs(version: version)
     }
 
     package var inconclusiveCount: Int { indices.count { !self[$0].isConclusive } }

@@ -2,7 +2,7 @@ import Coding
 import HashRing
 
 /// The result of applying a command. The proposing operation receives it. Other replicas compute and discard it.
-package enum Outcome: Hashable, Sendable, Numbered {
+package indirect enum Outcome: Hashable, Sendable, Numbered {
     /// Done, or a no-op that needs no answer of its own.
     case done
     /// The command did not fit the state. Nothing changed, except possibly a fault counter.

@@ -118,9 +118,9 @@ extension TaskStore {
         // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
         // gets the bucket that an accomplice has made small (N12).
         let preferredSize = context.hasVersion3 ? Int.max : allowance
-        let mayGetAny = context.hasVersion3 && skipped.isEmpty && exclusions.byClient[order.client] == nil
+        let hasNoExclusions = context.hasVersion3 && skipped.isEmpty && exclusions.byClient[order.client] == nil
         let entry =
-            mayGetAny
+            hasNoExclusions
             ? ready[queue]?.choose(seed: context.choice)
             : ready[queue]?.choose(allowance: preferredSize, seed: context.choice) {
                 skipped.contains($0.first) || exclusions.excludes(order.client, $0.first, $0.count, at: now)

@@ -128,6 +128,6 @@ extension TaskStore {
         let isFirst = lease.dead == nil
         if !lease.isDead { lease.dead = max(now, lease.deadline) }
         guard isFirst else { return }
-        try channels.emit(.leaseDead(client: lease.client, slot: lease.slot, lease: lease.id, at: now), to: lease.home)
+        channels.emit(.leaseDead(client: lease.client, slot: lease.slot, lease: lease.id, at: now), to: lease.home)
     }
 }

@@ -69,7 +69,7 @@ extension TaskStore {
         try graph.leaseEnded(lease)
         if bucket.state == .closed { remembered.forget(bucket.first) }
         let ending: OutboxEvent.Ending = how == .done ? .done : .released
-        try channels.emit(
+        channels.emit(
             .leaseEnded(
                 client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.users, at: now),
             to: lease.home)

@@ -122,12 +122,11 @@ package final class ShardMachine {
     /// The shard's summary. Called after each batch and after opening.
     package func summary() throws -> ShardSummary {
         ShardSummary(
-            applied: appliedIndex, time: context.now, ready: users.readiness, outbox: channels.heads,
-            jobs: hasJobs,
+            applied: appliedIndex, time: context.now, ready: users.readiness, jobs: hasJobs,
             nextPurge: [try users.nextPurge(), try home.nextPurge()].compactMap { $0 }.min())
     }
 
-    /// Answers from the applied state, including changes not yet committed to the file. Changes nothing.
+    /// Answers from the applied state, including changes not yet committed to the file. The state stays the same.
     ///
     /// `moment` is the caller's wall time. The shard's own time is that of its last entry, so without `moment` a
     /// client's waiting period would never end on an idle shard.

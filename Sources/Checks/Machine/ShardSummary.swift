@@ -11,8 +11,6 @@ package struct ShardSummary: Hashable, Sendable {
     package var time: Timestamp
     /// The services and lanes that have work to grant, sorted.
     package var ready: [Readiness]
-    /// Undelivered outboxes, by target.
-    package var outbox: [OutboxHead]
     /// Whether a durable job waits.
     package var jobs: Bool
     /// When ``Command/purge`` next has work to do.
@@ -36,12 +34,11 @@ package struct ShardSummary: Hashable, Sendable {
     }
 
     package init(
-        applied: UInt64, time: Timestamp, ready: [Readiness], outbox: [OutboxHead], jobs: Bool, nextPurge: Timestamp?
+        applied: UInt64, time: Timestamp, ready: [Readiness], jobs: Bool, nextPurge: Timestamp?
     ) {
         self.applied = applied
         self.time = time
         self.ready = ready
-        self.outbox = outbox
         self.jobs = jobs
         self.nextPurge = nextPurge
     }

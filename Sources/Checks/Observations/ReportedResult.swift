@@ -95,7 +95,8 @@ extension UserReference: Coded {
     fileprivate init(head: UInt8, body reader: inout ByteReader) throws(CodingError) {
         let length = head.has(Head.nameLength) ? Int(head & Head.nameLength) : try reader.take(Int.self)
         screenName = try ScreenName(reader.shortText(length)).orMalformed()
-        accountID = head.has(Head.hasAccount) ? .some(try AccountID(reader.shortText(reader.take())).orMalformed()) : nil
+        accountID =
+            head.has(Head.hasAccount) ? .some(try AccountID(reader.shortText(reader.take())).orMalformed()) : nil
     }
 }
 

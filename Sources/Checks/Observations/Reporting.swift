@@ -227,14 +227,14 @@ extension TaskStore {
             let counts = report.accepted.verdictCounts
             try report.comparison?.save()
             let own = report.judged[lease.client] ?? Judged()
-            try channels.emit(
+            channels.emit(
                 .resultsAccepted(
                     client: lease.client, counts: counts, conclusive: report.rows.count(where: \.isConclusive),
                     agreeing: own.agreeing, judged: own.judged, at: now),
                 to: lease.home)
             for client in report.judged.keys.sorted() where client != lease.client {
                 guard let other = report.judged[client], let home = report.homes[client] else { continue }
-                try channels.emit(
+                channels.emit(
                     .resultsAccepted(
                         client: client, counts: [], conclusive: 0, agreeing: other.agreeing, judged: other.judged,
                         at: now),
@@ -243,7 +243,7 @@ extension TaskStore {
         }
         let unassignedRows = report.receipt.rejected.count { $0.reason == .notInBucket }
         if unassignedRows > 0 {
-            try channels.emit(
+            channels.emit(
                 .faults(client: lease.client, fault: .unassignedUser, count: unassignedRows, lease: lease.id, at: now),
                 to: lease.home)
         }

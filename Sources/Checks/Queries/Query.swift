@@ -4,7 +4,7 @@ import HashRing
 /// A read-only request to one shard, answered from its applied state.
 ///
 /// To add a query, add its case. The compiler then asks for each of its other parts, and all are in this file.
-package enum Query: Hashable, Sendable, Numbered {
+package indirect enum Query: Hashable, Sendable, Numbered {
     // Client store
     /// Whether the secret is that of a client that is registered here (and not unregistering).
     case authenticate(ClientID, SecretHash)
@@ -135,7 +135,7 @@ package enum Query: Hashable, Sendable, Numbered {
 }
 
 /// The result of a query.
-package enum QueryResult: Hashable, Sendable, Numbered {
+package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case refused(CheckRefusal)
     /// The caller is authenticated and the action is allowed.
     case authenticated

@@ -49,7 +49,7 @@ final class Graph {
         queues.services.indices.contains(owner.service) ? context.service(queues.services[owner.service]) : nil
     }
 
-    func send(_ event: GraphEvent, to shard: ShardID) throws { try channels.emit(.graph(event), to: shard) }
+    func send(_ event: GraphEvent, to shard: ShardID) throws { channels.emit(.graph(event), to: shard) }
 
     func sendToOthers(_ event: GraphEvent) throws {
         for shard in context.shards where shard != context.shard { try send(event, to: shard) }

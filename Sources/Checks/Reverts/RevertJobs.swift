@@ -133,7 +133,7 @@ final class RevertJobs {
 
     private func report(_ job: RevertJob) throws {
         guard let order = job.order else { return }
-        try store.channels.emit(.revert(.progress(order, job.counts, isDone: job.isDone)), to: order.id.home)
+        store.channels.emit(.revert(.progress(order, job.counts, isDone: job.isDone)), to: order.id.home)
     }
 
     private func add(_ job: RevertJob) throws {

@@ -119,7 +119,7 @@ final class RevertOrders {
     private func send(_ revert: inout StoredRevert) throws {
         for index in revert.parts.indices { revert.parts[index].isDone = false }
         try save(revert)
-        for shard in context.shards { try channels.emit(.revert(.order(revert.order)), to: shard) }
+        for shard in context.shards { channels.emit(.revert(.order(revert.order)), to: shard) }
     }
 
     private func log(_ kind: String, _ order: RevertOrder, _ details: [EventRecord.Detail] = []) throws {
@@ -151,6 +151,6 @@ extension ClientStore {
     /// work. The verdicts stay until new ones are made.
     func requeueUnconfirmed(of client: ClientID, since: Timestamp) throws {
         let work = ClientWork(client: client, from: since)
-        for shard in context.shards { try channels.emit(.revert(.distrust(work)), to: shard) }
+        for shard in context.shards { channels.emit(.revert(.distrust(work)), to: shard) }
     }
 }

@@ -87,7 +87,7 @@ final class Comparison {
             (found.granted, found.voices) = (compared.granted, voices)
             found.isRoutine =
                 found.total.disagreed == 0 && store.trust.trusted(for: service.name).contains(compared.client)
-            try store.channels.emit(.compared(client: compared.client, found), to: compared.home)
+            store.channels.emit(.compared(client: compared.client, found), to: compared.home)
         }
     }
 

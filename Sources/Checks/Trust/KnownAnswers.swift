@@ -167,7 +167,8 @@ final class KnownAnswers {
         while try statement.next() {
             guard let verdict = Verdict(rawValue: UInt8(clamping: statement.int(3))) else { continue }
             let user = UserReference(
-                screenName: ScreenName(stored: statement.withBytes(1, ShortText.init)), accountID: UsersTable.account(statement, 2))
+                screenName: ScreenName(stored: statement.withBytes(1, ShortText.init)),
+                accountID: UsersTable.account(statement, 2))
             rows.append(
                 Row(
                     uid: statement.int(0), answer: KnownAnswer(user: user, verdict: verdict),

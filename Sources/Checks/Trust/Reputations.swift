@@ -136,6 +136,6 @@ final class Reputations {
         try upsert.run()
         guard reputation.isQuarantined != before.isQuarantined || reputation.reliability.trustedFor != before.trustedFor
         else { return }
-        for shard in context.shards { try channels.emit(.trustChanged(client: client, reputation.status), to: shard) }
+        for shard in context.shards { channels.emit(.trustChanged(client: client, reputation.status), to: shard) }
     }
 }

@@ -6,7 +6,7 @@ import Membership
 import Wire
 
 /// A message between nodes. It may be lost when the link breaks, but a link never duplicates or reorders messages.
-package enum PeerMessage: Sendable {
+package indirect enum PeerMessage: Sendable {
     /// All Raft messages of one turn for one peer, from any number of groups.
     case raft([GroupMessage])
     /// The whole registry, for a replica that needs entries which were compacted.

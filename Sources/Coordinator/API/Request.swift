@@ -5,10 +5,10 @@ import HashRing
 /// A request to a node in domain types. The HTTP layer builds it after validating a call.
 ///
 /// Requests carry their caller. The coordinator authorizes them, so the rules are the same for every front end.
-package enum Request: Sendable {
+package indirect enum Request: Sendable {
     /// A read that accepts stale data. This node answers from its own replicas and asks leaders only for the other
     /// shards. Answered with ``Response/stale(_:seconds:)``.
-    indirect case stale(Request)
+    case stale(Request)
 
     // Anyone
     /// Registers a client; `invite` is the text of an invite, if one came.
@@ -41,9 +41,9 @@ package enum Request: Sendable {
     /// Answered with ``Response/foundInAll(_:)``.
     case queryOfAll(Caller, Query)
     /// One page of a listing. Read the answer with ``Response/items(of:)``.
-    indirect case list(Caller, ListingPlan, PageRequest)
+    case list(Caller, ListingPlan, PageRequest)
     /// Answered with the changed service, the changed settings, or ``Response/done``.
-    indirect case changeRegistry(Caller, RegistryCommand)
+    case changeRegistry(Caller, RegistryCommand)
     /// Answered with ``Response/registry(_:)``.
     case readRegistry(Caller)
 

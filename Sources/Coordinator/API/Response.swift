@@ -3,10 +3,10 @@ import Coding
 import HashRing
 
 /// The result of a successful request.
-package enum Response: Sendable {
+package indirect enum Response: Sendable {
     /// The result of ``Request/stale(_:)``. It includes every write acknowledged at least `seconds` before the request.
     /// `seconds` is 0 if all parts were read linearizably.
-    indirect case stale(Response, seconds: Int)
+    case stale(Response, seconds: Int)
 
     case done
     case outcome(Outcome)
@@ -18,7 +18,7 @@ package enum Response: Sendable {
     /// The shards' parts of one page, and the cursor of the next page.
     case page([QueryResult], next: [UInt8]?)
     /// Without the cluster's keys.
-    indirect case registry(Registry)
+    case registry(Registry)
 
     case registered(ClientRecord, created: Bool)
     case leased(LeaseAnswer)

@@ -6,6 +6,8 @@ import HashRing
 enum TimedWork: Sendable {
     /// Tick a Raft group.
     case group(GroupKey)
+    /// Propose the group's commands that have waited for others.
+    case proposals(GroupKey)
     /// A request has timed out.
     case request(RequestID)
     /// Wake an operation. The ticket is boxed, so that the many other timers stay small.

@@ -201,6 +201,9 @@ struct Outboxes: Sendable {
         return open
     }
 
+    /// Whether an operation waits for the pair's events.
+    func isAwaited(_ pair: OutboxPair) -> Bool { channels[pair]?.drains.isEmpty == false }
+
     /// Completes the ticket after `open` calls of ``finishDrain(of:in:)``.
     mutating func awaitDrains(_ open: Int, ticket: Ticket, in agenda: inout Agenda) {
         if open == 0 { agenda.complete(ticket, with: .done) } else { draining[ticket.operation] = (open, ticket) }
@@ -245,10 +248,23 @@ private struct Delivery: Duty {
     }
 
     private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) {
-        node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, then(.applied))
+        // A client that has reported asks for its next lease at once. Its home then takes both commands together.
+        let mayWait = !node.isAwaited(pair) && events.allSatisfy(\.followsEveryReport)
+        let inbox = Command.inbox(source: pair.source, first: first, events: events)
+        node.propose(inbox, to: pair.target, then(.applied), mayWait: mayWait)
     }
 
     private func fail(in node: inout NodeContext) { node.end(with: .deliveryEnded(pair, hasFailed: true)) }
+}
+
+extension OutboxEvent {
+    /// Whether a client's home gets such an event for each finished lease.
+    fileprivate var followsEveryReport: Bool {
+        switch self {
+        case .leaseEnded, .resultsAccepted: true
+        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults: false
+        }
+    }
 }
 
 /// Waits until a home shard has applied all earlier proposals, by proposing a no-op after them.

@@ -26,6 +26,9 @@ struct HostedGroup: Sendable {
 
     /// Commands that the next ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
     private var unproposed: [Proposal] = []
+    /// Whether one of them must not wait for others, and the timer that ends the wait.
+    private var isProposalDue = false
+    private var proposalTimer = EarliestTimer()
     /// Proposed and not committed, in order of the log.
     private var proposed = Deque<Awaited>()
     /// Committed and handed to the applier, in order of the log.
@@ -162,18 +165,30 @@ struct HostedGroup: Sendable {
 
     // MARK: Proposals
 
-    mutating func propose(_ body: Proposal.Body, ticket: Ticket?, in agenda: inout Agenda) {
+    /// - Parameter mayWait: whether the command may wait a moment for another one, with which it then shares a write, a
+    ///   message and a turn of the applier. The order of commands is kept.
+    mutating func propose(_ body: Proposal.Body, ticket: Ticket?, mayWait: Bool = false, in agenda: inout Agenda) {
         unproposed.append(Proposal(body: body, ticket: ticket))
+        guard mayWait else { return proposeNow(in: &agenda) }
+        proposalTimer.set(.proposals(key), at: agenda.now.monotonic.rounded(upTo: Limits.proposalGrid), in: &agenda)
+    }
+
+    /// Ends the wait of the queued commands.
+    mutating func proposeNow(in agenda: inout Agenda) {
+        _ = proposalTimer.fire(at: agenda.now.monotonic)
+        guard !unproposed.isEmpty else { return }
+        isProposalDue = true
         touch(in: &agenda)
     }
 
     /// Stamps the queued commands and gives them to Raft. Returns those that must go to another leader.
     mutating func proposeGathered(using random: inout some RandomNumberGenerator, in agenda: inout Agenda) -> [Proposal]
     {
-        guard !unproposed.isEmpty, let status = raft?.status,
+        guard isProposalDue, let status = raft?.status,
             // During a leadership transfer, proposals wait for the next leader.
             status.transferee == nil
         else { return [] }
+        isProposalDue = false
         var rejected: [Proposal] = []
         for proposal in unproposed.takeAll() {
             let bytes = proposal.encoded(at: agenda.now.wall, using: &random)

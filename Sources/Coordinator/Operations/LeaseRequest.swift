@@ -35,6 +35,7 @@ struct LeaseRequest: Operation {
     }
 
     let client: ClientID
+    let home: ShardID
     let secret: SecretHash
     let order: LeaseOrder
 
@@ -70,8 +71,9 @@ struct LeaseRequest: Operation {
     private var isEnding = false
     private var isAbandoned = false
 
-    init(client: ClientID, secret: SecretHash, order: LeaseOrder) {
+    init(client: ClientID, home: ShardID, secret: SecretHash, order: LeaseOrder) {
         self.client = client
+        self.home = home
         self.secret = secret
         self.order = order
     }
@@ -162,7 +164,7 @@ struct LeaseRequest: Operation {
         countsNext = false
         isOverBudget = false
         // No check is needed if the home shard has just opened slots for this client, or its credentials are cached.
-        let isKnown = reserved?.slots.isEmpty == false || node.leasing.isAdmitted(reservation)
+        let isKnown = reserved?.slots.isEmpty == false || node.leasing.isAdmitted(reservation, at: home)
         if urgent.isEmpty, normal.isEmpty {
             check(in: &node)
         } else if isKnown, room > 0 {
@@ -189,7 +191,7 @@ struct LeaseRequest: Operation {
         phase = .checking
         var question = reservation
         question.room = nil
-        node.ask(.mayLease(question), of: node.home(of: client), then(.checked))
+        node.ask(.mayLease(question), of: home, then(.checked))
     }
 
     /// Handles the room reserved in the network's budget. Without room the home shard is still queried, because the
@@ -215,7 +217,7 @@ struct LeaseRequest: Operation {
 
     private mutating func reserve(in node: inout NodeContext) {
         phase = .reserving
-        node.admit(.reserve(reservation), to: node.home(of: client), then(.reserved))
+        node.admit(.reserve(reservation), to: home, then(.reserved))
     }
 
     private var reservation: Reservation {
@@ -249,7 +251,7 @@ struct LeaseRequest: Operation {
         // A refusal for a full usage window is committed so that it is counted, if the malfunction rules are on.
         let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
         guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
-        node.leasing.noteAdmitted(reservation)
+        node.leasing.noteAdmitted(reservation, at: home)
         if isCounted || room > 0 { reserve(in: &node) } else { count(answer.users, in: &node) }
     }
 
@@ -259,7 +261,7 @@ struct LeaseRequest: Operation {
         }
         slotsConfirmed = true
         phase = .draining
-        node.drain(toward: node.home(of: client), then(.drained))
+        node.drain(toward: home, then(.drained))
     }
 
     // MARK: Asking
@@ -300,7 +302,7 @@ struct LeaseRequest: Operation {
         slots[position].asked.append(ask.lease.shard)
         let order = GrantOrder(
             lease: ask.lease, client: client, secret: secret, service: order.service, lane: ask.lane,
-            allowance: ask.allowance, home: node.home(of: client), slot: ask.slot,
+            allowance: ask.allowance, home: home, slot: ask.slot,
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
             isProven: reserved?.isProven ?? false, network: order.source.network)
         node.propose(.grant(order), to: ask.lease.shard, then(.slot(position)))
@@ -338,14 +340,13 @@ struct LeaseRequest: Operation {
     private mutating func take(_ lease: LeaseRecord, at position: Int, in node: inout NodeContext) {
         slots[position].state = .granted(lease)
         room = max(0, room - lease.users.count)
-        node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
+        node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: home)
     }
 
     /// After a shard has permanently refused the ask, tries the next shard or closes the slot.
     private mutating func move(_ position: Int, in node: inout NodeContext) {
         let ask = slots[position].ask
         exhaustedShards.insert(ExhaustedShard(shard: ask.lease.shard, lane: ask.lane))
-        let home = node.home(of: client)
         if let next = nextShard(for: position, in: node), !isEnding {
             slots[position].state = .moving
             node.propose(.ask(slot: ask.slot, after: ask.lease, shard: next), to: home, then(.slot(position)))
@@ -385,7 +386,7 @@ struct LeaseRequest: Operation {
         if case .answer(.lease(let lease)) = reply {
             slots[position].state = .granted(lease)
             if undecided {
-                node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: node.home(of: client))
+                node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: home)
             }
         } else if undecided {
             grant(position, in: &node)
@@ -428,7 +429,7 @@ struct LeaseRequest: Operation {
         guard reserved?.more == true, saved > 0, rounds < Limits.reserveRounds, taken.count < order.count,
             mayFindMore(in: node)
         else { return handOut(in: &node) }
-        node.leasing.sendSettlements(of: node.home(of: client))
+        node.leasing.sendSettlements(of: home)
         attempt(in: &node)
     }
 

@@ -89,7 +89,7 @@ extension ClusterFacts {
 
         // Leases
         case .lease(let caller, let order):
-            return .client(caller) { LeaseRequest(client: $0, secret: $1, order: order) }
+            return .client(caller) { LeaseRequest(client: $0, home: home(of: $0), secret: $1, order: order) }
         case .leases(let caller): return .client(caller) { LeasesCall(client: $0, secret: $1) }
         case .showLease(let caller, let lease): return plan(.show, on: lease, by: caller)
         case .renew(let caller, let lease): return plan(.renew, on: lease, by: caller)

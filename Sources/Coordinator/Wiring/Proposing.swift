@@ -7,7 +7,9 @@ import HashRing
 
 extension NodeState {
     /// Without a ticket, nobody waits for the outcome.
-    mutating func propose(_ command: Command, to shard: ShardID, ticket: Ticket? = nil, admits: Bool = false) {
+    mutating func propose(
+        _ command: Command, to shard: ShardID, ticket: Ticket? = nil, admits: Bool = false, mayWait: Bool = false
+    ) {
         if let ticket, let outcome = rules.outcome(beforeCommitOf: command) {
             agenda.complete(ticket, with: .outcome(outcome))
             return propose(command, to: shard, ticket: nil, admits: admits)
@@ -16,7 +18,7 @@ extension NodeState {
         guard groups[position].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), ticket: ticket)
         }
-        groups[position].propose(.shard(command), ticket: ticket, in: &agenda)
+        groups[position].propose(.shard(command), ticket: ticket, mayWait: mayWait, in: &agenda)
     }
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {

@@ -108,8 +108,10 @@ extension NodeState {
     /// The number of shards led here in which a future voter is catching up.
     private var copiesUnderWay: Int {
         groups.indices.dropFirst().count { position in
-            guard groups[position].isEstablishedLeader, let raft = groups[position].raft else { return false }
-            let status = raft.status
+            // Every group asks this once a second, so the usual answer must not need Raft's status.
+            guard groups[position].isEstablishedLeader, groups[position].raft?.configuration.learners.isEmpty == false,
+                let status = groups[position].raft?.status
+            else { return false }
             let voters = ring.target(of: groups[position].key).voters
             return status.followers.contains { follower in
                 guard follower.isLearner, !follower.isCaughtUp,

@@ -10,7 +10,7 @@ extension NodeState {
 
     /// Also writes the networks' counts, so that both share a disk write.
     mutating func sendSettlements(of home: ShardID) {
-        for command in batches.takeSettlements(of: home) { propose(command, to: home) }
+        for command in batches.takeSettlements(of: home) { propose(command, to: home, mayWait: true) }
         writeSources()
     }
 
@@ -33,13 +33,13 @@ extension NodeState {
     }
 
     private mutating func writeSources() {
-        for (shard, command) in sources.takeWrites(in: &agenda) { propose(command, to: shard) }
+        for (shard, command) in sources.takeWrites(in: &agenda) { propose(command, to: shard, mayWait: true) }
     }
 
     // MARK: Outboxes
 
     mutating func acknowledge(_ pair: OutboxPair) {
-        if let command = outboxes.takeAcknowledgement(pair) { propose(command, to: pair.source) }
+        if let command = outboxes.takeAcknowledgement(pair) { propose(command, to: pair.source, mayWait: true) }
     }
 
     /// Completes the ticket when all shards have delivered their pending events to `target`. Unresponsive nodes are
@@ -67,7 +67,7 @@ extension NodeState {
         let open = outboxes.drain(toward: target, for: operation, in: &agenda)
         sendSettlements(of: target)
         guard let position = position(of: target), groups[position].inFlight > 0 else { return open }
-        // Also wait for the home shard's own proposals, especially `granted` commands.
+        // Also wait for the home shard's own proposals, especially `granted` commands. The barrier ends their wait.
         agenda.start(HomeBarrier(home: target, waiter: operation))
         return open + 1
     }

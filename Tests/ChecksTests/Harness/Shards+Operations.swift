@@ -147,7 +147,7 @@ extension Shards {
     /// Delivers unreliably: skips some outboxes, repeats some, and drops some acknowledgements.
     func deliverCarelessly() throws {
         for source in ids {
-            for head in summaries[source]?.outbox ?? [] {
+            for head in machine(source).channels.heads {
                 let luck = Int.random(in: 0..<4, using: &random)
                 guard luck > 0,
                     case .outbox(let first, let events) = try query(
@@ -167,7 +167,7 @@ extension Shards {
     /// Delivers every outbox, in order, and acknowledges.
     func deliver() throws {
         for source in ids {
-            for head in summaries[source]?.outbox ?? [] {
+            for head in machine(source).channels.heads {
                 guard
                     case .outbox(let first, let events) = try query(
                         .outbox(target: head.target, after: head.first - 1, limit: 1000), of: source)

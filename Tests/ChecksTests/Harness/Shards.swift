@@ -50,6 +50,9 @@ final class Shards {
 
     func close() { machines = [:] }
 
+    /// Whether a shard has a job or an unacknowledged event.
+    var hasPendingWork: Bool { summaries.contains { $1.jobs || !machine($0).channels.heads.isEmpty } }
+
     subscript(_ number: Int) -> ShardMachine { machine(ids[number - 1]) }
 
     func machine(_ id: ShardID) -> ShardMachine {

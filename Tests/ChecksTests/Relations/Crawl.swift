@@ -73,7 +73,7 @@ final class Crawl {
 
     /// Runs jobs and delivers events, some of them late or twice, until nothing is left.
     func settle() throws {
-        while shards.summaries.values.contains(where: { $0.jobs || !$0.outbox.isEmpty }) {
+        while shards.hasPendingWork {
             for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
             try shards.deliverCarelessly()
         }

@@ -78,7 +78,7 @@ struct ErasureTests {
         try crawl.apply(.graph(.remove(name("b"))), at: "b")
         // Each source was copied after the delivery, and each target before it.
         for source in shards.ids {
-            for head in shards.summaries[source]?.outbox ?? [] {
+            for head in shards.machine(source).channels.heads {
                 try shards.apply(.outboxDelivered(target: head.target, through: head.last), to: source)
             }
         }

@@ -29,7 +29,7 @@ extension Shards {
     }
 
     func finishJobs() throws {
-        while summaries.values.contains(where: { $0.jobs || !$0.outbox.isEmpty }) {
+        while hasPendingWork {
             try deliver()
             for id in ids where summaries[id]?.jobs == true { try apply(.jobStep, to: id) }
         }

@@ -72,7 +72,7 @@ final class Campaign {
 
     /// Delivers all events and runs all jobs.
     func settle() throws {
-        while shards.summaries.values.contains(where: { $0.jobs || !$0.outbox.isEmpty }) {
+        while shards.hasPendingWork {
             try shards.deliver()
             for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
         }

@@ -38,7 +38,7 @@ final class ScriptedShard: SimulatedShard {
 
     func summary() throws -> ShardSummary {
         ShardSummary(
-            applied: appliedIndex, time: script.time, ready: script.ready[shard] ?? [], outbox: [], jobs: false,
+            applied: appliedIndex, time: script.time, ready: script.ready[shard] ?? [], jobs: false,
             nextPurge: script.nextPurge)
     }
 
