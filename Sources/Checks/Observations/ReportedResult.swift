@@ -14,23 +14,41 @@ package struct UserReference: Hashable, Sendable {
     }
 }
 
-/// One well-formed row of a report. It is copied often, so its rare parts take one word each.
+/// One well-formed row of a report. It is copied often, so its rare parts share one word, and its properties are in the
+/// order in which they fill one cache line.
 package struct ReportedResult: Hashable, Sendable {
+    private struct Rare: Hashable {
+        var details: ResultDetails
+        var list: ListPart?
+    }
+
     package var screenName: ScreenName
-    /// The id of the account that was checked, if the client sent it.
-    package var accountID: AccountID?
-    package var details: ResultDetails
-    /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
-    @Boxed package var list: ListPart?
-    /// The time of the check, by the client's clock.
-    package var checkedAt: Timestamp?
     package var verdict: Verdict
     /// The user follows the checker, so that a `dm` says nothing about others (N14).
     package var followsChecker: Bool
+    /// The id of the account that was checked, if the client sent it.
+    package var accountID: AccountID?
+    private let hasTime: Bool
+    private let time: Timestamp
+    @Boxed private var rare: Rare?
+
+    /// The time of the check, by the client's clock.
+    package var checkedAt: Timestamp? { hasTime ? time : nil }
+
+    package var details: ResultDetails {
+        get { _rare.isPresent ? rare?.details ?? ResultDetails() : ResultDetails() }
+        set { setRare(newValue, list) }
+    }
+
+    /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
+    package var list: ListPart? {
+        get { _rare.isPresent ? rare?.list : nil }
+        set { setRare(details, newValue) }
+    }
 
     package var note: String? { details.note }
 
-    var hasList: Bool { _list.isPresent }
+    var hasList: Bool { _rare.isPresent && rare?.list != nil }
 
     package var isConclusive: Bool {
         verdict.isConclusive(followsChecker: followsChecker) && (!hasList || list?.endsList == true)
@@ -44,9 +62,12 @@ package struct ReportedResult: Hashable, Sendable {
         self.accountID = accountID
         self.verdict = verdict
         self.followsChecker = followsChecker
-        self.checkedAt = checkedAt
-        self.details = details
-        _list = Boxed(wrappedValue: list)
+        (hasTime, time) = (checkedAt != nil, checkedAt ?? Timestamp(milliseconds: 0))
+        setRare(details, list)
+    }
+
+    private mutating func setRare(_ details: ResultDetails, _ list: ListPart?) {
+        _rare = details.isEmpty && list == nil ? .absent : .present(Rare(details: details, list: list))
     }
 }
 
@@ -120,13 +141,13 @@ extension ReportedResult: Coded {
     package init(from reader: inout ByteReader) throws(CodingError) {
         let (head, second) = try (reader.byte(), reader.byte())
         let user = try UserReference(head: head, body: &reader)
-        (screenName, accountID) = (user.screenName, user.accountID)
-        verdict = try Verdict(rawValue: second & ~(Self.follows | Self.hasFields)).orMalformed()
-        followsChecker = second.has(Self.follows)
-        checkedAt = try reader.take(if: head.has(Head.hasTime))
-        details = try ResultDetails(
-            from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields))
-        _list = head.has(Head.hasList) ? .present(try reader.take()) : .absent
+        try self.init(
+            screenName: user.screenName, accountID: user.accountID,
+            verdict: Verdict(rawValue: second & ~(Self.follows | Self.hasFields)).orMalformed(),
+            followsChecker: second.has(Self.follows), checkedAt: reader.take(if: head.has(Head.hasTime)),
+            details: ResultDetails(
+                from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields)),
+            list: reader.take(if: head.has(Head.hasList)))
     }
 }
 

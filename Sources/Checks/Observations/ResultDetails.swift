@@ -34,6 +34,7 @@ package struct ResultDetails: Hashable, Sendable {
     package var fields: [EventRecord.Detail]? { contents?.fields }
 
     // Most rows have no details, and these tests run for every row.
+    var isEmpty: Bool { !_contents.isPresent }
     var hasNote: Bool { _contents.isPresent && note != nil }
     var hasFields: Bool { _contents.isPresent && fields != nil }
 
