@@ -169,7 +169,8 @@ final class HTTPConnection: ChannelDuplexHandler {
         if current?.isDelivered == false {
             current?.isDelivered = true
             let handle = ConnectionHandle(self, on: context.channel)
-            let body = RequestBody(first: current?.unread.take(), rest: phase == .answering ? nil : handle)
+            let needsConnection = phase != .answering || head.waitsForContinue
+            let body = RequestBody(first: current?.unread.take(), rest: needsConnection ? handle : nil)
             requests.yield(IncomingRequest(head: head, body: body, connection: handle))
         } else if current?.unread != nil || phase == .answering, let waiting = current?.waiting.take() {
             waiting.succeed(current?.unread.take())
@@ -183,16 +184,20 @@ final class HTTPConnection: ChannelDuplexHandler {
         if isReadHeld, let context { read(context: context) }
     }
 
-    /// The next bytes of the body; `nil` at its end.
+    /// The next bytes of the body; `nil` at its end. The first call sends `100 Continue` if the client expects it.
     func nextChunk(_ promise: EventLoopPromise<ByteBuffer?>) {
-        defer { resume() }
-        if current?.isComplete == true { return promise.succeed(current?.unread.take()) }
-        guard phase != .ended else { return promise.fail(RequestCutShort()) }
-        current?.waiting = promise
-        if current?.head.waitsForContinue == true, current?.hasSentContinue == false {
+        if phase != .ended, current?.head.waitsForContinue == true, current?.hasSentContinue == false {
             current?.hasSentContinue = true
             send(ByteBuffer(string: "HTTP/1.1 100 Continue\r\nX-Dmcheck-Node: \(settings.node)\r\n\r\n"))
         }
+        if current?.isComplete == true {
+            promise.succeed(current?.unread.take())
+        } else if phase == .ended {
+            promise.fail(RequestCutShort())
+        } else {
+            current?.waiting = promise
+        }
+        resume()
     }
 
     // MARK: Writing
@@ -219,7 +224,10 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     /// Writes to the socket. The connection is closed if that fails or the peer does not read.
     private func send(_ bytes: ByteBuffer, endsAnswer: Bool = false, _ promise: EventLoopPromise<Void>? = nil) {
-        guard let context else { return promise?.fail(ChannelError.ioOnClosedChannel) ?? () }
+        guard let context else {
+            promise?.fail(ChannelError.ioOnClosedChannel)
+            return
+        }
         if endsAnswer {
             phase = .flushing
             timer?.clear()
@@ -270,7 +278,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     // MARK: Time
 
     /// Each new phase restarts the idle time, which decides the order of eviction. An incomplete request and an
-    /// unread answer count as idle; otherwise a slow peer could hold a slot. ``NodeResponder`` makes an exception for operators.
+    /// unread answer count as idle; otherwise a slow peer could hold a slot. ``NodeResponder`` makes an exception for
+    /// operators.
     private func notePhase() {
         if phase != reportedPhase { reportIdle(phase != .answering) }
         reportedPhase = phase
