@@ -29,6 +29,27 @@ struct LeaseExchangeTests {
         #expect(test.script.exchange.last?.shard == test.home)
     }
 
+    @Test("a node that stops writes the grants that it has not settled yet")
+    func settledAtShutdown() throws {
+        let test = try TestNode()
+        let shard = test.shards[2]
+        let deadline = test.node.now.wall.adding(seconds: 1200)
+        test.script.onCommand = { command, _ in
+            switch command {
+            case .reserve: .reserved(ReserveAnswer(cap: 10, outstanding: 0, slots: [ask(1, at: shard, secret: 5)]))
+            case .grant(let order): .granted(lease(order.lease, deadline: deadline))
+            default: nil
+            }
+        }
+        try test.announce([shard])
+        _ = try test.answer(to: test.order())
+        var written: [GroupKey] = []
+        test.node.onEffect = { if case .persist(_, let write) = $0 { written.append(write.group) } }
+        test.node.drain()
+        while !test.node.isDrained, try test.node.cluster.step() {}
+        #expect(written.contains(.shard(test.home)))
+    }
+
     @Test(
         "the next shard is asked only after the previous one has committed that it has no work; then the slot ends")
     func oneShardAfterTheOther() throws {

@@ -24,10 +24,11 @@ struct HostedGroup: Sendable {
     var disk = DiskWatch()
     var leaderState = LeaderState.following
 
-    /// Commands that the next ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
+    /// Commands that ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
     private var unproposed: [Proposal] = []
-    /// Whether one of them must not wait for others, and the timer that ends the wait.
+    /// Whether the queued commands are proposed at the next flush.
     private var isProposalDue = false
+    /// Ends the wait of background commands.
     private var proposalTimer = EarliestTimer()
     /// Proposed and not committed, in order of the log.
     private var proposed = Deque<Awaited>()

@@ -41,7 +41,7 @@ protocol Operation: Sendable {
 
     mutating func begin(in node: inout NodeContext) throws(Refusal)
     mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal)
-    /// Only operations that wait for others, or for an optional result, need their own version.
+    /// Implement this only if the operation waits in a queue or can stop waiting early.
     mutating func handle(_ notice: Notice, in node: inout NodeContext) throws(Refusal)
 }
 

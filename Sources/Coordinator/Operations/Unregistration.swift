@@ -14,7 +14,7 @@ import HashRing
 /// From step 2 it continues without its caller, and any new leader resumes it. If the caller gives up earlier, nothing
 /// is started, because the client may have registered again.
 struct Unregistration: Operation {
-    enum Step { case looked(EndingCause), begun, cancelled(SlotAsk), closed, finished, rested }
+    enum Step { case read(EndingCause), begun, cancelled(SlotAsk), closed, finished, retry }
 
     let client: ClientID
     /// Who wants the unregistration; `nil` once it is proposed.
@@ -23,7 +23,7 @@ struct Unregistration: Operation {
     private var slots: [SlotAsk] = []
     /// The slots that are being cancelled and closed, and whether that has failed for one.
     private var outstanding = 0
-    private var hasLost = false
+    private var hasFailed = false
 
     var delivery: DeliveryOutcome { cause == nil ? .unknown : .notApplied }
     var endsIfAbandoned: Bool { cause != nil }
@@ -41,13 +41,13 @@ struct Unregistration: Operation {
 
     mutating func begin(in node: inout NodeContext) {
         guard let cause else { return cancelSlots(in: &node) }
-        node.ask(.mayUnregister(client, by: cause), of: node.home(of: client), then(.looked(cause)))
+        node.ask(.mayUnregister(client, by: cause), of: node.home(of: client), then(.read(cause)))
     }
 
     mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
         let home = node.home(of: client)
         switch step {
-        case .looked(let cause):
+        case .read(let cause):
             guard case .answer(.registration(let generation)) = reply else { throw reply.failure }
             self.cause = nil
             node.admit(.beginUnregister(client, by: cause, generation: generation), to: home, then(.begun))
@@ -59,23 +59,23 @@ struct Unregistration: Operation {
         case .cancelled(let slot) where reply.loss == nil:
             node.propose(.slotCancelled(slot: slot.slot, lease: slot.lease), to: home, then(.closed))
         case .cancelled, .closed:
-            if reply.loss != nil { hasLost = true }
+            if reply.loss != nil { hasFailed = true }
             outstanding -= 1
             guard outstanding == 0 else { return }
-            if hasLost { try rest(in: &node) } else { finish(in: &node) }
+            if hasFailed { try retryLater(in: &node) } else { finish(in: &node) }
         case .finished:
-            guard reply.loss == nil else { return try rest(in: &node) }
+            guard reply.loss == nil else { return try retryLater(in: &node) }
             // The home shard lists the slots that are still open.
             guard case .outcome(.ending(_, let open)) = reply else { return node.finish(.done) }
             slots = open
             cancelSlots(in: &node)
-        case .rested: finish(in: &node)
+        case .retry: finish(in: &node)
         }
     }
 
     private mutating func cancelSlots(in node: inout NodeContext) {
         guard !slots.isEmpty else { return finish(in: &node) }
-        (outstanding, hasLost) = (slots.count, false)
+        (outstanding, hasFailed) = (slots.count, false)
         for slot in slots {
             node.propose(.cancel(slot.lease, client: client), to: slot.lease.shard, then(.cancelled(slot)))
         }
@@ -86,16 +86,16 @@ struct Unregistration: Operation {
     }
 
     /// Schedules a retry if this node still leads the home shard. Otherwise the next leader resumes the work.
-    private func rest(in node: inout NodeContext) throws(Refusal) {
+    private func retryLater(in node: inout NodeContext) throws(Refusal) {
         guard node.leads(node.home(of: client)) else { throw Loss.deposed.refusal }
-        node.wake(after: Limits.recoveryRetry, then(.rested))
+        node.wake(after: Limits.recoveryRetry, then(.retry))
     }
 }
 
 /// Settles a slot whose last ask has an unknown outcome. It fences the lease id at its shard and commits the result
 /// (granted, or never to be granted) at the home shard. A new leader does this for every undecided slot.
 struct SlotSettlement: Duty {
-    enum Step { case fenced, settled, rested }
+    enum Step { case fenced, settled, retry }
 
     let client: ClientID
     let ask: SlotAsk
@@ -108,7 +108,7 @@ struct SlotSettlement: Duty {
         let home = node.home(of: client)
         guard reply.loss == nil else {
             // Retry while this node leads the home shard. Otherwise the next leader starts again.
-            return node.leads(home) ? node.wake(after: Limits.recoveryRetry, then(.rested)) : node.end()
+            return node.leads(home) ? node.wake(after: Limits.recoveryRetry, then(.retry)) : node.end()
         }
         switch step {
         case .fenced:
@@ -119,7 +119,7 @@ struct SlotSettlement: Duty {
                 .granted(slot: ask.slot, lease: lease.id, users: lease.users.count, deadline: lease.deadline), to: home,
                 then(.settled))
         case .settled: node.end()
-        case .rested: begin(in: &node)
+        case .retry: begin(in: &node)
         }
     }
 }

@@ -97,6 +97,7 @@ extension NodeState {
         } else if drainsThen {
             agenda.emit(.handedOver)
             for home in shards { sendSettlements(of: home) }
+            for position in groups.indices { groups[position].proposeNow(in: &agenda) }
             requests.drain(in: &agenda)
         } else {
             requests.ending = .handedOver

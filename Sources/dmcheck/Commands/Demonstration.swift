@@ -22,7 +22,8 @@ struct Demonstration {
     private var isGraph: Bool { ListDirection(service: service) != nil }
     /// The run fails after this time without progress. A live run may wait for a whole window of Bluesky's rate limit.
     private var stalledSeconds: Int { isLive ? 330 : 90 }
-    /// Takes what differs between runs. For a graph, standard output gets only what was found.
+    /// The stream for progress and paths, which differ between runs. For a graph, standard output gets only the
+    /// outcome.
     private var commentary: Int32 { isGraph ? STDERR_FILENO : STDOUT_FILENO }
     private var volunteersFolder: String { "\(cluster.path)/volunteers" }
     private var dashboard: String { "\(cluster.node(1).base)/" }
@@ -159,7 +160,7 @@ struct Demonstration {
         try show("Outcome", rows + [("failed", counts.failed)])
     }
 
-    /// The first accounts by name: real verdicts are worth reading.
+    /// Shows the verdicts of the first 30 accounts by name.
     private func showVerdicts(_ client: ClusterClient) async throws {
         let users: [ExportedUser] = try await rows(of: .users, client)
         let first = users.filter { $0.state == "done" }.sorted { $0.screenName < $1.screenName }.prefix(30)

@@ -109,7 +109,7 @@ final class MixedCluster {
         return Int(sum)
     }
 
-    /// Unbuffered, so that the line stands before those of the step's commands.
+    /// Unbuffered, so that the line appears before the output of the step's commands.
     private func tell(_ line: String) { try? FileHandle.standardError.write(contentsOf: Data("\(line)\n".utf8)) }
 }
 

@@ -61,6 +61,7 @@ final class HTTPConnection: ChannelDuplexHandler {
     /// Whether a read is pending. Only then is a pause caused by the peer and not by back pressure.
     private var awaitsBytes = false
     private var isLastRequest = false
+    private var pendingWrites = 0
     private var timer: ConnectionTimer?
     private var unreadTimer: ConnectionTimer?
 
@@ -232,9 +233,11 @@ final class HTTPConnection: ChannelDuplexHandler {
             phase = .flushing
             timer?.clear()
         }
+        pendingWrites += 1
         unreadTimer?.set(in: settings.limits.unread)
         context.writeAndFlush(wrapOutboundOut(bytes)).assumeIsolated().whenComplete { result in
-            self.unreadTimer?.clear()
+            self.pendingWrites -= 1
+            if self.pendingWrites == 0 { self.unreadTimer?.clear() }
             promise?.completeWith(result)
             if case .failure = result { self.close() } else if endsAnswer { self.finishAnswer() }
         }
