@@ -101,10 +101,13 @@ extension ByteWriter {
         case 0 where key.omitsDefault: count = fieldStart
         case let length where length < 0x80: buffer[start - 1] = UInt8(length)
         case let length:
-            let content = cut(from: start)
-            count -= 1
+            let extra = (length.bitWidth - length.leadingZeroBitCount - 1) / 7
+            if buffer.count - count < extra { grow(by: extra) }
+            UnsafeMutableRawBufferPointer(rebasing: buffer[(start + extra)...])
+                .copyMemory(from: UnsafeRawBufferPointer(rebasing: buffer[start..<count]))
+            count = start - 1
             varint(UInt64(length))
-            raw(content)
+            count += length
         }
     }
 

@@ -13,7 +13,7 @@ package struct ShortText: Hashable, Comparable, Sendable {
 
     @usableFromInline let storage: Storage
 
-    @inlinable
+    @inlinable @inline(__always)
     package init(_ bytes: UnsafeRawBufferPointer) {
         var words: (UInt64, UInt64, UInt32) = (0, 0, 0)
         guard bytes.count <= MemoryLayout.size(ofValue: words) else {
@@ -23,6 +23,8 @@ package struct ShortText: Hashable, Comparable, Sendable {
         withUnsafeMutableBytes(of: &words) { $0.copyMemory(from: bytes) }
         storage = .inline(words.0, words.1, words.2, count: UInt8(truncatingIfNeeded: bytes.count))
     }
+
+    @inlinable package static var empty: Self { Self(UnsafeRawBufferPointer(start: nil, count: 0)) }
 
     package init(_ text: String) { self = text.withBytes(Self.init) }
 
@@ -61,6 +63,15 @@ package struct ShortText: Hashable, Comparable, Sendable {
             return (reachesLow & ~exceedsHigh & ~word) >> 7 & ones
         }
         return Int(truncatingIfNeeded: ((matches(first) &+ matches(second) &+ matches(UInt64(third))) &* ones) >> 56)
+    }
+
+    /// Unlike the derived comparison, this one is inlined into the loops over rows.
+    @inlinable @inline(__always)
+    package static func == (lhs: Self, rhs: Self) -> Bool {
+        guard case .inline(let a, let b, let c, let count) = lhs.storage,
+            case .inline(let x, let y, let z, let otherCount) = rhs.storage
+        else { return lhs.storage == rhs.storage }
+        return a == x && b == y && c == z && count == otherCount
     }
 
     /// By bytes.

@@ -40,15 +40,17 @@ struct Names {
         return text
     }
 
-    /// 3 to 12 random letters, then the index in base 36, so that no two are alike: 10 to 11 characters on average.
+    /// 3 to 10 random letters, then the index in base 36, so that no two are alike: 11 to 12 characters on average.
     private func append(name index: Int, to text: inout [UInt8], random: inout SplitMix64) {
         let letters = Array("etaoinshrdlucmfwypvbgkjqxz_".utf8)
         var draw = random.next()
-        for _ in 0..<(3 + draw % 8) {
+        let digits = String(index, radix: 36).utf8
+        // A screen name has at most 15 characters.
+        for _ in 0..<min(3 + Int(draw % 8), 14 - digits.count) {
             draw = random.next()
             text.append(letters[Int(draw % UInt64(letters.count))])
         }
         text.append(UInt8(ascii: "_"))
-        text.append(contentsOf: String(index, radix: 36).utf8)
+        text.append(contentsOf: digits)
     }
 }

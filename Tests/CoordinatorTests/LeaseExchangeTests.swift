@@ -8,8 +8,8 @@ import Testing
 /// exhaustive model checking.
 @Suite("The lease exchange")
 struct LeaseExchangeTests {
-    @Test("the reserve is applied before a shard is asked, and the grant is settled at the home afterwards")
-    func reserveFirst() throws {
+    /// A node on which every lease request is granted by `shard`.
+    private func nodeWithWork() throws -> (TestNode, shard: ShardID) {
         let test = try TestNode()
         let shard = test.shards[2]
         let deadline = test.node.now.wall.adding(seconds: 1200)
@@ -21,6 +21,12 @@ struct LeaseExchangeTests {
             }
         }
         try test.announce([shard])
+        return (test, shard)
+    }
+
+    @Test("the reserve is applied before a shard is asked, and the grant is settled at the home afterwards")
+    func reserveFirst() throws {
+        let (test, shard) = try nodeWithWork()
         let answer = try test.answer(to: test.order())
         #expect(answer.leases?.map(\.id) == [LeaseID(shard: shard, secret: 5)])
         #expect(test.script.exchange.map { name(of: $0.command) } == ["reserve", "grant"])
@@ -31,17 +37,7 @@ struct LeaseExchangeTests {
 
     @Test("a node that stops writes the grants that it has not settled yet")
     func settledAtShutdown() throws {
-        let test = try TestNode()
-        let shard = test.shards[2]
-        let deadline = test.node.now.wall.adding(seconds: 1200)
-        test.script.onCommand = { command, _ in
-            switch command {
-            case .reserve: .reserved(ReserveAnswer(cap: 10, outstanding: 0, slots: [ask(1, at: shard, secret: 5)]))
-            case .grant(let order): .granted(lease(order.lease, deadline: deadline))
-            default: nil
-            }
-        }
-        try test.announce([shard])
+        let (test, _) = try nodeWithWork()
         _ = try test.answer(to: test.order())
         var written: [GroupKey] = []
         test.node.onEffect = { if case .persist(_, let write) = $0 { written.append(write.group) } }

@@ -16,6 +16,7 @@ struct ObservationRow: Equatable {
     /// Whether it makes no verdict alone, whatever the bucket's redundancy is.
     var needsSecond = false
 
+    @inline(__always)
     init(_ result: ReportedResult, at position: Int) {
         self.position = position
         verdict = result.verdict
@@ -70,10 +71,10 @@ extension ObservationRow {
     static func pack(_ rows: [Self], at time: Timestamp) -> [UInt8] {
         var writer = ByteWriter(capacity: rows.count * 2)
         var next = 0
-        for row in rows {
-            writer.put(row.position - next)
-            next = row.position + 1
-            row.write(to: &writer, at: time)
+        for index in rows.indices {
+            writer.put(rows[index].position - next)
+            next = rows[index].position + 1
+            rows[index].write(to: &writer, at: time)
         }
         return writer.bytes
     }
@@ -96,6 +97,7 @@ extension ObservationRow {
         return rows
     }
 
+    @inline(__always)
     private func write(to writer: inout ByteWriter, at time: Timestamp) {
         let more =
             More.needsSecond.when(needsSecond) | More.hasIgnored.when(hasIgnored)

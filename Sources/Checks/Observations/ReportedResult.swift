@@ -50,10 +50,12 @@ package struct ReportedResult: Hashable, Sendable {
 
     var hasList: Bool { _rare.isPresent && rare?.list != nil }
 
+    @inline(__always)
     package var isConclusive: Bool {
-        verdict.isConclusive(followsChecker: followsChecker) && (!hasList || list?.endsList == true)
+        verdict.isConclusive(followsChecker: followsChecker) && (!_rare.isPresent || list?.endsList != false)
     }
 
+    @inline(__always)
     package init(
         screenName: ScreenName, accountID: AccountID? = nil, verdict: Verdict, followsChecker: Bool = false,
         checkedAt: Timestamp? = nil, details: ResultDetails = ResultDetails(), list: ListPart? = nil
@@ -63,6 +65,7 @@ package struct ReportedResult: Hashable, Sendable {
         self.verdict = verdict
         self.followsChecker = followsChecker
         (hasTime, time) = (checkedAt != nil, checkedAt ?? Timestamp(milliseconds: 0))
+        if case .none = list, details.isEmpty { return }
         setRare(details, list)
     }
 
@@ -126,6 +129,7 @@ extension ReportedResult: Coded {
     private static let hasFields: UInt8 = 0x40
     private static let follows: UInt8 = 0x80
 
+    @inline(__always)
     package func write(to writer: inout ByteWriter) {
         let user = UserReference(screenName: screenName, accountID: accountID)
         writer.byte(
@@ -138,6 +142,7 @@ extension ReportedResult: Coded {
         if hasList { list?.write(to: &writer) }
     }
 
+    @inline(__always)
     package init(from reader: inout ByteReader) throws(CodingError) {
         let (head, second) = try (reader.byte(), reader.byte())
         let user = try UserReference(head: head, body: &reader)
@@ -146,8 +151,8 @@ extension ReportedResult: Coded {
             verdict: Verdict(rawValue: second & ~(Self.follows | Self.hasFields)).orMalformed(),
             followsChecker: second.has(Self.follows), checkedAt: reader.take(if: head.has(Head.hasTime)),
             details: ResultDetails(
-                from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields)),
-            list: reader.take(if: head.has(Head.hasList)))
+                from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields)))
+        if head.has(Head.hasList) { list = try reader.take(ListPart.self) }
     }
 }
 

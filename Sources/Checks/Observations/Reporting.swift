@@ -106,9 +106,10 @@ extension TaskStore {
         report.comparison = Comparison(lease, in: self)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: self) }
         for row in rows.indices {
-            let unchanged = rows[row].countsInReceipt ? nil : report.receipt
-            if kind.accepts(rows[row]) {
-                try judge(rows[row], row: row, &report)
+            let result = rows[row]
+            let unchanged = result.countsInReceipt ? nil : report.receipt
+            if kind.accepts(result) {
+                try judge(result, row: row, &report)
             } else {
                 report.reject(row, .malformedRow)
             }
@@ -164,7 +165,8 @@ extension TaskStore {
         case .whole:
             report.changes[position] = row
             report.bucket[position].dismissMismatch()
-            try take(observation, &report)
+            try take(&observation, &report)
+            report.rows.append(observation)
         case .partial:
             report.partialRows.append(row)
             report.bucket[position].dismissMismatch()
@@ -175,10 +177,8 @@ extension TaskStore {
     }
 
     /// Accepts one row. It completes a verdict, or the position waits for another client.
-    private func take(_ row: ObservationRow, _ report: inout ReportInProgress) throws {
+    private func take(_ row: inout ObservationRow, _ report: inout ReportInProgress) throws {
         let position = row.position
-        var row = row
-        defer { report.rows.append(row) }
         report.receipt.accepted += 1
         report.accepted[Int(row.verdict.rawValue)] += 1
         try report.comparison?.compareWithKnown(row, of: report.users.entries[position])
@@ -229,7 +229,7 @@ extension TaskStore {
             let own = report.judged[lease.client] ?? Judged()
             channels.emit(
                 .resultsAccepted(
-                    client: lease.client, counts: counts, conclusive: report.rows.count(where: \.isConclusive),
+                    client: lease.client, counts: counts, conclusive: rows.indices.count { rows[$0].isConclusive },
                     agreeing: own.agreeing, judged: own.judged, at: now),
                 to: lease.home)
             for client in report.judged.keys.sorted() where client != lease.client {

@@ -43,8 +43,7 @@ final class UsersTable {
             "SELECT \(Self.columns) FROM users WHERE uid BETWEEN ?1 AND ?2 ORDER BY uid LIMIT ?3")
         prefix = try connection.prepare(
             "SELECT \(Self.columns) FROM users WHERE name > ?1 AND name >= ?2 AND name < ?3 ORDER BY name LIMIT ?4")
-        references = try connection.prepare(
-            "SELECT uid, name, account FROM users WHERE uid BETWEEN ?1 AND ?2 ORDER BY uid")
+        references = try connection.prepare("SELECT name, account FROM users WHERE uid BETWEEN ?1 AND ?2 ORDER BY uid")
         setLast = try connection.prepare("UPDATE users SET last = ?2 WHERE uid = ?1")
         setAccount = try connection.prepare("UPDATE users SET account = ?2, flags = 0 WHERE uid = ?1")
         setFlags = try connection.prepare("UPDATE users SET flags = ?2 WHERE uid = ?1")
@@ -105,17 +104,17 @@ final class UsersTable {
         return rows
     }
 
-    /// The names and account ids of consecutive users. A grant needs no other columns.
+    /// The names and account ids of consecutive users. A grant needs no other columns, and uids have no gaps.
     func references(_ uids: ClosedRange<Int64>) throws -> [BucketUsers.Entry] {
         references.bind(1, uids.lowerBound)
         references.bind(2, uids.upperBound)
         var entries: [BucketUsers.Entry] = []
         entries.reserveCapacity(uids.count)
         while try references.next() {
-            let user = Self.name(references, 1).map {
-                UserReference(screenName: $0, accountID: Self.account(references, 2))
+            let user = Self.name(references, 0).map {
+                UserReference(screenName: $0, accountID: Self.account(references, 1))
             }
-            entries.append(BucketUsers.Entry(uid: references.int(0), user: user))
+            entries.append(BucketUsers.Entry(uid: uids.lowerBound + Int64(entries.count), user: user))
         }
         return entries
     }

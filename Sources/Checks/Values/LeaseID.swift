@@ -40,6 +40,8 @@ package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible 
     }
 
     private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
+    /// The position in ``alphabet`` of each byte.
+    private static let values = (0...UInt8.max).map { alphabet.firstIndex(of: $0) }
 
     /// The text by which clients name the lease.
     package var description: String {
@@ -60,7 +62,7 @@ package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible 
         bytes.reserveCapacity(18)
         var group: UInt32 = 0
         for (position, character) in text.utf8.enumerated() {
-            guard let value = Self.alphabet.firstIndex(of: character) else { return nil }
+            guard let value = Self.values[Int(character)] else { return nil }
             group = group << 6 | UInt32(value)
             if position % 4 == 3 {
                 for shift in stride(from: 16, through: 0, by: -8) { bytes.append(UInt8(group >> shift & 255)) }

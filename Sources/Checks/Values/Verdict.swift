@@ -40,8 +40,9 @@ package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
 
     /// The verdict of that name in the interface, if any.
     package init?(name: ShortText) {
-        guard let found = Self.names.first(where: { $0.text == name }) else { return nil }
-        self = found.verdict
+        let names = Self.names
+        guard let index = names.indices.first(where: { names[$0].text == name }) else { return nil }
+        self = names[index].verdict
     }
 
     package init?(name: String) { self.init(name: ShortText(name)) }

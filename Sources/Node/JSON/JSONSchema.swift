@@ -91,6 +91,7 @@ extension JSONSchema {
             throw JSONFieldError(.wrongType, "must be \(expectation), not \(value.kind.name)")
         }
         switch self {
+        case .array(of: .unchecked, _): break
         case .array(let element, _):
             for (index, item) in value.elements.enumerated() {
                 do throws(JSONFieldError) {
@@ -151,6 +152,7 @@ extension JSONSchema {
         guard count.contains(value.count) else {
             throw JSONFieldError(.invalid, "must have \(count.lowerBound) to \(count.upperBound) elements")
         }
+        if case .unchecked = element { return }
         for (index, item) in value.elements.enumerated() {
             do throws(JSONFieldError) {
                 try element.checkValues(item)

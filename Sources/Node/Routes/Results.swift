@@ -73,7 +73,8 @@ private struct ReportRows {
     mutating func judge(_ value: JSONValue) {
         defer { count += 1 }
         var fault: String?
-        guard let row = ReportRow(value, fault: &fault) else {
+        var row = ReportRow()
+        guard row.read(value, fault: &fault) else {
             return reject(value["screenName"]?.string, .malformedRow, field: fault)
         }
         let name = ScreenName(row.screenName)
@@ -137,8 +138,8 @@ private struct ReportRows {
 ///
 /// It is read without the model `CheckResult`, because every user passes through here. A test compares the two.
 private struct ReportRow {
-    var screenName: ShortText
-    var verdict: ShortText
+    var screenName = ShortText.empty
+    var verdict = ShortText.empty
     var accountID: AccountID?
     var followsChecker = false
     var checkedAt: Timestamp?
@@ -147,10 +148,10 @@ private struct ReportRow {
     /// The fields of schema `users`. A row without `verdict` is of that schema.
     var list: ListFields?
 
-    /// Parses a row in one pass. Returns `nil` if it is malformed, and sets `fault` if a known field is the cause.
+    /// Parses a row in one pass. Returns `false` if it is malformed, and sets `fault` if a known field is the cause.
     @inline(__always)
-    init?(_ value: JSONValue, fault: inout String?) {
-        guard value.kind == .object else { return nil }
+    mutating func read(_ value: JSONValue, fault: inout String?) -> Bool {
+        guard value.kind == .object else { return false }
         var screenName: ShortText?
         var verdict: ShortText?
         for (key, member) in value.members {
@@ -174,18 +175,19 @@ private struct ReportRow {
                 if let value = field.read(member) { details[field.name] = value } else { fault = field.name }
             } else {
                 if list == nil { list = ListFields() }
-                guard list?.read(key, member, fault: &fault) == true else { return nil }
+                guard list?.read(key, member, fault: &fault) == true else { return false }
             }
-            if fault != nil { return nil }
+            if fault != nil { return false }
         }
         if verdict == nil, list == nil { list = ListFields() }
         if let list { fault = verdict != nil || value["followsChecker"] != nil ? "verdict" : list.contradiction }
         guard fault == nil, let screenName, let verdict = verdict ?? list.map({ ShortText($0.outcome) }) else {
             if screenName == nil { fault = "screenName" }
-            return nil
+            return false
         }
         self.screenName = screenName
         self.verdict = verdict
+        return true
     }
 }
 
