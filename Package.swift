@@ -111,7 +111,6 @@ let package = Package(
             dependencies: [
                 "API", "Cryptography",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -276,7 +275,7 @@ let package = Package(
         .testTarget(
             name: "ClusterTests",
             dependencies: [
-                "LocalCluster", "Node", "TestSupport",
+                "Checks", "Coordinator", "LocalCluster", "Node", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),

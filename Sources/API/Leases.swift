@@ -136,7 +136,7 @@ public struct Lease: Model {
 
     package static let schemaNote =
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
-        + "slow: half of its time has passed without a report; nextPart: where an incomplete list goes on"
+        + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list"
     package init() {}
 }
 

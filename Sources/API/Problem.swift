@@ -40,6 +40,9 @@ public struct Problem: Model {
     public var slug: String {
         type.hasPrefix(Self.prefix) ? String(type.dropFirst(Self.prefix.count)) : ""
     }
+
+    /// `nil` for a problem that this version does not know.
+    package var kind: ProblemKind? { ProblemKind(rawValue: slug) }
 }
 
 /// The last part of a problem's `type`; there is exactly one status for each.

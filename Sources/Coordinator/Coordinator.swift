@@ -266,7 +266,7 @@ struct NodeContext: Sendable {
     mutating func begin(_ call: CallBody, from peer: NodeID, _ next: Continuation) -> CallAnswer? {
         node.begin(call, from: peer, ticket: Ticket(operation: current, next: next, isForwarded: true))
     }
-    func redirection(of call: CallBody) -> CallAnswer { node.redirection(of: call) }
+    func notLeaderAnswer(of call: CallBody) -> CallAnswer { node.notLeaderAnswer(of: call) }
     var replicatedVersion: UInt64 { node.registryReplica.state.version }
     /// Ends the operation with this answer.
     mutating func answer(_ call: CallID, of peer: NodeID, with answer: CallAnswer) {
@@ -339,7 +339,7 @@ struct LeasingContext: Sendable {
     mutating func wakeNextWaiter(_ service: ServiceName) { node.readiness.wake(1, for: service, in: &node.agenda) }
 
     // The budgets of networks: see `SourceCounts`.
-    mutating func askRoom(for users: Int, from source: Source, _ next: Continuation) {
+    mutating func requestRoom(for users: Int, from source: Source, _ next: Continuation) {
         let tally = SourceTally(source: source, wanted: users)
         node.send([tally], to: node.sources.shard(of: source), ticket: node.agenda.ticket(next))
     }

@@ -103,7 +103,7 @@ package enum Limits {
     static let queriesPerPage = 256
     /// The relations that the record of a user shows, as the interface promises.
     static let relationsInUser = 100
-    /// How long the search for them goes on. After that, the record shows the newest that were found.
+    /// The time limit of the search for them. After that, the record shows the newest that were found.
     static let newestRelationsPatience = Duration.seconds(2)
     /// How long counts wait for discovery. A list of a few hundred names takes five commits, and a round takes one.
     static let countsPatience = (rounds: 24, time: Duration.milliseconds(300))

@@ -90,7 +90,7 @@ struct NodeState: ClusterFacts, Sendable {
         }
         for position in groups.indices where groups[position].raft != nil {
             // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
-            if groups[position].isAlone { groups[position].raft?.campaign(now: agenda.now.monotonic) }
+            if groups[position].isOnlyVoter { groups[position].raft?.campaign(now: agenda.now.monotonic) }
             groups[position].touch(in: &agenda)
         }
         agenda.schedule(.announcement, after: Limits.announcementInterval)
@@ -122,7 +122,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .opened(let shard, let summary):
             if has(shard) { groups[shard.index + 1].handleOpened(summary, in: &agenda) }
         case .snapshotTaken(let transfer, let index):
-            snapshots.handleTaken(transfer, index: index, groups: &groups, peers: peers, in: &agenda)
+            snapshots.handleSnapshotTaken(transfer, index: index, groups: &groups, peers: peers, in: &agenda)
         case .snapshotSent(let transfer, let isReceived):
             snapshots.handleSent(transfer, isReceived: isReceived, groups: &groups, peers: peers, in: &agenda)
         case .snapshotReceived(let node, let header, let path):
@@ -169,7 +169,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .watch(let key): checkLeader(of: key)
         case .proposalOutcome(let key):
             if groups[key.position].leaderState == .following { groups[key.position].loseProposed(in: &agenda) }
-        case .handover: goOnHandingOver()
+        case .handover: continueHandover()
         }
     }
 

@@ -37,7 +37,7 @@ extension Membership {
         startProbe(slot)
     }
 
-    /// Probes a member now, for example because its connection closed. Does nothing if it is unknown or not live.
+    /// Probes a member out of turn, for tests. Does nothing if it is unknown or not live.
     package mutating func verify(_ id: MemberID, now: Duration) -> [Effect] {
         begin(now)
         if !phase.isDeparting, let slot = roster.slot(of: id), slot != Roster.own,

@@ -272,7 +272,7 @@ package final class NodeLog {
 
     /// Removes a replica, if there is one. For group 0 it also removes the registry's state.
     ///
-    /// This writes one row, however long the log is. ``tidy()`` deletes the records later.
+    /// This writes one row, however long the log is. ``runMaintenance()`` deletes the records later.
     private func remove(_ group: GroupID) throws(StoreError) {
         numbers.abandon(logOf: group)
         mayShrink = true
@@ -361,7 +361,7 @@ package final class NodeLog {
     /// checkpoint.
     ///
     /// - Returns: Whether there is more to do. If so, call again after any pending writes.
-    package func tidy() throws(StoreError) -> Bool {
+    package func runMaintenance() throws(StoreError) -> Bool {
         if let log = numbers.abandoned.min() {
             try deleteBatch(of: log)
             return true

@@ -53,7 +53,7 @@ struct LogNumber: RawRepresentable, Hashable, Comparable {
 /// The assignment of log numbers to groups.
 struct LogNumbers {
     private(set) var ofGroup: [GroupID: LogNumber] = [:]
-    /// Logs that belong to no group but still have records. ``NodeLog/tidy()`` deletes them in steps.
+    /// Logs that belong to no group but still have records. ``NodeLog/runMaintenance()`` deletes them in steps.
     private(set) var abandoned: Set<LogNumber> = []
 
     /// Loads the assignment with one seek per log. A log that no group refers to was abandoned before the restart.

@@ -266,8 +266,8 @@ extension ClusterView {
 }
 
 extension SimulatedNode {
-    fileprivate func newcomer(tokenDigest: [UInt8]) -> Newcomer {
-        Newcomer(
+    fileprivate func newcomer(tokenDigest: [UInt8]) -> JoiningNode {
+        JoiningNode(
             node: identity.node, key: identity.key, name: identity.name, http: identity.http, peer: identity.peer,
             zone: identity.zone,
             weight: identity.weight, tokenDigest: tokenDigest)

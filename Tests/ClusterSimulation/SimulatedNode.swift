@@ -226,13 +226,13 @@ package final class SimulatedNode {
     }
 
     /// `--join`: keeps dialing the addresses of `others`, and identifies those nodes by their keys.
-    package func look(at others: [SimulatedNode]) {
+    package func probe(at others: [SimulatedNode]) {
         schedule(after: cluster.draw(cluster.latencies.dialing)) { node in
             for other in others where node.cluster.network.canConnect(node, other) && node.admits(other) {
                 guard let address = other.address else { continue }
                 node.feed([.found(other.identity.node, at: address)])
             }
-            node.look(at: others)
+            node.probe(at: others)
         }
     }
 

@@ -27,7 +27,7 @@ struct ReturnTests {
         try three.cluster.run(for: .seconds(20))
         let reasons = try obstacles(of: nodes[0], in: three)
         #expect(reasons.contains { $0.contains("--join") }, "seed \(seed): \(reasons)")
-        for node in nodes { node.look(at: nodes) }
+        for node in nodes { node.probe(at: nodes) }
         let serves = try three.cluster.run(within: .seconds(30)) {
             try nodes.allSatisfy { try obstacles(of: $0, in: three).isEmpty }
         }

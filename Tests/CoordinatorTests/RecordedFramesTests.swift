@@ -147,9 +147,9 @@ struct RecordedFramesTests {
             outcomes.map { .registry($0, version: 8) } + [
                 .outcome(.refused(.throttled(retryAfterSeconds: 300))), .found(.refused(.notYours)), .room(300),
                 .drained, .report(NodeReport(replicas: replicas, clockOffsetMilliseconds: -9)),
-                .lost(Loss(reason: .overloaded, outcome: .unknown)), .elsewhere(node), .elsewhere(nil),
+                .lost(Loss(reason: .overloaded, outcome: .unknown)), .notLeader(node), .notLeader(nil),
             ]
-        let leads: [Announcement.Lead] = [
+        let leads: [Announcement.LedGroup] = [
             .init(group: .registry, term: 1, ready: [], jobs: false, confirmed: nil),
             .init(
                 group: .shard(shard), term: 1, ready: [.init(service: .dmcheck, lane: .normal, buckets: 300)],

@@ -9,7 +9,7 @@ struct ReplicaTests {
 
     private func settle(_ log: NodeLog) throws -> Int {
         var steps = 0
-        while try log.tidy() { steps += 1 }
+        while try log.runMaintenance() { steps += 1 }
         return steps
     }
 
@@ -56,7 +56,7 @@ struct ReplicaTests {
             let log = try foundedLog(path)
             try log.write([LogWrite(group: group, records: records(1...2500, term: 1))])
             try log.write([LogWrite(group: group, remove: true)])
-            _ = try log.tidy()
+            _ = try log.runMaintenance()
             try log.write([
                 LogWrite(group: group, records: records(1...5, term: 9), create: storedGroup(3, replica: 20))
             ])

@@ -25,7 +25,7 @@ struct ShrinkingTests {
         #expect(try folder.size("node.db") > 16 << 20)
         var next: UInt64 = 4097
         var steps = 0
-        while try log.tidy() {
+        while try log.runMaintenance() {
             try log.write([LogWrite(group: group, records: records(next...next, bytes: 100))])
             next += 1
             steps += 1
@@ -36,7 +36,7 @@ struct ShrinkingTests {
         #expect(WriteAheadFile.bytes(of: path) == 0)
         #expect(try folder.size("node.db") < 2 << 20)
         #expect(try log.records(of: group, from: 1).count == 6 + steps)
-        #expect(try !log.tidy())
+        #expect(try !log.runMaintenance())
     }
 
     @Test("the file stays small after a crash, and its records are intact")
@@ -45,10 +45,10 @@ struct ShrinkingTests {
         let path = folder.file("node.db")
         do {
             let log = try used(path)
-            for _ in 0..<5 { _ = try log.tidy() }
+            for _ in 0..<5 { _ = try log.runMaintenance() }
         }
         let log = try NodeLog(path: path)
-        while try log.tidy() {}
+        while try log.runMaintenance() {}
         try log.checkpoint()
         #expect(try folder.size("node.db") < 2 << 20)
         #expect(try log.records(of: group, from: 1).map(\.index) == Array(4091...4096))
@@ -105,7 +105,7 @@ struct ShrinkingTests {
         #expect(try log.groups().map(\.generation) == [1, 1])
         #expect(try log.groups().map(\.baseIndex) == [5, 5])
         #expect(try log.records(of: group, from: 6).map(\.payload) == [[0xAA], [0xBB]])
-        #expect(try !log.tidy())
+        #expect(try !log.runMaintenance())
         #expect(try Connection(path: path).number("PRAGMA auto_vacuum") == 2)
         try log.write([LogWrite(group: group, truncateFrom: 7, records: records(7...8, term: 3))])
         #expect(try log.records(of: group, from: 6).map(\.term) == [2, 3, 3])

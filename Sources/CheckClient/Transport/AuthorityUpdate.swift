@@ -57,7 +57,7 @@ package struct AuthorityUpdate: Sendable {
             remember(confirmed.members)
             return isNew
         }
-        // Otherwise nobody answers, or the nodes still show that the old authority has certified the new one.
+        // Otherwise no node is reachable, or the new authority is still cross-signed by the old one.
         guard let distrust else { return false }
         throw .badInput(
             "the node's certificate is not trusted: \(distrust); if the cluster has another authority, "

@@ -17,6 +17,8 @@ public enum ClientError: Error, Hashable, Sendable {
     public var slug: String? {
         if case .refused(let problem) = self { problem.slug } else { nil }
     }
+
+    package var kind: ProblemKind? { slug.flatMap(ProblemKind.init) }
 }
 
 extension ClientError: CustomStringConvertible {
@@ -56,17 +58,17 @@ extension Problem {
 
     /// What the caller can do about it.
     fileprivate var advice: String? {
-        switch slug {
-        case "unauthenticated": "check the token (--token-file) or register the client again"
-        case "forbidden": "use an operator's token"
-        case "identity-taken": "use another profile, or ask an operator to reset the client"
-        case "invite-required": "ask an operator for an invitation and give it with --invite"
-        case "quarantined": "ask an operator to reinstate the client"
-        case "rate-limited", "unavailable":
+        switch kind {
+        case .unauthenticated: "check the token (--token-file) or register the client again"
+        case .forbidden: "use an operator's token"
+        case .identityTaken: "use another profile, or ask an operator to reset the client"
+        case .inviteRequired: "ask an operator for an invitation and give it with --invite"
+        case .quarantined: "ask an operator to reinstate the client"
+        case .rateLimited, .unavailable:
             retryAfterSeconds.flatMap { Int(exactly: $0.rounded(.up)) }.map { "try again in \($0) s" }
                 ?? "try again later"
-        case "timeout": "repeating the call is safe"
-        case "internal": "see the node's log"
+        case .timeout: "repeating the call is safe"
+        case .internalError: "see the node's log"
         default: nil
         }
     }

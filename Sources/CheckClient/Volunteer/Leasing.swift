@@ -214,11 +214,11 @@ extension Volunteer {
             leasing.succeeded()
             return
         }
-        switch error.slug {
-        case "quarantined":
+        switch error.kind {
+        case .quarantined:
             leasing.pause(Limits.quarantinePauseSeconds, now: now)
             say(waitingFor: .quarantine, "\(error)")
-        case "idempotency-mismatch":
+        case .idempotencyMismatch:
             leaseRequest = nil
             leasing.failed(retryAfter: nil, now: now, jitter: &jitter)
         default:
@@ -253,7 +253,7 @@ extension Volunteer {
     }
 
     mutating func renewalFailed(_ lease: String, _ error: ClientError, now: Double) {
-        if error.slug == "conflict" {
+        if error.kind == .conflict {
             change(lease) { lease, _ in
                 lease.renewal.succeeded()
                 lease.renewable = false

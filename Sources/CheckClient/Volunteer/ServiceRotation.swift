@@ -59,7 +59,7 @@ extension Volunteer {
                 suitable.append(service.name)
             }
         }
-        // If there is none, the lease request for the built-in service brings the cluster's explanation.
+        // Without a usable service, request the built-in one. The cluster's error then explains why.
         services.replace(with: suitable.isEmpty ? [platform.builtInService] : suitable)
     }
 

@@ -267,7 +267,7 @@ extension Volunteer {
     }
 
     private mutating func handle(_ error: ClientError, to call: VolunteerCall, now: Double) {
-        if error.slug == "unauthenticated", call != .register {
+        if error.kind == .unauthenticated, call != .register {
             registerAgain(after: call, now: now)
             return
         }
@@ -300,7 +300,7 @@ extension Volunteer {
     mutating func remove(_ lease: String) {
         guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         let ended = leases.remove(at: place)
-        disown(lease)
+        forgetLease(lease)
         // A checker that has answered everything ends by itself.
         if !ended.isChecked { abandonRun(of: lease) }
     }
@@ -310,11 +310,11 @@ extension Volunteer {
         guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         let lost = leases.remove(at: place)
         say(.leaseLost(lease: lease, unreported: lost.unreported, reason))
-        disown(lease)
+        forgetLease(lease)
         abandonRun(of: lease)
     }
 
-    private mutating func disown(_ lease: String) {
+    private mutating func forgetLease(_ lease: String) {
         ownLeases.remove(lease)
         isWorkSaved = false
     }

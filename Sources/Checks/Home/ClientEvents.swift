@@ -18,14 +18,14 @@ extension ClientStore {
                 client.counters.judged += judged
                 client.lastAccessAt = max(client.lastAccessAt, at)
             }
-        case .compared(let id, let evidence): try weigh(evidence, about: id)
+        case .compared(let id, let evidence): try recordEvidence(evidence, about: id)
         case .faults(let id, let fault, let count, let lease, _):
             _ = try countFault(id, fault, count: count, lease: lease)
         }
     }
 
     /// Records the evidence, and updates the client's trust or quarantines it.
-    private func weigh(_ evidence: Evidence, about id: ClientID) throws {
+    private func recordEvidence(_ evidence: Evidence, about id: ClientID) throws {
         try update(id) { client in
             client.counters.agreeing += evidence.total.agreed
             client.counters.judged += evidence.total.compared
@@ -102,7 +102,7 @@ extension ClientStore {
         guard rule.enabled, ended >= rule.minimumBuckets, dead * 1000 > ended * rule.deadShareThousandths else {
             return
         }
-        try offence(id, "\(dead) of \(ended) buckets died")
+        try addStrike(id, "\(dead) of \(ended) buckets died")
     }
 
     /// A request was refused because the window is used up: the client asks faster than it can check.
@@ -120,10 +120,10 @@ extension ClientStore {
         }
         guard rule.enabled, refused > rule.windowFactor * cap else { return }
         try update(id) { $0.conduct.refused = 0 }
-        try offence(id, "asked \(refused) times in one window after its users were used up")
+        try addStrike(id, "asked \(refused) times in one window after its users were used up")
     }
 
-    private func offence(_ id: ClientID, _ reason: String) throws {
+    private func addStrike(_ id: ClientID, _ reason: String) throws {
         guard var client = try clients.find(id), client.status == .active || client.status == .throttled else {
             return
         }

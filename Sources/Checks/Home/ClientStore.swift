@@ -99,7 +99,7 @@ final class ClientStore {
     }
 
     func mayUnregister(_ id: ClientID, by cause: EndingCause) throws -> QueryResult {
-        if let refusal = try objection(toEnding: id, by: cause) { return .refused(refusal) }
+        if let refusal = try rejection(toEnding: id, by: cause) { return .refused(refusal) }
         return try answer(about: id) { .registration(generation: $0.generation) }
     }
 

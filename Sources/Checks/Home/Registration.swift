@@ -74,7 +74,7 @@ package enum EndingCause: Hashable, Sendable, NumberedRecord {
 
 extension ClientStore {
     func register(_ id: ClientID, _ registration: Registration) throws -> Outcome {
-        if let refusal = try objection(to: registration, of: id) { return .refused(refusal) }
+        if let refusal = try rejection(to: registration, of: id) { return .refused(refusal) }
         let capability = registration.capability ?? Capability()
         context.note(.registered(id, registration.secret))
         guard var client = try clients.find(id) else {
@@ -100,7 +100,7 @@ extension ClientStore {
     }
 
     /// Why the registration is refused; `nil` if it is allowed.
-    func objection(to registration: Registration, of id: ClientID) throws -> CheckRefusal? {
+    func rejection(to registration: Registration, of id: ClientID) throws -> CheckRefusal? {
         guard let client = try clients.find(id) else { return registration.invited ? nil : .inviteRequired }
         switch client.status {
         case .ending: return .notFinished
@@ -172,7 +172,7 @@ extension ClientStore {
     /// Starts to end the registration `generation`. Refused if the client has registered again since, for example after
     /// a timeout.
     func beginUnregister(_ id: ClientID, by cause: EndingCause, generation: UInt64) throws -> Outcome {
-        if let refusal = try objection(toEnding: id, by: cause) { return .refused(refusal) }
+        if let refusal = try rejection(toEnding: id, by: cause) { return .refused(refusal) }
         guard var client = try clients.find(id) else { return .refused(.unknownClient) }
         guard client.generation == generation else { return .refused(.registeredAgain) }
         let reset = cause == .operatorResets
@@ -195,7 +195,7 @@ extension ClientStore {
     }
 
     /// Why the unregistration is refused; `nil` if it is allowed.
-    func objection(toEnding id: ClientID, by cause: EndingCause) throws -> CheckRefusal? {
+    func rejection(toEnding id: ClientID, by cause: EndingCause) throws -> CheckRefusal? {
         let client = try clients.find(id)
         guard case .client(let secret) = cause else { return client == nil ? .unknownClient : nil }
         guard let client, client.isRegistered || client.status == .ending, client.secret.matches(secret) else {

@@ -37,7 +37,7 @@ extension TaskStore {
         }
         if bucket.attempts >= settings.maxAttempts {
             fail(&bucket, .attempts)
-        } else if bucket.apart == nil, bucket.waiting > 0, isToSetApart(bucket, settings) {
+        } else if bucket.apart == nil, bucket.waiting > 0, shouldSetApart(bucket, settings) {
             bucket.apart = now
             bucket.unproven = 0
         }
@@ -108,7 +108,7 @@ extension TaskStore {
     /// - Unproven clients let the bucket expire too often.
     /// - Repeated reports produced no verdict.
     /// - Proven clients gave it back too often, and it is older than `maxWaitSeconds`.
-    private func isToSetApart(_ bucket: Bucket, _ settings: ServiceSettings) -> Bool {
+    private func shouldSetApart(_ bucket: Bucket, _ settings: ServiceSettings) -> Bool {
         bucket.outcomes.allSatisfy { !PositionOutcome(byte: $0).isWaiting || PositionOutcome(byte: $0).isMismatched }
             || bucket.unproven >= settings.maxAttempts || bucket.rounds >= bucket.redundancy + settings.maxAttempts
             || bucket.returned >= settings.maxAttempts

@@ -84,8 +84,8 @@ extension TaskStore {
         }
         guard isDecided else { return false }
         for vote in quorum.votes {
-            report.judged[vote.client, default: Judged()].judged += 1
-            if vote.row.agrees(with: row) { report.judged[vote.client, default: Judged()].agreeing += 1 }
+            report.judged[vote.client, default: AgreementTally()].judged += 1
+            if vote.row.agrees(with: row) { report.judged[vote.client, default: AgreementTally()].agreeing += 1 }
             report.homes[vote.client] = vote.home
         }
         return true

@@ -1,7 +1,7 @@
 import HashRing
 
 /// How often a client agreed with verdicts that involved several clients.
-struct Judged {
+struct AgreementTally {
     var agreeing = 0
     var judged = 0
 }
@@ -35,7 +35,7 @@ struct ReportInProgress {
     var accepted = Verdict.zeroCounts
     var verdicts = Verdict.zeroCounts
     var replaced = Verdict.zeroCounts
-    var judged: [ClientID: Judged] = [:]
+    var judged: [ClientID: AgreementTally] = [:]
     /// The home shards of the other clients in `judged`.
     var homes: [ClientID: ShardID] = [:]
     private var earlierRows: [Int: ObservationRow]?

@@ -37,13 +37,13 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var details: ResultDetails {
         get { _rare.isPresent ? rare?.details ?? ResultDetails() : ResultDetails() }
-        set { setRare(newValue, list) }
+        set { _rare = Self.box(newValue, list) }
     }
 
     /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
     package var list: ListPart? {
         get { _rare.isPresent ? rare?.list : nil }
-        set { setRare(details, newValue) }
+        set { _rare = Self.box(details, newValue) }
     }
 
     package var note: String? { details.note }
@@ -65,12 +65,12 @@ package struct ReportedResult: Hashable, Sendable {
         self.verdict = verdict
         self.followsChecker = followsChecker
         (hasTime, time) = (checkedAt != nil, checkedAt ?? Timestamp(milliseconds: 0))
-        if case .none = list, details.isEmpty { return }
-        setRare(details, list)
+        _rare = Self.box(details, list)
     }
 
-    private mutating func setRare(_ details: ResultDetails, _ list: ListPart?) {
-        _rare = details.isEmpty && list == nil ? .absent : .present(Rare(details: details, list: list))
+    @inline(__always)
+    private static func box(_ details: ResultDetails, _ list: ListPart?) -> Boxed<Rare> {
+        details.isEmpty && list == nil ? .absent : .present(Rare(details: details, list: list))
     }
 }
 
@@ -151,8 +151,8 @@ extension ReportedResult: Coded {
             verdict: Verdict(rawValue: second & ~(Self.follows | Self.hasFields)).orMalformed(),
             followsChecker: second.has(Self.follows), checkedAt: reader.take(if: head.has(Head.hasTime)),
             details: ResultDetails(
-                from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields)))
-        if head.has(Head.hasList) { list = try reader.take(ListPart.self) }
+                from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields)),
+            list: reader.take(if: head.has(Head.hasList)))
     }
 }
 

@@ -166,7 +166,7 @@ extension TaskStore {
             report.changes[position] = row
             report.bucket[position].dismissMismatch()
             try take(&observation, &report)
-            report.rows.append(observation)
+            report.rows.append(consume observation)
         case .partial:
             report.partialRows.append(row)
             report.bucket[position].dismissMismatch()
@@ -226,7 +226,7 @@ extension TaskStore {
             }
             let counts = report.accepted.verdictCounts
             try report.comparison?.save()
-            let own = report.judged[lease.client] ?? Judged()
+            let own = report.judged[lease.client] ?? AgreementTally()
             channels.emit(
                 .resultsAccepted(
                     client: lease.client, counts: counts, conclusive: rows.indices.count { rows[$0].isConclusive },

@@ -252,7 +252,7 @@ extension ShardMachine {
         case .authenticate(let id, let secret): return try home.authenticate(id, secret)
         case .mayLease(let reservation): return try home.mayLease(reservation)
         case .mayRegister(let id, let registration):
-            return try home.objection(to: registration, of: id).map { .refused($0) } ?? .authenticated
+            return try home.rejection(to: registration, of: id).map { .refused($0) } ?? .authenticated
         case .mayUnregister(let id, let cause): return try home.mayUnregister(id, by: cause)
         case .client(let id): return try home.answer(about: id) { .client(try home.record(of: $0)) }
         case .clients(let page): return .clients(try home.list(page))

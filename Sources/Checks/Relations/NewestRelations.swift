@@ -2,7 +2,7 @@ import Coding
 
 /// Searches a bounded stretch of a user's relations for the newest ones. The caller merges the stretches.
 ///
-/// No index orders relations by time, and an old name can open a new relation. So the search goes on to the end, but
+/// No index orders relations by time, and an old name can open a new relation. So the search continues to the end, but
 /// backward: the names and owners that were added last are the most likely ones.
 struct NewestRelations {
     /// The highest owner, and its highest chunk, that are still to be searched.

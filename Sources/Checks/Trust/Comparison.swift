@@ -56,7 +56,7 @@ final class Comparison {
         if all.isDisputed, !decides { for vote in all { note(vote.lease) { $0.disputes += 1 } } }
         guard decides else { return }
         let winners = all.filter { counts($0) && $0.row.agrees(with: own.row) }.map(\.client)
-        // `unknown` proves no answer wrong. And a client that says it too often is not lying, so nobody accuses it.
+        // `unknown` contradicts no answer. A client that reports it too often is not lying, so it gets no accusers.
         for vote in all where winners.count > 1 && (own.row.isConclusive || !vote.row.isConclusive) {
             let agrees = vote.row.agrees(with: own.row)
             note(vote.lease) {
@@ -81,7 +81,7 @@ final class Comparison {
     func save() throws {
         for (uid, task) in shown { try store.known.show(uid, to: lease.client, as: task) }
         guard !evidence.isEmpty else { return }
-        let voices = try store.confirmations.voices(in: service)
+        let voices = try store.confirmations.independentClients(in: service)
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try store.leases.find(id) else { continue }
             (found.granted, found.voices) = (compared.granted, voices)

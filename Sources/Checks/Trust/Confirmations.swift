@@ -70,7 +70,7 @@ final class Confirmations {
 
     /// How many clients that may confirm each other have had leases lately, up to ``Limits/crowd``. The stricter rules
     /// against collusion need a crowd: they would stall a few volunteers.
-    func voices(in service: Service) throws -> Int {
+    func independentClients(in service: Service) throws -> Int {
         recent.bind(1, service.name.text)
         recent.bind(2, Limits.recentLeases)
         defer { recent.reset() }

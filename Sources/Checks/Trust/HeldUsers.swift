@@ -79,7 +79,7 @@ struct HeldUsers {
         let doesCrowdMatter = entries.contains {
             $0.waiting > portion || store.confirmations.voters[$0.first]?.isDisputed == true
         }
-        let isCrowded = try doesCrowdMatter && store.confirmations.voices(in: service) >= Limits.crowd
+        let isCrowded = try doesCrowdMatter && store.confirmations.independentClients(in: service) >= Limits.crowd
         var offers: [Offer] = []
         var room = limit
         for entry in entries {

@@ -137,11 +137,11 @@ package enum CallAnswer: Sendable {
     /// The call failed or its outcome is unknown.
     case lost(Loss)
     /// The receiver is not the leader. Contains a leader hint, if it has one.
-    case elsewhere(NodeID?)
+    case notLeader(NodeID?)
 }
 
 extension CallAnswer: Coded {
-    private enum Tag: UInt8, CaseTag { case outcome = 1, found, registry, drained, report, lost, elsewhere, room }
+    private enum Tag: UInt8, CaseTag { case outcome = 1, found, registry, drained, report, lost, notLeader, room }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -152,7 +152,7 @@ extension CallAnswer: Coded {
         case .drained: writer.put(Tag.drained)
         case .report(let report): writer.put(Tag.report, report)
         case .lost(let loss): writer.put(Tag.lost, loss)
-        case .elsewhere(let node): writer.put(Tag.elsewhere, node)
+        case .notLeader(let node): writer.put(Tag.notLeader, node)
         }
     }
 
@@ -167,7 +167,7 @@ extension CallAnswer: Coded {
         case .drained: self = .drained
         case .report: self = try .report(reader.take())
         case .lost: self = try .lost(reader.take())
-        case .elsewhere: self = try .elsewhere(reader.take(NodeID?.self))
+        case .notLeader: self = try .notLeader(reader.take(NodeID?.self))
         }
     }
 }

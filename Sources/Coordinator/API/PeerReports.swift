@@ -5,7 +5,7 @@ import Wire
 
 /// The groups that a node leads. Sent to all peers about once a second and after changes.
 package struct Announcement: Sendable, PackedRecord {
-    package struct Lead: Sendable, PackedRecord {
+    package struct LedGroup: Sendable, PackedRecord {
         package var group: GroupKey
         /// The leader's term.
         package var term: UInt64
@@ -51,8 +51,8 @@ package struct Announcement: Sendable, PackedRecord {
     /// The sender's wall clock.
     package var wall: Timestamp
     /// The groups that changed, or all groups that the sender leads.
-    package var leads: [Lead]
-    package init(wall: Timestamp, leads: [Lead]) {
+    package var leads: [LedGroup]
+    package init(wall: Timestamp, leads: [LedGroup]) {
         self.wall = wall
         self.leads = leads
     }

@@ -72,7 +72,7 @@ package indirect enum Request: Sendable {
 
     // Nodes
     /// Joins a node with a join token. The answer, for that node only, is a registry that lists it as a member.
-    case join(Newcomer)
+    case join(JoiningNode)
     case createJoinToken(Caller, uses: Int, expiresInSeconds: Int)
     /// Moves all shard replicas off the named node.
     case drainNode(Caller, name: String)
@@ -112,7 +112,7 @@ package enum Owner: Hashable, Sendable {
 }
 
 /// A node that wants to become a member.
-package struct Newcomer: Hashable, Sendable {
+package struct JoiningNode: Hashable, Sendable {
     /// The node's id, generated when its data folder was created.
     package var node: NodeID
     /// SHA-256 of the node's public key. The node has proved that it holds the private key.

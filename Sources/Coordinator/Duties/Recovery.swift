@@ -87,7 +87,7 @@ struct WaitWatch: Duty {
         case .due:
             guard node.leads(.registry, in: term) else { return node.end() }
             begin(in: &node)
-            if outstanding == 0 { look(in: &node) }
+            if outstanding == 0 { queryShards(in: &node) }
         case .counted:
             outstanding -= 1
             if case .answer(.statistics(let part)) = reply { totals.add(part) }
@@ -96,7 +96,7 @@ struct WaitWatch: Duty {
     }
 
     /// Asks each shard once, however many services there are.
-    private mutating func look(in node: inout NodeContext) {
+    private mutating func queryShards(in node: inout NodeContext) {
         totals = ShardStatistics()
         outstanding = node.shards.count
         for shard in node.shards { node.ask(.statistics, of: shard, then(.counted)) }

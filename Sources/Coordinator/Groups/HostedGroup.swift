@@ -4,7 +4,7 @@ import Consensus
 import DequeModule
 import HashRing
 
-/// A Raft group, this node's replica of it if there is one, and its pending proposals and reads. Only ``isAlone``
+/// A Raft group, this node's replica of it if there is one, and its pending proposals and reads. Only ``isOnlyVoter``
 /// depends on the number of voters.
 struct HostedGroup: Sendable {
     let key: GroupKey
@@ -35,7 +35,7 @@ struct HostedGroup: Sendable {
     /// Committed and handed to the applier, in order of the log.
     private var applying = Deque<Awaited>()
     /// Queries for which the next flush requests a read index.
-    private var unread: [Question] = []
+    private var unread: [PendingQuery] = []
     /// Batches of queries that wait for their read index, or for the entries up to it to reach the applier.
     private var reading: [Reading] = []
     /// The last index passed to the applier.
@@ -102,7 +102,7 @@ struct HostedGroup: Sendable {
         var ticket: Ticket?
     }
 
-    struct Question: Sendable {
+    struct PendingQuery: Sendable {
         enum Body: Sendable {
             case shard(Query)
             /// An admission check. The command is proposed if it passes.
@@ -117,7 +117,7 @@ struct HostedGroup: Sendable {
         var id: ReadID
         /// The read index; `nil` until Raft has confirmed it.
         var index: LogIndex?
-        var questions: [Question]
+        var questions: [PendingQuery]
     }
 
     /// A snapshot that Raft has accepted and that is not durable yet.
@@ -148,7 +148,7 @@ struct HostedGroup: Sendable {
     var inFlight: Int { unproposed.count + proposed.count + applying.count }
     var leads: Bool { raft?.isLeader ?? false }
     /// Whether this node is the only voter.
-    var isAlone: Bool {
+    var isOnlyVoter: Bool {
         guard let raft else { return false }
         let configuration = raft.status.configuration
         return !configuration.isJoint && configuration.voters == [raft.id]
@@ -278,19 +278,19 @@ struct HostedGroup: Sendable {
     }
 
     /// Removes and returns the work that is not in the log, which another leader can safely do.
-    mutating func takeUnsent() -> ([Proposal], [Question]) {
+    mutating func takeUnsent() -> ([Proposal], [PendingQuery]) {
         (unproposed.takeAll(), unread.takeAll() + reading.takeAll().flatMap(\.questions))
     }
 
     // MARK: Reads
 
-    mutating func ask(_ body: Question.Body, ticket: Ticket, in agenda: inout Agenda) {
-        unread.append(Question(body: body, ticket: ticket))
+    mutating func ask(_ body: PendingQuery.Body, ticket: Ticket, in agenda: inout Agenda) {
+        unread.append(PendingQuery(body: body, ticket: ticket))
         touch(in: &agenda)
     }
 
     /// Requests one read index for the queued questions. Returns those that must go to another leader.
-    mutating func askGathered(in agenda: inout Agenda) -> [Question] {
+    mutating func requestReadIndex(in agenda: inout Agenda) -> [PendingQuery] {
         guard !unread.isEmpty else { return [] }
         let gathered = unread.takeAll()
         let id = agenda.nextRead()
@@ -305,7 +305,7 @@ struct HostedGroup: Sendable {
     }
 
     /// Handles the result of a ReadIndex request. Returns the questions that must go to another leader.
-    mutating func handleRead(_ read: ReadState) -> [Question] {
+    mutating func handleRead(_ read: ReadState) -> [PendingQuery] {
         if let (id, asked) = confirming, id == read.id {
             confirming = nil
             guard let index = read.index else { return [] }
@@ -319,8 +319,8 @@ struct HostedGroup: Sendable {
     }
 
     /// Removes and returns the questions whose read index has reached the applier.
-    mutating func takeReadable() -> [Question] {
-        var readable: [Question] = []
+    mutating func takeReadable() -> [PendingQuery] {
+        var readable: [PendingQuery] = []
         for batch in reading.takeAll() {
             if let index = batch.index, index <= handedOut {
                 readable += batch.questions
@@ -360,7 +360,7 @@ struct HostedGroup: Sendable {
     /// Without a confirmation since startup, the time of the last applied entry is used. No later entry is older.
     func staleness(at now: Moment, registryTime: Timestamp) -> Duration? {
         guard raft != nil, opening == 0, installing == nil,
-            !isAlone
+            !isOnlyVoter
         else { return nil }
         if let moment = safeTime.moment(handedOut: handedOut) {
             return max(.zero, now.monotonic - moment)
@@ -375,9 +375,9 @@ struct HostedGroup: Sendable {
     /// Sets the group's timer unless an earlier one is set. A follower's deadline moves with every heartbeat, so it is
     /// cheaper to let the timer fire early and set it again.
     mutating func setTimer(in agenda: inout Agenda) {
-        guard let raft, var due = raft.nextDeadline else { return }
+        guard var due = raft?.nextDeadline else { return }
         // Align the timers of all leaders on this node, so that their heartbeats share a message.
-        if raft.isLeader { due = due.rounded(upTo: Limits.heartbeatGrid) }
+        if leads { due = due.rounded(upTo: Limits.heartbeatGrid) }
         timer.set(.group(key), at: due, in: &agenda)
     }
 
@@ -392,7 +392,7 @@ struct HostedGroup: Sendable {
     /// Ticks a Raft group. A node with a skewed clock or a stalled disk does not campaign.
     mutating func tick(in agenda: inout Agenda) {
         guard timer.fire(at: agenda.now.monotonic), let raft else { return }
-        if agenda.clocks.isSkewed || disk.isStalled, !raft.isLeader, !isAlone {
+        if agenda.clocks.isSkewed || disk.isStalled, !raft.isLeader, !isOnlyVoter {
             if raft.nextDeadline.map({ $0 <= agenda.now.monotonic }) ?? false {
                 timer.set(.group(key), at: agenda.now.monotonic + Limits.clockRetry, in: &agenda)
             }

@@ -59,7 +59,7 @@ struct Snapshots: Sendable {
     }
 
     /// Sends a finished snapshot file with its Raft metadata.
-    mutating func handleTaken(
+    mutating func handleSnapshotTaken(
         _ id: TransferID, index: LogIndex?, groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda
     ) {
         guard let transfer = current, transfer.id == id else { return }

@@ -23,7 +23,7 @@ struct ClusterCall: Operation {
         patience = node.now.monotonic + Limits.digestTimeout
         // Use the local registry, so that the view is available even if the registry has no leader.
         node.noteStaleness(of: [.registry])
-        guard wantsDigest, !node.readsStale else { return look(in: &node) }
+        guard wantsDigest, !node.readsStale else { return startSurvey(in: &node) }
         outstanding = node.shards.count
         for shard in node.shards { node.admit(.digest, to: shard, then(.digested(shard))) }
     }
@@ -33,21 +33,21 @@ struct ClusterCall: Operation {
         case .digested(let shard):
             if case .outcome(.digest) = reply { taken.insert(shard) }
             outstanding -= 1
-            if outstanding == 0 { look(in: &node) }
+            if outstanding == 0 { startSurvey(in: &node) }
         case .reported:
-            survey.take(reply)
+            survey.handleReply(reply)
             if survey.isFinished { conclude(in: &node) }
-        case .rested: look(in: &node)
+        case .rested: startSurvey(in: &node)
         }
     }
 
-    private mutating func look(in node: inout NodeContext) {
+    private mutating func startSurvey(in node: inout NodeContext) {
         survey.begin(in: &node, then(.reported))
         if survey.isFinished { conclude(in: &node) }
     }
 
     private func conclude(in node: inout NodeContext) {
-        if wantsDigest, !isEveryDigestThere(in: node), node.now.monotonic < patience {
+        if wantsDigest, !hasAllDigests(in: node), node.now.monotonic < patience {
             return node.wake(after: Limits.digestRetry, then(.rested))
         }
         let digested = !wantsDigest ? [] : node.readsStale ? Set(node.shards) : taken
@@ -55,7 +55,7 @@ struct ClusterCall: Operation {
     }
 
     /// Whether every replica has taken its digest at the same index as the others of its shard.
-    private func isEveryDigestThere(in node: NodeContext) -> Bool {
+    private func hasAllDigests(in node: NodeContext) -> Bool {
         node.shards.allSatisfy { shard in
             let indices = survey.reports.values.flatMap(\.replicas)
                 .filter { $0.group == .shard(shard) }.map { $0.digest?.index }
@@ -78,7 +78,7 @@ struct ReportSurvey: Sendable {
     }
 
     /// Takes one node's report, or its loss.
-    mutating func take(_ reply: Reply) {
+    mutating func handleReply(_ reply: Reply) {
         if case .report(let report, let node) = reply { reports[node] = report }
         outstanding -= 1
     }

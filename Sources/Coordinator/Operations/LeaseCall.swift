@@ -68,7 +68,7 @@ struct LeaseCall: Operation {
         switch step {
         case .called:
             if let refusal = reply.refusal { return try refused(refusal, in: &node) }
-            try called(reply, in: &node)
+            try handleReply(reply, in: &node)
         case .written(let preview):
             if let refusal = reply.refusal { return try refused(refusal, in: &node) }
             let receipt = try credit(reply, for: preview.written(of: batches.rows), in: &node)
@@ -87,7 +87,7 @@ struct LeaseCall: Operation {
         }
     }
 
-    private mutating func called(_ reply: Reply, in node: inout NodeContext) throws(Refusal) {
+    private mutating func handleReply(_ reply: Reply, in node: inout NodeContext) throws(Refusal) {
         switch kind {
         case .show:
             guard case .answer(.lease(let record)) = reply else { throw reply.failure }

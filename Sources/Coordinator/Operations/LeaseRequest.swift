@@ -148,7 +148,7 @@ struct LeaseRequest: Operation {
             // This request was woken but ends without trying, so wake another one.
             node.leasing.wakeNextWaiter(order.service)
         }
-        giveRoomBack(in: &node)
+        releaseRoom(in: &node)
         node.finish(with: answer)
         node.leasing.leaveQueue(of: client, key: order.key?.key)
     }
@@ -184,7 +184,7 @@ struct LeaseRequest: Operation {
         phase = .counting
         countsNext = false
         wanted = users
-        node.leasing.askRoom(for: users, from: order.source, then(.counted))
+        node.leasing.requestRoom(for: users, from: order.source, then(.counted))
     }
 
     private mutating func check(in node: inout NodeContext) {
@@ -209,7 +209,7 @@ struct LeaseRequest: Operation {
     }
 
     /// Returns reserved room to the network's budget, except for `kept` users.
-    private mutating func giveRoomBack(keeping kept: Int = 0, in node: inout NodeContext) {
+    private mutating func releaseRoom(keeping kept: Int = 0, in node: inout NodeContext) {
         guard room > kept else { return }
         node.leasing.note(SourceTally(source: order.source, returned: room - kept))
         room = kept
@@ -236,18 +236,18 @@ struct LeaseRequest: Operation {
         }
         reserved = answer
         if outstanding == nil { outstanding = answer.outstanding }
-        if let replay = answer.replay { return takeUp(replay, in: &node) }
+        if let replay = answer.replay { return resumeSlots(replay, in: &node) }
         guard !answer.slots.isEmpty else { return concludeEmpty(in: &node) }
         phase = .asking
         slots = answer.slots.map { Slot(ask: $0) }
-        giveRoomBack(keeping: answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
+        releaseRoom(keeping: answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
         for position in slots.indices { grant(position, in: &node) }
     }
 
     private mutating func handleCheck(_ reply: Reply, in node: inout NodeContext) {
         guard case .answer(.mayLease(let answer)) = reply else { return failed(reply, in: &node) }
         reserved = answer
-        if let replay = answer.replay { return takeUp(replay, in: &node) }
+        if let replay = answer.replay { return resumeSlots(replay, in: &node) }
         // A refusal for a full usage window is committed so that it is counted, if the malfunction rules are on.
         let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
         guard isCounted || countsNext && answer.users > 0 else { return concludeEmpty(in: &node) }
@@ -313,7 +313,7 @@ struct LeaseRequest: Operation {
         switch (slots[position].state, reply) {
         case (.granting, .outcome(.granted(let lease))), (.granting, .outcome(.fenced(.some(let lease)))),
             (.fencing, .outcome(.fenced(.some(let lease)))):
-            take(lease, at: position, in: &node)
+            handleGrant(lease, at: position, in: &node)
         case (.granting, .outcome(.nothingToGrant)), (.granting, .outcome(.fenced(.none))),
             (.fencing, .outcome(.fenced(.none))):
             move(position, in: &node)
@@ -337,7 +337,7 @@ struct LeaseRequest: Operation {
         concludeIfDecided(in: &node)
     }
 
-    private mutating func take(_ lease: LeaseRecord, at position: Int, in node: inout NodeContext) {
+    private mutating func handleGrant(_ lease: LeaseRecord, at position: Int, in node: inout NodeContext) {
         slots[position].state = .granted(lease)
         room = max(0, room - lease.users.count)
         node.leasing.settle(slot: slots[position].ask.slot, granted: lease, at: home)
@@ -368,7 +368,7 @@ struct LeaseRequest: Operation {
 
     /// Replays an earlier request with the same key. Granted leases are returned as granted, and undecided asks are
     /// resumed.
-    private mutating func takeUp(_ replay: [ReplayedSlot], in node: inout NodeContext) {
+    private mutating func resumeSlots(_ replay: [ReplayedSlot], in node: inout NodeContext) {
         phase = .asking
         slots = replay.map { slot in
             let isOpen = slot.granted || slot.undecided
@@ -449,7 +449,7 @@ struct LeaseRequest: Operation {
         guard wantsWork, !node.isDraining, node.now.monotonic < patience,
             node.leasing.wait(for: order.service, triedIn: tried)
         else { return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node) }
-        giveRoomBack(in: &node)
+        releaseRoom(in: &node)
         phase = .waiting
         if !hasWaitTimer {
             hasWaitTimer = true

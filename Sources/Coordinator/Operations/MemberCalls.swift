@@ -7,7 +7,7 @@ import HashRing
 struct JoinCall: Operation {
     enum Step { case refreshed, joined }
 
-    let newcomer: Newcomer
+    let newcomer: JoiningNode
 
     var delivery: DeliveryOutcome { .unknown }
 
@@ -79,7 +79,7 @@ struct MemberCall: Operation {
             survey.begin(in: &node, then(.reported))
             if survey.isFinished { try propose(in: &node) }
         case .reported:
-            survey.take(reply)
+            survey.handleReply(reply)
             if survey.isFinished { try propose(in: &node) }
         case .changed:
             try reply.expect(registry: .done)

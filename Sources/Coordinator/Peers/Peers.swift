@@ -76,7 +76,7 @@ struct Peers: Sendable {
     // MARK: Addresses
 
     /// Sends the contacts, because a node that was away may know few of the current members.
-    mutating func tellContacts(to node: NodeID, registry: Registry) {
+    mutating func sendContacts(to node: NodeID, registry: Registry) {
         if registry.version > 0 { post(.contacts(registry.contacts), to: node) }
     }
 
@@ -136,7 +136,7 @@ struct Peers: Sendable {
     }
 
     /// Whether `node` may send messages for the replica: it is the holder, or the holder is unknown.
-    func speaks(_ node: NodeID, for replica: ReplicaID, in key: GroupKey, registry: Registry) -> Bool {
+    func maySend(_ node: NodeID, for replica: ReplicaID, in key: GroupKey, registry: Registry) -> Bool {
         self.node(of: replica, in: key, registry: registry).map { $0 == node } ?? true
     }
 
@@ -193,7 +193,7 @@ struct Peers: Sendable {
             switch effect {
             case .send(let datagram, let address): agenda.emit(.datagram(datagram, to: address))
             case .pushPull(let part, let address): push(part, to: address)
-            case .event(let event): take(event, registry: registry, in: &agenda)
+            case .event(let event): handleEvent(event, registry: registry, in: &agenda)
             }
         }
         scheduleGossip(registry: registry, in: &agenda)
@@ -205,7 +205,7 @@ struct Peers: Sendable {
         }
     }
 
-    private mutating func take(_ event: Membership.Event, registry: Registry, in agenda: inout Agenda) {
+    private mutating func handleEvent(_ event: Membership.Event, registry: Registry, in agenda: inout Agenda) {
         switch event {
         case .alive(let record), .updated(let record):
             gossip.deadSince[NodeID(rawValue: record.id.rawValue)] = nil

@@ -138,7 +138,7 @@ package struct RegistryEntry: Hashable, Sendable, NumberedRecord {
 extension RegistryCommand {
     /// Whether `peer` may submit this command. A member may update only its own record, and founding commands never
     /// come from peers.
-    func mayCome(from peer: NodeID) -> Bool {
+    func isAllowed(from peer: NodeID) -> Bool {
         switch self {
         case .found, .layOut: false
         case .putMember(let member): member.node == peer

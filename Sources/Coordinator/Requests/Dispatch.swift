@@ -66,12 +66,12 @@ extension ClusterFacts {
         // One step
         case .command(let caller, let command, let owner):
             let call = CommandCall(command: command, shard: owner.shard(by: identity.placement))
-            return Plan(caller, call, command.needs, unless: absence(of: owner))
+            return Plan(caller, call, command.needs, unless: unknownShardRefusal(of: owner))
         case .commandToAll(let caller, let command): return Plan(caller, Broadcast(command: command), command.needs)
         case .query(let caller, let query, let owner):
             let shard = owner.shard(by: identity.placement)
             let call = QueryCall(query: query, shards: [shard]) { results, _ in .found(results[0]) }
-            return Plan(caller, call, query.needs, unless: absence(of: owner))
+            return Plan(caller, call, query.needs, unless: unknownShardRefusal(of: owner))
         case .queryOfAll(let caller, let query):
             let call = QueryCall(query: query, shards: shards) { results, _ in .foundInAll(results) }
             return Plan(caller, call, query.needs)
@@ -175,8 +175,8 @@ extension ClusterFacts {
         case .moveShard(let caller, let shard, let name):
             return Plan(caller, MoveCall(shard: shard, name: name))
         case .awaitLeader(let shard):
-            return Plan(.nobody, as: nil, LeaderWait(shard: shard), unless: absence(of: .shard(shard)))
-        case .backUp(let caller, let shard): return Plan(caller, nil, unless: absence(of: .shard(shard)))
+            return Plan(.nobody, as: nil, LeaderWait(shard: shard), unless: unknownShardRefusal(of: .shard(shard)))
+        case .backUp(let caller, let shard): return Plan(caller, nil, unless: unknownShardRefusal(of: .shard(shard)))
         case .cluster(let caller, let digest): return Plan(caller, ClusterCall(wantsDigest: digest))
         case .statistics(let caller):
             let call = QueryCall(query: .statistics, shards: shards) { results, now in
@@ -218,7 +218,7 @@ extension ClusterFacts {
     }
 
     /// Refuses an id that names a shard which the cluster does not have.
-    private func absence(of owner: Owner) -> Refusal? {
+    private func unknownShardRefusal(of owner: Owner) -> Refusal? {
         switch owner {
         case .client, .user: nil
         case .revert(let revert): has(revert.home) ? nil : Refusal(.unknownRevert)

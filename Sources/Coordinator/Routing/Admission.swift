@@ -27,7 +27,7 @@ struct KnownCallers: Sendable {
     private var clients: [ClientID: SecretHash] = [:]
     private var holders: [LeaseID: Holder] = [:]
 
-    mutating func take(_ change: CredentialChange) {
+    mutating func apply(_ change: CredentialChange) {
         switch change {
         case .registered(let client, let secret): note(client, secret)
         case .ended(let client), .openedNothing(let client): clients[client] = nil

@@ -11,7 +11,7 @@ package struct LeaderTable: Sendable {
         /// This node was elected and does not serve yet.
         case soon
         /// A connected peer.
-        case elsewhere(NodeID)
+        case remote(NodeID)
         case unknown
     }
 
@@ -49,7 +49,7 @@ package struct LeaderTable: Sendable {
         return switch leaders[shard.index] {
         case .here: .serve
         case .soon: .wait(shard)
-        case .elsewhere(let node): isForwarded ? .refuse : .forward(shard, to: node.description)
+        case .remote(let node): isForwarded ? .refuse : .forward(shard, to: node.description)
         case .unknown: isForwarded ? .refuse : .wait(shard)
         }
     }
@@ -60,8 +60,8 @@ package struct LeaderTable: Sendable {
 package typealias NodeName = String
 
 extension LeaderTable {
-    package func isLedElsewhere(_ shard: ShardID) -> Bool {
-        if case .elsewhere = leaders[shard.index] { true } else { false }
+    package func hasRemoteLeader(_ shard: ShardID) -> Bool {
+        if case .remote = leaders[shard.index] { true } else { false }
     }
 
     /// Returns whether the table changed. O(shards), without an allocation unless it did.

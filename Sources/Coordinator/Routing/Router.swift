@@ -137,7 +137,7 @@ struct ServedCall: Duty {
             case .room(let users): .room(users)
             case .report(let report, _): .report(report)
             case .done: .drained
-            case .lost(let loss): loss == .noLeader ? node.redirection(of: body) : .lost(loss)
+            case .lost(let loss): loss == .noLeader ? node.notLeaderAnswer(of: body) : .lost(loss)
             }
         node.answer(call, of: peer, with: answer)
     }

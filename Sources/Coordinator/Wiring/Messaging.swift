@@ -34,7 +34,7 @@ extension NodeState {
         // A snapshot message is valid only together with its data.
         if case .snapshot = message.message.body { return }
         guard let position = position(of: message.group),
-            peers.speaks(node, for: message.message.from, in: message.group, registry: registry)
+            peers.maySend(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
         groups[position].receive(message.message, in: &agenda)
     }
@@ -43,7 +43,7 @@ extension NodeState {
 
     mutating func connected(to node: NodeID) {
         peers.connect(node)
-        peers.tellContacts(to: node, registry: registry)
+        peers.sendContacts(to: node, registry: registry)
         announce(groups.indices.compactMap(lead), to: [node])
         peers.gossipConnected(to: node, registry: registry, in: &agenda)
         for position in groups.indices where sharesLeaderless(position, with: node) {
@@ -87,14 +87,14 @@ extension NodeState {
         if let lead = lead(position) { announce([lead], to: peers.nodes) }
     }
 
-    private mutating func announce(_ leads: [Announcement.Lead], to nodes: [NodeID]) {
+    private mutating func announce(_ leads: [Announcement.LedGroup], to nodes: [NodeID]) {
         for node in nodes { peers.post(.leading(Announcement(wall: agenda.clocks.wall, leads: leads)), to: node) }
     }
 
-    private func lead(_ position: Int) -> Announcement.Lead? {
+    private func lead(_ position: Int) -> Announcement.LedGroup? {
         guard case .serving(let leadership) = groups[position].leaderState else { return nil }
         let summary = groups[position].summary
-        return Announcement.Lead(
+        return Announcement.LedGroup(
             group: groups[position].key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
             jobs: summary?.jobs ?? false, confirmed: isClockSkewed ? nil : groups[position].confirmed)
     }

@@ -57,7 +57,7 @@ extension NodeState {
     }
 
     /// Forwards an unanswered query to the current leader.
-    mutating func forward(_ question: HostedGroup.Question, at position: Int) {
+    mutating func forward(_ question: HostedGroup.PendingQuery, at position: Int) {
         guard !question.ticket.isForwarded else { return agenda.fail(question.ticket, .noLeader) }
         switch (question.body, groups[position].key) {
         case (.shard(let query), .shard(let shard)):
@@ -123,16 +123,16 @@ extension NodeState {
             // At a newly elected leader, the call waits.
             guard let position = call.group.flatMap(position(of:)),
                 groups[position].isEstablishedLeader || groups[position].leads
-            else { return redirection(of: call) }
+            else { return notLeaderAnswer(of: call) }
             if case .registry(let entry?) = call,
-                (try? RegistryEntry(encoded: entry))?.command.mayCome(from: peer) != true
+                (try? RegistryEntry(encoded: entry))?.command.isAllowed(from: peer) != true
             {
                 return .lost(.fault)
             }
             serveHere(call, ticket: ticket)
         case .sources(let shard, let tallies):
             let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda)
-            return room.map { .room($0) } ?? redirection(of: call)
+            return room.map { .room($0) } ?? notLeaderAnswer(of: call)
         case .drain(let home): drainHere(toward: home, ticket: ticket)
         case .report: return .report(report)
         }
@@ -140,9 +140,9 @@ extension NodeState {
     }
 
     /// The answer of a node that does not lead: a leader hint. A call is never forwarded twice.
-    func redirection(of call: CallBody) -> CallAnswer {
+    func notLeaderAnswer(of call: CallBody) -> CallAnswer {
         let leader = call.group.flatMap(position(of:)).flatMap(router.leader)
-        return .elsewhere(leader == identity.node ? nil : leader)
+        return .notLeader(leader == identity.node ? nil : leader)
     }
 
     /// Executes a call to a group that this node leads.

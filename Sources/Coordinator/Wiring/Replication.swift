@@ -16,7 +16,7 @@ extension NodeState {
                 for proposal in groups[position].proposeGathered(using: &random, in: &agenda) {
                     forward(proposal, at: position)
                 }
-                for question in groups[position].askGathered(in: &agenda) { forward(question, at: position) }
+                for question in groups[position].requestReadIndex(in: &agenda) { forward(question, at: position) }
                 processReady(of: position)
                 serveReads(at: position)
                 updateLeaderState(of: position)
@@ -27,10 +27,10 @@ extension NodeState {
 
     /// Processes all pending Raft output of a group.
     private mutating func processReady(of position: Int) {
-        while let ready = groups[position].raft?.takeReady() { carry(ready, of: position) }
+        while let ready = groups[position].raft?.takeReady() { handleReady(ready, of: position) }
     }
 
-    private mutating func carry(_ ready: Ready, of position: Int) {
+    private mutating func handleReady(_ ready: Ready, of position: Int) {
         let key = groups[position].key
         if let persist = ready.persist, let replica = groups[position].raft?.id {
             var write = GroupWrite(
@@ -41,7 +41,7 @@ extension NodeState {
             agenda.persist(write, as: .log(key, replica, persist.id))
         }
         peers.post(ready.messages, of: key, registry: registry)
-        for request in ready.snapshots { wantSnapshot(request, at: position) }
+        for request in ready.snapshots { startSnapshot(request, at: position) }
         if let last = ready.committed.last {
             groups[position].handedOut = last.index
             groups[position].settleProposals(with: ready.committed, in: &agenda)
@@ -81,7 +81,7 @@ extension NodeState {
             duties[shard.index].noteLeases(batch.leases, in: &agenda)
         }
         guard groups[position].leads else { return }
-        for change in batch.credentials { duties[shard.index].callers.take(change) }
+        for change in batch.credentials { duties[shard.index].callers.apply(change) }
         if leads(shard) { outboxes.noteEmitted(batch.emitted, by: shard, isServing: servesHere(shard), in: &agenda) }
         readiness.note(batch.summary.ready, of: shard, in: &agenda)
         if needsAnnouncement(batch.summary, after: before) { announce(position) }
@@ -117,7 +117,7 @@ extension NodeState {
     // MARK: Snapshots
 
     /// Starts a snapshot for a follower that needs compacted entries.
-    private mutating func wantSnapshot(_ request: SnapshotRequest, at position: Int) {
+    private mutating func startSnapshot(_ request: SnapshotRequest, at position: Int) {
         guard let node = registry.node(of: request.to, in: groups[position].key), peers.isConnected(node) else {
             return groups[position].snapshotEnded(to: request.to, through: nil, in: &agenda)
         }
@@ -143,7 +143,7 @@ extension NodeState {
 
     private func takesSnapshot(_ message: Consensus.Message, from node: NodeID, at position: Int) -> Bool {
         groups[position].raft?.id == message.to && groups[position].installing == nil
-            && peers.speaks(node, for: message.from, in: groups[position].key, registry: registry)
+            && peers.maySend(node, for: message.from, in: groups[position].key, registry: registry)
     }
 
     private mutating func receive(_ payload: Snapshots.Payload, with message: Consensus.Message, at position: Int) {

@@ -14,7 +14,7 @@ extension NodeState {
     /// The route to a group that this node does not lead.
     func remoteRoute(to position: Int) -> LeaderTable.Leader {
         if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
-            return .elsewhere(node)
+            return .remote(node)
         }
         return .unknown
     }
@@ -22,7 +22,7 @@ extension NodeState {
     /// Whether the group's leader is this node or a connected peer.
     func reaches(_ position: Int) -> Bool {
         switch route(to: position) {
-        case .here, .elsewhere: true
+        case .here, .remote: true
         case .soon, .unknown: false
         }
     }
@@ -107,8 +107,8 @@ extension NodeState {
         }
         switch route(to: position) {
         case .here: serveHere(call.body, ticket: call.ticket)
-        case .elsewhere where call.ticket?.isForwarded == true: lose(call, .noLeader)
-        case .elsewhere(let node):
+        case .remote where call.ticket?.isForwarded == true: lose(call, .noLeader)
+        case .remote(let node):
             router.send(call, to: node, over: &peers, in: &agenda)
             groups[position].watchLeader(in: &agenda)
         case .soon, .unknown: router.park(call, in: &agenda)
@@ -120,7 +120,7 @@ extension NodeState {
     mutating func handleAnswer(_ answer: CallAnswer, to id: CallID, from node: NodeID) {
         guard let call = router.take(id, at: node) else { return }
         switch answer {
-        case .elsewhere(let hint):
+        case .notLeader(let hint):
             guard let position = call.position else { return lose(call, .noLeader) }
             router.forget(node, of: position)
             if let hint, hint != node, peers.isConnected(hint) || hint == identity.node {

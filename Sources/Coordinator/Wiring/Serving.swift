@@ -87,10 +87,10 @@ extension NodeState {
         case .handingOver, .handedOver, .draining: return
         }
         requests.ending = .handingOver(until: until, drainsThen: drainsThen)
-        goOnHandingOver()
+        continueHandover()
     }
 
-    mutating func goOnHandingOver() {
+    mutating func continueHandover() {
         guard case .handingOver(let deadline, let drainsThen) = requests.ending else { return }
         if handLeadershipOver(), now.monotonic < deadline {
             agenda.schedule(.handover, after: Limits.handoverStep)

@@ -49,7 +49,7 @@ extension NodeState {
         let open = drainLocal(toward: target, for: ticket.operation)
         var leaders: Set<NodeID> = []
         for shard in shards {
-            if case .elsewhere(let node) = route(to: shard.index + 1) { leaders.insert(node) }
+            if case .remote(let node) = route(to: shard.index + 1) { leaders.insert(node) }
         }
         for node in leaders.sorted() {
             call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)

@@ -56,7 +56,7 @@ package struct NodeCertificate: Sendable {
     /// The TLS configuration of the HTTP port.
     func forClients() throws -> TLSConfiguration {
         let (certificate, key) = try forTLS()
-        return try HTTPFaceConfiguration.tls(certificates: [certificate] + chain.map { try $0.forTLS() }, key: key)
+        return try HTTPServerConfiguration.tls(certificates: [certificate] + chain.map { try $0.forTLS() }, key: key)
     }
 
     /// The certificate and key as NIOSSL types.

@@ -126,7 +126,7 @@ package final class PublicCertificate: Sendable {
         guard !keyPEM.isEmpty, let key = try? NIOSSLPrivateKey(bytes: Array(keyPEM), format: .pem) else {
             throw StartError("\(files.key) holds no private key", remedy: "give a PEM file without a passphrase")
         }
-        let configuration = HTTPFaceConfiguration.tls(certificates: chain, key: key)
+        let configuration = HTTPServerConfiguration.tls(certificates: chain, key: key)
         guard (try? NIOSSLContext(configuration: configuration)) != nil else {
             throw StartError(
                 "the key in \(files.key) does not match \(files.certificate)", remedy: "give the certificate's own key")

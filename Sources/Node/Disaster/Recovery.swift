@@ -29,8 +29,8 @@ package enum Recovery {
         let lock = try FolderLock(path: folder.processNumber)
         defer { withExtendedLifetime(lock) {} }
         let log = try NodeLog(path: folder.log)
-        guard let node = try log.value(for: Fact.node.rawValue).flatMap(NodeID.init),
-            let cluster = try log.value(for: Fact.cluster.rawValue)
+        guard let node = try log.value(for: IdentityKey.node.rawValue).flatMap(NodeID.init),
+            let cluster = try log.value(for: IdentityKey.cluster.rawValue)
         else { throw RecoveryError.noNode(folder: path) }
         let replicas = try log.groups().map { try SurvivingReplica($0, Founding.records(of: $0, in: log)) }
         let registry = try registry(of: replicas, in: log, folder)

@@ -24,7 +24,7 @@ struct StoredNodeState: Sendable {
 }
 
 /// Keys of the node's identity values in `node.db`.
-enum Fact: String {
+enum IdentityKey: String {
     case node, cluster, shards, replicas, placementKey, tombstoneKey, starts
 }
 
@@ -54,7 +54,7 @@ enum Founding {
                 remedy: "restore both from a backup of this folder, or start with an empty --data")
         }
         let log = try NodeLog(path: folder.log)
-        if try log.value(for: Fact.node.rawValue) == nil {
+        if try log.value(for: IdentityKey.node.rawValue) == nil {
             if known != nil {
                 throw StartError(
                     "node.db of \(folder.path) has no identity but node.json has",
@@ -95,7 +95,7 @@ enum Founding {
     static func facts(
         node: NodeID, cluster: String, shards: Int, replicas: Int, placement: [UInt8], tombstone: [UInt8]
     ) -> [(key: String, value: String)] {
-        let values: [(Fact, String)] = [
+        let values: [(IdentityKey, String)] = [
             (.node, node.description), (.cluster, cluster), (.shards, String(shards)),
             (.replicas, String(replicas)), (.placementKey, Base64URL.encode(placement)),
             (.tombstoneKey, Base64URL.encode(tombstone)), (.starts, "0"),
@@ -108,7 +108,7 @@ enum Founding {
     ) throws -> StoredNodeState {
         let damaged = StartError(
             "node.db of \(folder.path) lacks a part of its identity", remedy: "restore it from a backup of this folder")
-        func fact(_ fact: Fact) throws -> String {
+        func fact(_ fact: IdentityKey) throws -> String {
             guard let value = try log.value(for: fact.rawValue) else { throw damaged }
             return value
         }
@@ -153,14 +153,14 @@ enum Founding {
     /// Increments and returns the start counter. It must always grow, because peers reject datagrams sealed with an
     /// older one. Both `node.db` and `node.json` store it, since either may be lost or restored from an old backup.
     private static func nextStart(_ folder: DataFolder, _ log: NodeLog, known: IdentityFile?) throws -> UInt64 {
-        let kept = try log.value(for: Fact.starts.rawValue).flatMap(UInt64.init)
+        let kept = try log.value(for: IdentityKey.starts.rawValue).flatMap(UInt64.init)
         // A node.db of an earlier version does not count starts.
         guard let last = [kept, known.map { $0.starts ?? 0 }].compactMap(\.self).max() else {
             throw StartError(
                 "\(folder.path) has lost its node.json, and with it the number of this node's starts",
                 remedy: "restore it from a backup of this folder, or remove the node and join again with an empty one")
         }
-        try log.set(String(last + 1), for: Fact.starts.rawValue)
+        try log.set(String(last + 1), for: IdentityKey.starts.rawValue)
         return last + 1
     }
 

@@ -28,7 +28,7 @@ package struct ForwardedCall: Sendable, Equatable {
 package enum ForwardedAnswer: Sendable {
     case answered(status: Int, headers: [(name: String, value: String)], contentType: String?, body: [UInt8])
     /// The call was not executed: it could not be sent, or the other node is not the leader or is overloaded.
-    case elsewhere
+    case notExecuted
     /// The link broke or the call was cancelled. The outcome is unknown.
     case lost
     /// The call timed out or the node stopped responding. The outcome is unknown.
@@ -63,11 +63,11 @@ extension ForwardedCall: FixedLayout {
 }
 
 extension ForwardedAnswer: FixedLayout {
-    private enum Tag: UInt8, CaseTag { case elsewhere = 1, answered }
+    private enum Tag: UInt8, CaseTag { case notExecuted = 1, answered }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
-        case .elsewhere, .lost, .silent: writer.put(Tag.elsewhere)
+        case .notExecuted, .lost, .silent: writer.put(Tag.notExecuted)
         case .answered(let status, let headers, let contentType, let body):
             writer.put(Tag.answered, UInt16(truncatingIfNeeded: status), contentType ?? "")
             writer.headers(headers)
@@ -77,7 +77,7 @@ extension ForwardedAnswer: FixedLayout {
 
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
-        case .elsewhere: self = .elsewhere
+        case .notExecuted: self = .notExecuted
         case .answered:
             let (status, type) = try (Int(reader.take(UInt16.self)), reader.take(String.self))
             guard (200...599).contains(status) else { throw .malformed("status \(status)") }

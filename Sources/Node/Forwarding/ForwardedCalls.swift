@@ -85,7 +85,7 @@ package final class ForwardedCalls: Sendable {
                 }
                 // The call is registered before it is sent, so that any later link failure ends the wait.
                 if !send(number) {
-                    finish(number, with: .elsewhere)
+                    finish(number, with: .notExecuted)
                 } else if Task.isCancelled {
                     // The first cancellation may have reached the other node before the call.
                     cancel()
@@ -141,7 +141,7 @@ package final class ForwardedCalls: Sendable {
 
     // MARK: Incoming calls
 
-    /// Serves a forwarded call. If a limit is reached, answers `.elsewhere`: the call had no effect, and the sender
+    /// Serves a forwarded call. If a limit is reached, answers `.notExecuted`: the call had no effect, and the sender
     /// retries for a short time.
     package func serve(
         _ number: CallNumber, from node: NodeName, _ call: ForwardedCall,
@@ -159,7 +159,7 @@ package final class ForwardedCalls: Sendable {
             state.servedBytes += call.body.count - (old?.bytes ?? 0)
             return (responder, state.turn, old?.task)
         }
-        guard let responder else { return answer(.elsewhere) }
+        guard let responder else { return answer(.notExecuted) }
         old?.cancel()
         let task = Task(executorPreference: EventLoopTasks(NodeThreads.network.next())) {
             let answered = await responder.answer(call)

@@ -72,7 +72,7 @@ struct ForwardingAttempts {
             var answer = Answer(status: status, body: contentType.map { .bytes(contentType: $0, body) } ?? .none)
             answer.headers = headers
             return answer
-        case .elsewhere: return nil
+        case .notExecuted: return nil
         case .lost, .silent:
             if route.method != .GET { outcome = .unknown }
             let lacksKey = route.takesIdempotencyKey && call.idempotencyKey == nil
@@ -128,7 +128,7 @@ extension ForwardedAnswer {
             case .bytes(let type, let bytes):
                 .answered(status: answer.status, headers: answer.headers, contentType: type, body: bytes)
             // No route with an owner streams its answer.
-            case .stream: .elsewhere
+            case .stream: .notExecuted
             }
     }
 }

@@ -32,7 +32,7 @@ package struct HTTPEnvironment: Sendable {
     package var leaders: @Sendable () -> LeaderTable = { LeaderTable() }
     /// Forwards a call to the node that leads a shard.
     package var forward: @Sendable (ForwardedCall, ShardID, NodeName, RouteTimeout) async -> ForwardedAnswer = {
-        _, _, _, _ in .elsewhere
+        _, _, _, _ in .notExecuted
     }
     /// How long forwarding is retried after the first failure; slightly longer than an election.
     package var forwardingRetryTime = Duration.milliseconds(1200)

@@ -147,7 +147,7 @@ struct CSVOpening: Sendable {
         }
     }
 
-    /// Whether the lines from `start` on are one record: it goes on in the next line only within quotation marks.
+    /// Whether the lines from `start` on are one record: it continues in the next line only within quotation marks.
     private func isOneRecord(_ start: Int, _ separator: UInt8) -> Bool {
         guard start < lines.count - 1, let last = lines.last?.bytes else { return true }
         guard CSVFields(lines[start].bytes, separator: separator).contains(where: \.isOpen),

@@ -76,14 +76,14 @@ struct LineSplitter: Sendable {
         count += 1
         if begun.isEmpty, last.count <= ImportLimits.lineBytes { return Line(number: count, bytes: last) }
         keep(last)
-        return takeBegun()
+        return takePartialLine()
     }
 
     /// The last line, if it has no terminator.
     mutating func finish() -> Line? {
         guard !begun.isEmpty else { return nil }
         count += 1
-        return takeBegun()
+        return takePartialLine()
     }
 
     private mutating func keep(_ part: ArraySlice<UInt8>) {
@@ -92,7 +92,7 @@ struct LineSplitter: Sendable {
         begun += part.prefix(room)
     }
 
-    private mutating func takeBegun() -> Line {
+    private mutating func takePartialLine() -> Line {
         defer {
             begun = []
             isTooLong = false

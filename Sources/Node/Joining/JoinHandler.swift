@@ -40,7 +40,7 @@ package struct JoinHandler: Sendable {
             registry: Base64URL.encode(image))
     }
 
-    private func join(_ newcomer: Newcomer) async throws -> Result<Response, Refusal> {
+    private func join(_ newcomer: JoiningNode) async throws -> Result<Response, Refusal> {
         guard let performer else { throw JoinRefusal("this node is just starting; try again", isTemporary: true) }
         return await performer.perform(.join(newcomer))
     }

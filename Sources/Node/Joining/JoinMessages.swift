@@ -43,13 +43,13 @@ extension JoinRequest {
     /// are stored in every node's registry.
     ///
     /// - Parameter key: the fingerprint of the key proved in the TLS handshake.
-    package func newcomer(with key: [UInt8]) throws(JoinRefusal) -> Newcomer {
+    package func newcomer(with key: [UInt8]) throws(JoinRefusal) -> JoiningNode {
         guard let node = NodeID(node), let secret = Base64URL.decode(secret),
             Registry.Member.isName(name), Self.isAddress(http), Self.isAddress(peer),
             PeerLimits.weights.contains(weight), zone.isEmpty || Registry.Member.isName(zone),
             hosts.count <= PeerLimits.certificateHosts, hosts.allSatisfy(Self.isHost)
         else { throw .malformed }
-        return Newcomer(
+        return JoiningNode(
             node: node, key: key, name: name, http: http, peer: peer, zone: zone, weight: weight,
             tokenDigest: SHA256.hash(secret), stateVersion: stateVersion ?? 1)
     }

@@ -92,7 +92,7 @@ private struct Link {
         case let error as NIOConnectionError:
             error.connectionErrors.first.map { reason($0.error) } ?? "there is no host of that name"
         case let error as IOError: String(cString: strerror(error.errnoCode)).lowercased()
-        case ChannelError.connectTimeout: "nobody answers"
+        case ChannelError.connectTimeout: "the connection timed out"
         default: "\(error)"
         }
     }

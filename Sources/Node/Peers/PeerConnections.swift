@@ -134,7 +134,7 @@ private struct Search {
 
 extension PeerConnections {
     /// Starts probing these addresses for unreachable peers.
-    func look(at addresses: [HostPort]) {
+    func probe(at addresses: [HostPort]) {
         search.end()
         guard !isStopped, !addresses.isEmpty else { return }
         search.addresses = addresses

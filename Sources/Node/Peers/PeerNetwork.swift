@@ -65,8 +65,8 @@ package final class PeerNetwork: Service {
     }
 
     /// Sets additional addresses to probe for unreachable peers. Results go to ``PeerEvents/found(_:at:)``.
-    package func look(at addresses: [HostPort]) {
-        peerConnections.onLoop { $0.look(at: addresses) }
+    package func probe(at addresses: [HostPort]) {
+        peerConnections.onLoop { $0.probe(at: addresses) }
     }
 
     /// Queues a frame for ordered delivery. It never blocks: if the link is down or the queue is full, the frame is

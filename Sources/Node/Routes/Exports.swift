@@ -7,14 +7,17 @@ extension Endpoints {
     var exports: [Route] { [Route(custom: Export.self, handler: export)] }
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
-        switch (operation.what, operation.format) {
-        case ("users", "graphml"):
+        let content = operation.what.flatMap(ExportContent.init) ?? .users
+        switch (content, operation.format.flatMap(ExportFormat.init) ?? .ndjson) {
+        case (.users, .ndjson):
+            return try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
+        case (.users, .csv): return try await exportUsers(operation, call, as: CSVExport.users)
+        case (.users, .graphml):
             throw MalformedCall(.invalidRequest("graphml is a format for relations.", field: "format"))
-        case (_, "graphml"): try await exportRelations(operation, call, as: GraphML())
-        case ("relations", "csv"): try await exportRelations(operation, call, as: CSVExport.relations)
-        case ("relations", _): try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
-        case (_, "csv"): try await exportUsers(operation, call, as: CSVExport.users)
-        default: try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
+        case (.relations, .ndjson):
+            return try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
+        case (.relations, .csv): return try await exportRelations(operation, call, as: CSVExport.relations)
+        case (.relations, .graphml): return try await exportRelations(operation, call, as: GraphML())
         }
     }
 

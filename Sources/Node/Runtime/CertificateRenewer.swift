@@ -28,7 +28,7 @@ struct CertificateRenewer: Service {
                 }
                 group.addTask { await served?.publicCertificate?.watch() }
                 for await _ in network.authorityChanges {
-                    do { try look() } catch {
+                    do { try renewIfDue() } catch {
                         logger.error("the certificate cannot be renewed", metadata: ["error": "\(error)"])
                     }
                 }
@@ -37,7 +37,7 @@ struct CertificateRenewer: Service {
         }
     }
 
-    private func look() throws {
+    private func renewIfDue() throws {
         let certificates = CertificateFolder(path: folder.certificates)
         let now = Date()
         guard let secrets = network.registry?.secrets, !secrets.authorityKey.isEmpty,

@@ -129,7 +129,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
             return (state.registry?.secrets, state.places != places)
         }
         adopt(registry.secrets)
-        if hasMoved { peers.look(at: places) }
+        if hasMoved { peers.probe(at: places) }
         if before?.authorityCertificate != registry.secrets.authorityCertificate
             || before?.crossCertificates != registry.secrets.crossCertificates
         {
@@ -277,7 +277,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         Task {
             try? await Task.sleep(for: Self.removalGracePeriod)
             guard let fail = state.withLock({ state in state.wasAdmitted ? nil : state.fail }) else {
-                return logger.error("a member says that this node was removed", metadata: ["saidBy": "\(name)"])
+                return logger.error("a member says that this node was removed", metadata: ["reportedBy": "\(name)"])
             }
             fail(
                 StartError(

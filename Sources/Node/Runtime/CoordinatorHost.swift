@@ -138,7 +138,7 @@ package actor CoordinatorHost: RequestPerforming {
             case .compact(let group, let index, let configuration):
                 writes.append(.compact(group, through: index, configuration))
             case .apply(let shard, let entries) where mayWait(entries, of: shard):
-                appliers[shard]?.putForNextRound(.apply(entries), timedBy: loop)
+                appliers[shard]?.putDeferred(.apply(entries), timedBy: loop)
             case .apply(let shard, let entries): appliers[shard]?.put(.apply(entries))
             case .query(let id, let shard, let query, let moment):
                 if let applier = appliers[shard] {
@@ -175,7 +175,7 @@ package actor CoordinatorHost: RequestPerforming {
 
     /// A follower's commands may wait. Raft's own entries may not, because elections depend on them.
     private func mayWait(_ entries: [CommittedEntry], of shard: ShardID) -> Bool {
-        leaders.withLock { $0.isLedElsewhere(shard) } && entries.allSatisfy { $0.command != nil }
+        leaders.withLock { $0.hasRemoteLeader(shard) } && entries.allSatisfy { $0.command != nil }
     }
 
     /// Deletes a snapshot on another thread, because freeing a large file can take seconds.

@@ -24,7 +24,7 @@ actor LogWriter {
     private var post: (@Sendable (Input) -> Void)?
     private let folder: DataFolder
     private var compactions: [GroupKey: (through: LogIndex, configuration: Configuration)] = [:]
-    private var mayTidy = true
+    private var needsMaintenance = true
     private var failed = false
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
@@ -57,7 +57,7 @@ actor LogWriter {
     private func work() {
         while !failed, let log {
             let jobs = mailbox.takeAll()
-            if jobs.isEmpty && compactions.isEmpty && !mayTidy { return }
+            if jobs.isEmpty && compactions.isEmpty && !needsMaintenance { return }
             var writes: [GroupWrite] = []
             var last: PersistTicket?
             var checksIdleness = false
@@ -83,7 +83,8 @@ actor LogWriter {
                         }
                     }
                     try log.write(records)
-                    mayTidy = mayTidy || writes.contains { $0.remove || $0.install != nil || $0.create != nil }
+                    needsMaintenance =
+                        needsMaintenance || writes.contains { $0.remove || $0.install != nil || $0.create != nil }
                     observer.logged(
                         entries: records.reduce(0) { $0 + $1.records.count },
                         bytes: records.reduce(0) { $0 + $1.records.reduce(0) { $0 + $1.payload.count } },
@@ -91,10 +92,10 @@ actor LogWriter {
                     )
                     post?(.persisted(last))
                 } else if compactions.isEmpty {
-                    mayTidy = try log.tidy()
+                    needsMaintenance = try log.runMaintenance()
                 } else {
                     try compactOne(of: log)
-                    mayTidy = true
+                    needsMaintenance = true
                 }
                 if checksIdleness { try log.checkpointIfIdle() }
             } catch {

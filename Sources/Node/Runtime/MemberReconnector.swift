@@ -6,7 +6,7 @@ import ServiceLifecycle
 /// Reconnects a member that cannot reach any other. It logs advice for the operator. With a join token, it also asks
 /// the `--join` addresses for the current members.
 ///
-/// No token is needed if known members are at those addresses: ``PeerNetwork/look(at:)`` finds them.
+/// No token is needed if known members are at those addresses: ``PeerNetwork/probe(at:)`` finds them.
 struct MemberReconnector: Service {
     let network: ClusterNetwork
     let host: CoordinatorHost

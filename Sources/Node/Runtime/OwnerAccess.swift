@@ -29,7 +29,7 @@ struct OwnerAccess: Service {
         do {
             let socket = try OwnerSocket(folder)
             let path = folder.socket
-            var configuration = HTTPFaceConfiguration(host: "", port: 0, node: node, certificate: nil)
+            var configuration = HTTPServerConfiguration(host: "", port: 0, node: node, certificate: nil)
             configuration.socket = socket.path
             // A few connections are enough for interactive commands.
             configuration.limits.connections = 16
@@ -37,13 +37,13 @@ struct OwnerAccess: Service {
             environment.anonymous = .node
             environment.forwardedCalls = nil
             environment.metrics = PrometheusRegistry()
-            let face = HTTPFace(
+            let server = HTTPServer(
                 configuration: configuration, environment: environment,
                 routes: RouteTable(Endpoints(environment).operators),
                 eventLoopGroup: NodeThreads.network
             ) { _ in PrivateFile.makePrivate(path) }
             defer { PrivateFile.remove(path) }
-            try await face.run()
+            try await server.run()
             withExtendedLifetime(socket) {}
         } catch {
             environment.logger.warning(

@@ -75,12 +75,12 @@ package final class RunningNode: Sendable {
         await services.host.start()
         if link.isAlone { try await services.waitUntilReady() }
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
-        var listen = HTTPFaceConfiguration(
+        var listen = HTTPServerConfiguration(
             host: configuration.http.host, port: configuration.http.port, node: configuration.name,
             certificate: certificate, limits: httpLimits)
         listen.proxies = configuration.trustedProxies
         listen.protectsPages = configuration.protectPages
-        let face = HTTPFace(
+        let server = HTTPServer(
             configuration: listen,
             environment: services.environment, routes: services.routes,
             eventLoopGroup: NodeThreads.network,
@@ -105,7 +105,7 @@ package final class RunningNode: Sendable {
                 .init(
                     service: NamedService(
                         OwnerAccess(folder: folder, node: configuration.name, environment: services.environment))),
-                .init(service: NamedService(face)),
+                .init(service: NamedService(server)),
                 // Services stop in reverse order, so this one stops first.
                 .init(service: NamedService(LeadershipHandover(host: services.host))),
             ],

@@ -113,7 +113,7 @@ package final class RuntimeObserver: Sendable {
                 metadata: ["aheadMilliseconds": "\(milliseconds)"])
         case .diskStalled(let group):
             logger.error(
-                "the disk does not answer: another replica leads meanwhile, if one can",
+                "disk stalled: this node hands leadership to another replica if possible",
                 metadata: ["group": "\(group)"])
         case .memberLost(let node):
             logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])

@@ -112,7 +112,7 @@ actor ShardApplier {
 
     /// Queues a follower's job, which no request waits for. All shards run such jobs at the same moment, so their thread
     /// wakes up once for many entries.
-    nonisolated func putForNextRound(_ job: Job, timedBy timer: any EventLoop) {
+    nonisolated func putDeferred(_ job: Job, timedBy timer: any EventLoop) {
         guard mailbox.putDeferred(job) else { return }
         let round = NIODeadline.now().uptimeNanoseconds / Self.roundNanoseconds + 1
         timer.scheduleTask(deadline: .uptimeNanoseconds(round * Self.roundNanoseconds)) { self.scheduleWork() }

@@ -38,7 +38,7 @@ struct BackupCommand: AsyncParsableCommand {
         guard cluster.json else {
             return Terminal.output(
                 "\(out): \(manifest.shards) shards of cluster \(manifest.cluster), \(bytes) bytes, written and read back; "
-                    + "keep it private and elsewhere")
+                    + "keep it private, on another machine")
         }
         let answer = CheckClient.JSONValue.object([
             "file": .string(out), "cluster": .string(manifest.cluster), "takenAt": .string(manifest.takenAt),

@@ -47,7 +47,7 @@ struct UnrevertCommand: AsyncParsableCommand {
         let revert = try await cluster.connected { try await findRevert(with: $0) }
         do {
             try await progress.follow(.undoRevert(revert), cluster)
-        } catch let error as ClientError where error.slug == "not-found" {
+        } catch let error as ClientError where error.kind == .notFound {
             throw CommandFailure("\(id) is neither a revert nor a client; see dmcheck client reverts ID")
         }
     }
@@ -56,7 +56,7 @@ struct UnrevertCommand: AsyncParsableCommand {
         var reverts: [Revert] = []
         do {
             for try await revert in client.items(of: .reverts(of: id)) { reverts.append(revert) }
-        } catch let error as ClientError where error.slug == "not-found" {
+        } catch let error as ClientError where error.kind == .notFound {
             return id
         }
         // If all are undone, undoing the last one again changes nothing and shows its state.

@@ -104,7 +104,7 @@ struct ShardRecoverCommand: ParsableCommand {
         }
         let removals = report.gone.map { "dmcheck node remove \($0)" }.joined(separator: "; ")
         return table.lines(rows).joined(separator: "\n") + "\n" + """
-            \(report.node) goes on with \(report.recovered) of \(report.groups.count) groups; noted in recoveries.log
+            \(report.node) recovered \(report.recovered) of \(report.groups.count) groups; noted in recoveries.log
             next: start this node; then \(removals.isEmpty ? "add nodes" : removals), and add new nodes with empty folders
             """
     }

@@ -24,7 +24,7 @@ struct WaitOptions: ParsableArguments {
             _ = try await client.send(call)
             do {
                 _ = try await client.cluster(within: timeout, until: remaining)
-            } catch let error as ClientError where endsCaller && error.slug == "unauthenticated" {
+            } catch let error as ClientError where endsCaller && error.kind == .unauthenticated {
                 // The token was revoked, so the operation is complete.
             }
         }

@@ -69,7 +69,7 @@ final class PublicCertificateTests {
         try write(pair.certificate.pem, pair.key.pem)
         let node = try pair.forTLS()
         let served = try ServedCertificate(
-            HTTPFaceConfiguration.tls(certificates: [node.certificate], key: node.key), publicCertificate: open())
+            HTTPServerConfiguration.tls(certificates: [node.certificate], key: node.key), publicCertificate: open())
         let links = InviteLinks()
         links.setAddress(HostPort(host: "a", port: 1), certificate: served)
         let link = links.link(invite: "x", fingerprint: [1, 255], members: ["[::2]:2", "a:1"])

@@ -43,9 +43,9 @@ struct ForwardedAnswerTests {
     }
 
     @Test("the answer `elsewhere` takes one byte, and an unknown answer is refused")
-    func elsewhere() {
-        #expect(ForwardedAnswer.elsewhere.encoded() == [1])
-        guard case .elsewhere? = try? ForwardedAnswer(encoded: [1]) else {
+    func notExecuted() {
+        #expect(ForwardedAnswer.notExecuted.encoded() == [1])
+        guard case .notExecuted? = try? ForwardedAnswer(encoded: [1]) else {
             Issue.record("the answer was not decoded")
             return
         }

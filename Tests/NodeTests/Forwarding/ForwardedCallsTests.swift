@@ -13,7 +13,7 @@ struct ForwardedCallsTests {
 
     @Test("a call without a link is not applied", .timeLimit(.minutes(1)))
     func noLink() async {
-        guard case .elsewhere = await forward(15, send: { _ in false }) else {
+        guard case .notExecuted = await forward(15, send: { _ in false }) else {
             Issue.record("the call had another result")
             return
         }
@@ -35,7 +35,7 @@ struct ForwardedCallsTests {
     @Test("an answer from another node, or the loss of that node, does not affect the call", .timeLimit(.minutes(1)))
     func others() async {
         let answer = await forward(15) { [calls] number in
-            calls.take(.elsewhere, to: number, from: "n3")
+            calls.take(.notExecuted, to: number, from: "n3")
             calls.lose(at: "n3")
             calls.take(.answered(status: 204, headers: [], contentType: nil, body: []), to: number, from: "n2")
             return true

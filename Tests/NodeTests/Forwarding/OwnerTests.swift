@@ -86,7 +86,7 @@ struct OwnerTests {
             let number = try #require(CallNumber.take(from: Array(repeating: 1, count: 8))?.0)
             let isTurnedAway: Bool = await withCheckedContinuation { continuation in
                 calls.serve(number, from: "n3", call) {
-                    if case .elsewhere = $0 {
+                    if case .notExecuted = $0 {
                         continuation.resume(returning: true)
                     } else {
                         continuation.resume(returning: false)

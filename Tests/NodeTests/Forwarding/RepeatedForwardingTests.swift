@@ -10,7 +10,7 @@ struct RepeatedForwardingTests {
         let left = Mutable(answers)
         return try await TestServer.run(
             forward: { _, _ in
-                let next = left.value.first ?? .elsewhere
+                let next = left.value.first ?? .notExecuted
                 left.set { $0 = Array($0.dropFirst()) }
                 return next
             },
@@ -61,7 +61,7 @@ struct RepeatedForwardingTests {
 
     @Test("a refusal is final if no other attempt was delivered", arguments: [410, 503, 504])
     func elsewhereBefore(status: Int) async throws {
-        let answer = try #require(try await report([.elsewhere, refusal(status)]))
+        let answer = try #require(try await report([.notExecuted, refusal(status)]))
         #expect(answer.status == status)
         #expect(answer.text.contains(#""outcome":"notApplied""#), "\(answer.text)")
     }
@@ -69,6 +69,6 @@ struct RepeatedForwardingTests {
     @Test("a successful answer is returned to the caller")
     func answered() async throws {
         let yes = ForwardedAnswer.answered(status: 204, headers: [], contentType: nil, body: [])
-        #expect(try await report([.lost, .elsewhere, yes])?.status == 204)
+        #expect(try await report([.lost, .notExecuted, yes])?.status == 204)
     }
 }

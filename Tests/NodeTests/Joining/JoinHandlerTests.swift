@@ -59,8 +59,8 @@ struct JoinHandlerTests {
 
 /// Records join requests and refuses them.
 private final class Asked: RequestPerforming {
-    private let asked = Mutex<[Newcomer]>([])
-    var newcomers: [Newcomer] { asked.withLock { $0 } }
+    private let asked = Mutex<[JoiningNode]>([])
+    var newcomers: [JoiningNode] { asked.withLock { $0 } }
 
     func perform(_ request: Request) async -> Result<Response, Refusal> {
         if case .join(let newcomer) = request { asked.withLock { $0.append(newcomer) } }

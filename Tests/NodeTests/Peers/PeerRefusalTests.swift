@@ -122,7 +122,7 @@ struct PeerRefusalTests {
                 try await TestPeer.run(3, in: cluster) { three in
                     one.network.setPeers([three.node: two.address])
                     await one.recorder.wait(for: .found(two.node, at: two.address))
-                    one.network.look(at: [one.address, three.address])
+                    one.network.probe(at: [one.address, three.address])
                     await one.recorder.wait(for: .found(three.node, at: three.address))
                     #expect(one.recorder.events.allSatisfy { if case .found = $0 { true } else { false } })
                 }

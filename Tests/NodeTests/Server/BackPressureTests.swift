@@ -25,6 +25,61 @@ struct BackPressureTests {
         }
     }
 
+    @Test("a streamed answer that is never read stops being produced, and its connection is closed")
+    func unreadStream() async throws {
+        var limits = HTTPLimits()
+        limits.unread = .milliseconds(300)
+        let (producing, production) = AsyncStream<Void>.makeStream()
+        let endless = Answer.stream("text/plain") { write in
+            defer { production.finish() }
+            let piece = [UInt8](repeating: 0, count: 64 << 10)
+            while true { try await write(piece) }
+        }
+        try await TestServer.run(limits: limits, answers: ["/healthz": endless]) { server in
+            try await RawConnection.open(port: server.port) { connection in
+                try await connection.send(TestServer.request("GET", "/healthz"))
+                // Only a failed write ends the producer. Each of these waits fails by the time limit.
+                for await _ in producing {}
+                // Discards what the sockets have buffered.
+                while try await !connection.isClosed() {}
+            }
+        }
+    }
+
+    @Test("a request that waits behind another is dropped if the peer resets the connection")
+    func resetDuringAnswer() async throws {
+        let (held, release) = AsyncStream<Void>.makeStream()
+        let (forwarded, note) = AsyncStream<Void>.makeStream()
+        let coordinator = try await TestServer.run(
+            forward: { _, _ in
+                note.yield()
+                for await _ in held {}
+                return .answered(status: 204, headers: [], contentType: nil, body: [])
+            },
+            { server in
+                server.coordinator.leader.withLock { $0 = .peer }
+                try await RawConnection.open(port: server.port) { connection in
+                    defer { release.finish() }
+                    try await connection.send(
+                        TestServer.request("GET", "/v1/leases", token: StandInCoordinator.clientToken)
+                            + TestServer.request("GET", "/readyz"))
+                    for await _ in forwarded { break }
+                    try await connection.reset()
+                    // By the time of this answer the reset has reached the node's socket.
+                    _ = try await server.send("GET", "/healthz")
+                }
+                // A shutdown drops waiting requests too, so the node first gets time to go on.
+                #expect(try await server.send("GET", "/readyz")?.status == 200)
+                return server.coordinator
+            })
+        // The server has stopped, so nothing is still on its way to a route.
+        var probes = 0
+        for request in coordinator.requests {
+            if case .readiness = request { probes += 1 }
+        }
+        #expect(probes == 1, "only the one from the other connection")
+    }
+
     @Test("endless blanks in a field are 431, although they count against no field's length")
     func blanks() async throws {
         try await TestServer.run { server in

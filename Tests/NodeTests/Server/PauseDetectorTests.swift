@@ -74,7 +74,7 @@ struct PauseDetectorTests {
                 return
             }
             clock.set { $0 += .seconds(3) }
-            guard case .elsewhere = await answer() else {
+            guard case .notExecuted = await answer() else {
                 Issue.record("the call was not returned to its sender")
                 return
             }

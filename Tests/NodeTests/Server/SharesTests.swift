@@ -1,5 +1,6 @@
 import Checks
 import NIOCore
+import NIOPosix
 import Node
 import Testing
 
@@ -66,6 +67,39 @@ struct SharesTests {
                 try await busy.send(body)
                 #expect(try await busy.answer()?.status == 200)
             }
+        }
+    }
+
+    @Test("at the limit no connection is accepted until another one closes")
+    func acceptingLimit() async throws {
+        let accepted = Mutable<[any Channel]>([])
+        let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            // The limit is checked between reads, and by default one read accepts several connections.
+            .serverChannelOption(.maxMessagesPerRead, value: 1)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(AcceptingLimit(connections: 2))
+                }
+            }
+            .childChannelInitializer { channel in
+                accepted.set { $0.append(channel) }
+                return channel.eventLoop.makeSucceededVoidFuture()
+            }
+            .bind(host: "127.0.0.1", port: 0).get()
+        var channels: [any Channel] = [listener]
+        defer { for channel in channels { channel.close(promise: nil) } }
+        let address = try #require(listener.localAddress)
+        for _ in 0..<4 {
+            // The kernel completes these, whether or not they are accepted.
+            let client = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            channels.append(try await client.connect(to: address).get())
+        }
+        for closed in 0..<3 {
+            while accepted.value.count < closed + 2 { try await Task.sleep(for: .milliseconds(10)) }
+            // Time to accept one too many. A slow machine can only hide that.
+            try await Task.sleep(for: .milliseconds(100))
+            #expect(accepted.value.count == closed + 2)
+            try await accepted.value[closed].close().get()
         }
     }
 

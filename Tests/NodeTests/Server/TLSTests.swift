@@ -78,7 +78,7 @@ struct TLSTests {
         let authority = try CertificateAuthority.found(cluster: "test", now: now)
         let node = try authority.issue(node: "n1", hosts: [], now: now).forTLS()
         let root = try authority.forTLS()
-        return (root, HTTPFaceConfiguration.tls(certificates: [node.certificate], key: node.key))
+        return (root, HTTPServerConfiguration.tls(certificates: [node.certificate], key: node.key))
     }
 
     private static func status(of port: Int, _ tls: TLSConfiguration, host: String) async throws -> String {

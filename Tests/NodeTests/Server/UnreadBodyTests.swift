@@ -228,7 +228,7 @@ struct UnreadBodyTests {
             let bytes = Array(repeating: UInt8(0), count: 7) + [number]
             let id = try #require(CallNumber.take(from: bytes)?.0)
             calls.serve(id, from: "n2", call) { answer in
-                if case .elsewhere = answer { refused.set { $0 += 1 } }
+                if case .notExecuted = answer { refused.set { $0 += 1 } }
             }
         }
         #expect(refused.value == 20 - ForwardedCalls.byteLimit / HTTPLimits.usersBody)
@@ -236,7 +236,7 @@ struct UnreadBodyTests {
         calls.lose(at: "n2")
         let id = try #require(CallNumber.take(from: Array(repeating: 1, count: 8))?.0)
         calls.serve(id, from: "n3", call) { answer in
-            if case .elsewhere = answer { Issue.record("it is refused although there is room") }
+            if case .notExecuted = answer { Issue.record("it is refused although there is room") }
         }
         calls.lose(at: "n3")
     }
@@ -251,7 +251,7 @@ struct UnreadBodyTests {
         let id = try #require(CallNumber.take(from: Array(repeating: 1, count: 8))?.0)
         for _ in 0...ForwardedCalls.byteLimit / HTTPLimits.usersBody {
             calls.serve(id, from: "n2", call) { answer in
-                if case .elsewhere = answer { Issue.record("it is refused although there is room") }
+                if case .notExecuted = answer { Issue.record("it is refused although there is room") }
             }
         }
         calls.lose(at: "n2")

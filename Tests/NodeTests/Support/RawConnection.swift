@@ -1,6 +1,12 @@
 import NIOCore
 import NIOPosix
 
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Darwin
+#endif
+
 /// A connection that sends arbitrary bytes and reads HTTP/1.1 answers.
 struct RawConnection {
     private let channel: any Channel
@@ -50,6 +56,13 @@ struct RawConnection {
 
     /// Closes this side; answers can still be read.
     func finishSending() { outbound.finish() }
+
+    /// Closes with a TCP reset.
+    func reset() async throws {
+        guard let socket = channel as? any SocketOptionProvider else { throw ChannelError.operationUnsupported }
+        try await socket.setSoLinger(linger(l_onoff: 1, l_linger: 0)).get()
+        try await channel.close().get()
+    }
 
     /// The next answer, or `nil` when the server closes instead.
     ///

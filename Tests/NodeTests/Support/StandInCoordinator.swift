@@ -198,5 +198,5 @@ extension Request {
 }
 
 extension LeaderTable.Leader {
-    static let peer = elsewhere(NodeID(rawValue: 2))
+    static let peer = remote(NodeID(rawValue: 2))
 }

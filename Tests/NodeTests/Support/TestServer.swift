@@ -16,12 +16,13 @@ struct TestServer {
     let routes: [Route]
     let group: ServiceGroup
 
-    /// Starts a server, runs `body` against it, and shuts it down gracefully.
+    /// Starts a server, runs `body` against it, and shuts it down gracefully. The routes with the paths in
+    /// `answers` give those answers instead of their own.
     static func run<Value: Sendable>(
         limits: HTTPLimits = HTTPLimits(), certificate: ServedCertificate? = nil, proxies: TrustedProxies = .init(),
         protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
-        forward: @escaping @Sendable (ForwardedCall, RouteTimeout) async -> ForwardedAnswer = { _, _ in .elsewhere },
-        forwardingRetryTime: Duration = .milliseconds(1200),
+        forward: @escaping @Sendable (ForwardedCall, RouteTimeout) async -> ForwardedAnswer = { _, _ in .notExecuted },
+        forwardingRetryTime: Duration = .milliseconds(1200), answers: [String: Answer] = [:],
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
         let coordinator = StandInCoordinator()
@@ -39,19 +40,23 @@ struct TestServer {
         environment.pauseDetector = pauseDetector
         environment.forwardedCalls = forwardedCalls
         let (ports, listening) = AsyncStream<Int>.makeStream()
-        let table = Endpoints(environment).table()
-        var configuration = HTTPFaceConfiguration(
+        var routes = Endpoints(environment).table().routes
+        for index in routes.indices {
+            if let answer = answers[routes[index].path.text] { routes[index].perform = { _ in answer } }
+        }
+        let table = RouteTable(routes)
+        var configuration = HTTPServerConfiguration(
             host: "127.0.0.1", port: 0, node: "n1", certificate: certificate, limits: limits)
         configuration.proxies = proxies
         configuration.protectsPages = protectsPages
-        let face = HTTPFace(
+        let http = HTTPServer(
             configuration: configuration,
             environment: environment, routes: table,
             eventLoopGroup: MultiThreadedEventLoopGroup.singleton
         ) { listening.yield($0) }
         let group = ServiceGroup(
             configuration: .init(
-                services: [.init(service: face)], logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }))
+                services: [.init(service: http)], logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }))
         return try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await group.run() }
             var iterator = ports.makeAsyncIterator()

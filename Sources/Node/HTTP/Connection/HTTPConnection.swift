@@ -194,7 +194,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         if current?.isComplete == true {
             promise.succeed(current?.unread.take())
         } else if phase == .ended {
-            promise.fail(RequestCutShort())
+            promise.fail(RequestAborted())
         } else {
             current?.waiting = promise
         }
@@ -274,7 +274,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         phase = .ended
         timer?.clear()
         backlog.removeAll()
-        current?.waiting.take()?.fail(RequestCutShort())
+        current?.waiting.take()?.fail(RequestAborted())
         notePhase()
     }
 

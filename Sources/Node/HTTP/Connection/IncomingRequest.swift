@@ -17,7 +17,7 @@ package struct RequestBody: AsyncSequence, AsyncIteratorProtocol, Sendable {
 
     package func makeAsyncIterator() -> Self { self }
 
-    /// - Throws: ``RequestCutShort`` if the connection ends before the body does.
+    /// - Throws: ``RequestAborted`` if the connection ends before the body does.
     package mutating func next() async throws -> ByteBuffer? {
         if let chunk = first.take() { return chunk }
         return try await rest?.call { $0.nextChunk($1) }
@@ -25,7 +25,7 @@ package struct RequestBody: AsyncSequence, AsyncIteratorProtocol, Sendable {
 }
 
 /// The request was aborted, and the connection has already been answered or closed.
-struct RequestCutShort: Error {}
+struct RequestAborted: Error {}
 
 /// Lets a task on any thread use an ``HTTPConnection``.
 struct ConnectionHandle: Sendable {

@@ -141,16 +141,16 @@ final class OpenConnections: Sendable {
 }
 
 /// Stops accepting while this many connections are open. Evicted connections count until they have closed.
-final class AcceptingLimit: ChannelDuplexHandler {
-    typealias InboundIn = any Channel
-    typealias OutboundIn = Never
+package final class AcceptingLimit: ChannelDuplexHandler {
+    package typealias InboundIn = any Channel
+    package typealias OutboundIn = Never
 
     private var room: Int
     private var isReadHeld = false
 
-    init(connections: Int) { room = connections }
+    package init(connections: Int) { room = connections }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         room -= 1
         unwrapInboundIn(data).closeFuture.hop(to: context.eventLoop).assumeIsolated().whenComplete { _ in
             self.room += 1
@@ -159,7 +159,7 @@ final class AcceptingLimit: ChannelDuplexHandler {
         context.fireChannelRead(data)
     }
 
-    func read(context: ChannelHandlerContext) {
+    package func read(context: ChannelHandlerContext) {
         isReadHeld = room <= 0
         if !isReadHeld { context.read() }
     }

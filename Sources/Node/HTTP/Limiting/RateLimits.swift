@@ -21,7 +21,7 @@ package final class RateLimits: Sendable {
     package init() {}
 
     /// Counts a call with a token that is probably wrong.
-    package func stranger(from source: Source, at milliseconds: Int64) -> TokenBucket.Verdict {
+    package func unverifiedToken(from source: Source, at milliseconds: Int64) -> TokenBucket.Verdict {
         let policy = TokenBucket.Policy(capacity: Self.unverifiedTokensPerSecond, windowMilliseconds: 1000)
         return strangers.withLock { $0.take(source, policy: policy, at: milliseconds) }
     }

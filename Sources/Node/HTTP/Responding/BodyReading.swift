@@ -27,7 +27,7 @@ extension Route.Body {
     }
 
     /// The problem to answer if the head announces an unsupported encoding or too large a body.
-    func objection(to request: RequestHead) -> Problem? {
+    func rejection(to request: RequestHead) -> Problem? {
         if let coding = request.contentEncoding, coding.lowercased() != "identity" {
             return .unsupportedMediaType(expected: ["a body without Content-Encoding"]).closing()
         }

@@ -78,7 +78,7 @@ final class Gatekeeper: Sendable {
             logger: environment.logger)
         do throws(Problem) {
             call.query = try QueryValues(target.query, for: route.query)
-            if let objection = route.body.objection(to: request) { throw objection }
+            if let rejection = route.body.rejection(to: request) { throw rejection }
         } catch {
             try await authenticateMalformed(exchange.caller, route)
             throw error
@@ -119,7 +119,7 @@ final class Gatekeeper: Sendable {
     private func limitUnverifiedToken(_ exchange: inout Exchange) async throws(Problem) {
         let now = environment.monotonicMilliseconds()
         guard exchange.peer.hasSentWrongToken, !confirmed.contains(exchange.caller, at: now) else { return }
-        let verdict = limits.stranger(from: exchange.peer.source, at: now)
+        let verdict = limits.unverifiedToken(from: exchange.peer.source, at: now)
         guard !verdict.isAllowed else { return }
         // Many callers share a proxy's connection. Operators can be verified locally, so let them through.
         if case .operator = exchange.caller, (try? await authenticate(exchange.caller, as: .either)) != nil { return }

@@ -48,20 +48,20 @@ final class NodeResponder: ForwardedCallResponding {
         try await request.connection.write(answer, to: request.head.method)
     }
 
-    /// Answers a call that another node forwarded. After `.elsewhere` that node retries, if its client still waits.
+    /// Answers a call that another node forwarded. After `.notExecuted` that node retries, if its client still waits.
     func answer(_ forwarded: ForwardedCall) async -> ForwardedAnswer {
-        guard let head = forwarded.head else { return .elsewhere }
+        guard let head = forwarded.head else { return .notExecuted }
         var exchange = Exchange(head, from: HTTPPeer(address: forwarded.peer), isForwarded: true, environment)
         do {
             let (route, call) = try await gatekeeper.admit(&exchange)
             let decision = try? await decide(route.owner.resolve(call), exchange)
-            guard decision == .serve, !isDelayedWrite(exchange, of: route) else { return .elsewhere }
+            guard decision == .serve, !isDelayedWrite(exchange, of: route) else { return .notExecuted }
             let body = ReadBody.bytes(forwarded.body)
             return try await withTaskExecutorPreference(executor(for: body, of: route)) { [exchange] in
                 ForwardedAnswer(try await serve(call, body, of: route, exchange))
             }
         } catch {
-            return (try? ForwardedAnswer(answer(to: error, exchange))) ?? .elsewhere
+            return (try? ForwardedAnswer(answer(to: error, exchange))) ?? .notExecuted
         }
     }
 
@@ -171,9 +171,9 @@ final class NodeResponder: ForwardedCallResponding {
         case let problem as Problem: return Answer(problem)
         case let refusal as Refusal: return Answer(Problem(refusal, trace: exchange.trace.traceID))
         case let error as JSONFieldError: return Answer(Problem(error))
-        case is RequestCutShort:
+        case is RequestAborted:
             // The connection has already answered.
-            throw RequestCutShort()
+            throw RequestAborted()
         case let error as CancellationError: throw error
         case let error as ChannelError:
             // The client has disconnected.

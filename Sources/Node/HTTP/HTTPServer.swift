@@ -6,7 +6,7 @@ import NIOSSL
 import ServiceLifecycle
 
 /// The configuration of the HTTP server.
-package struct HTTPFaceConfiguration: Sendable {
+package struct HTTPServerConfiguration: Sendable {
     package var host: String
     /// 0 lets the system choose.
     package var port: Int
@@ -54,7 +54,7 @@ struct ConnectionSettings: Sendable {
 ///     (PROXY header) | TLS | ConnectionGate | NIO's decoder | HTTPConnection → NodeResponder
 ///
 /// On graceful shutdown it stops accepting, closes idle connections and finishes the requests in progress.
-package struct HTTPFace: Service {
+package struct HTTPServer: Service {
     private struct Accepted {
         let channel: any Channel
         let presence: PeerPresence
@@ -64,7 +64,7 @@ package struct HTTPFace: Service {
     /// Heartbeat interval for detecting process pauses.
     private static let beat = TimeAmount.milliseconds(500)
 
-    private let configuration: HTTPFaceConfiguration
+    private let configuration: HTTPServerConfiguration
     private let settings: ConnectionSettings
     private let environment: HTTPEnvironment
     private let connections: OpenConnections
@@ -76,7 +76,7 @@ package struct HTTPFace: Service {
     ///   - routes: the calls it answers.
     ///   - running: called with the port once it listens.
     package init(
-        configuration: HTTPFaceConfiguration, environment: HTTPEnvironment, routes: RouteTable,
+        configuration: HTTPServerConfiguration, environment: HTTPEnvironment, routes: RouteTable,
         eventLoopGroup: any EventLoopGroup, running: @escaping @Sendable (Int) async -> Void
     ) {
         let limits = configuration.limits
