@@ -37,9 +37,18 @@ package struct RaftGroup: Sendable {
     /// An index that this replica acknowledged but no longer has: its disk lost data. Once this is set, the replica
     /// ignores messages and ticks. Its owner must stop and never start it again.
     package internal(set) var forgotten: LogIndex?
-    let rules: any RaftRules
+    private let boxedRules: BoxedRules
     /// The first violated invariant, if the rules record violations.
     package internal(set) var broken: String?
+
+    var rules: any RaftRules { boxedRules.rules }
+
+    /// With an existential as a stored property, the compiler copies the whole group to read one property of it.
+    private final class BoxedRules: Sendable {
+        let rules: any RaftRules
+
+        init(_ rules: any RaftRules) { self.rules = rules }
+    }
 
     /// Creates a follower from its stored state.
     ///
@@ -58,7 +67,7 @@ package struct RaftGroup: Sendable {
         }
         self.id = id
         self.settings = settings
-        self.rules = rules
+        boxedRules = BoxedRules(rules)
         log = ReplicatedLog(base: restored.base, entries: restored.entries)
         precondition(
             restored.applied >= base && restored.applied <= log.last,
