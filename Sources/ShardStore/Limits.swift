@@ -6,6 +6,10 @@ enum Limits {
     /// The pages in the log's write-ahead file (4 MB) that trigger a checkpoint. It takes a few milliseconds.
     static let pagesPerCheckpoint = 1000
 
+    /// The most bytes in one write to the log's write-ahead file. That is four pages with their headers.
+    /// Larger writes save little more, and make Linux cache the file in larger units.
+    static let batchedWriteBytes = 4 * (4096 + 24)
+
     /// The highest log index. Its 47 bits share a signed integer with the 16 bits of the log number.
     static let logIndex: UInt64 = (1 << 47) - 1
 

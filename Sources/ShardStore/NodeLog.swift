@@ -37,7 +37,7 @@ package final class NodeLog {
     package init(path: String?) throws(StoreError) {
         self.path = path
         if let path { try WriteAheadFile.checkForDamage(of: path) }
-        connection = try Connection(path: path)
+        connection = try Connection(path: path, batchingWrites: true)
         if path != nil {
             try Self.makeShrinkable(connection)
             guard try connection.text("PRAGMA journal_mode = WAL") == "wal" else {

@@ -11,14 +11,15 @@ package final class Connection {
     package fileprivate(set) var statements: UInt64 = 0
 
     /// Opens the file, or a database in memory if `path` is `nil`. A missing file is created if `creating` is set.
-    package init(path: String?, creating: Bool = true) throws(StoreError) {
+    /// `batchingWrites` needs `synchronous=FULL`; see ``BatchedWrites``.
+    package init(path: String?, creating: Bool = true, batchingWrites: Bool = false) throws(StoreError) {
         Self.configureLibrary
         file = path ?? "a database in memory"
         var opened: OpaquePointer?
         let flags =
             SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
             | (creating || path == nil ? SQLITE_OPEN_CREATE : 0)
-        let code = sqlite3_open_v2(path ?? ":memory:", &opened, flags, nil)
+        let code = sqlite3_open_v2(path ?? ":memory:", &opened, flags, batchingWrites ? BatchedWrites.fileSystem : nil)
         guard code == SQLITE_OK, let opened else {
             let message = opened.map { String(cString: sqlite3_errmsg($0)) } ?? "no memory"
             sqlite3_close_v2(opened)

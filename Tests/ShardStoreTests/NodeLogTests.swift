@@ -55,6 +55,26 @@ struct NodeLogTests {
         #expect(try log.registryState() == LogWrite.RegistryState(applied: 2, bytes: [5]))
     }
 
+    /// The largest write exceeds the page cache, so SQLite reads and rewrites frames before its commit.
+    @Test("a write is in the files when it returns, whatever its size", arguments: [1, 3, 20, 3000] as [UInt64])
+    func durableOnReturn(count: UInt64) throws {
+        let folder = try ScratchFolder("durable")
+        let log = try foundedLog(folder.file("node.db"))
+        let written = ShardStoreTests.records(1...count, bytes: 1000)
+        try log.write(
+            [1, 2, 1].enumerated().map { turn, number in
+                LogWrite(group: GroupID(rawValue: number), truncateFrom: turn == 2 ? 1 : nil, records: written)
+            })
+        for suffix in ["", "-wal"] {
+            try FileManager.default.copyItem(
+                atPath: folder.file("node.db" + suffix), toPath: folder.file("copy.db" + suffix))
+        }
+        for log in [try NodeLog(path: folder.file("copy.db")), log] {
+            #expect(try log.records(of: GroupID(rawValue: 1), from: 1) == written)
+            #expect(try log.records(of: GroupID(rawValue: 2), from: 1) == written)
+        }
+    }
+
     @Test("deleted data is erased from the file, regardless of SQLite's build options")
     func deletesSecurely() throws {
         let folder = try ScratchFolder("secure")
