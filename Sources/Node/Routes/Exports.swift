@@ -7,8 +7,9 @@ extension Endpoints {
     var exports: [Route] { [Route(custom: Export.self, handler: export)] }
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
-        let content = operation.what.flatMap(ExportContent.init) ?? .users
-        switch (content, operation.format.flatMap(ExportFormat.init) ?? .ndjson) {
+        let format = operation.format.flatMap(ExportFormat.init) ?? .ndjson
+        let content = operation.what.flatMap(ExportContent.init) ?? (format == .graphml ? .relations : .users)
+        switch (content, format) {
         case (.users, .ndjson):
             return try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
         case (.users, .csv): return try await exportUsers(operation, call, as: CSVExport.users)
