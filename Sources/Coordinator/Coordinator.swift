@@ -16,6 +16,7 @@ package struct Coordinator: Sendable {
     private var operations: [OperationID: any Operation] = [:]
     /// The table that was published last.
     private var leaders: LeaderTable
+    private var hasStarted = false
 
     /// Creates a coordinator from the state on disk. `restored` lists group 0 first, then the node's shards in order.
     /// Call ``start(now:using:)`` next.
@@ -35,6 +36,7 @@ package struct Coordinator: Sendable {
     /// others.
     package mutating func start(now: Moment, using random: inout some RandomNumberGenerator) -> [Effect] {
         context.node.agenda.clocks.read(now)
+        hasStarted = true
         context.node.start()
         let first = leaders
         return [.leadersChanged(first)] + work(using: &random)
@@ -51,6 +53,7 @@ package struct Coordinator: Sendable {
     package mutating func handle(
         _ inputs: [Input], now: Moment, using random: inout some RandomNumberGenerator
     ) -> [Effect] {
+        precondition(hasStarted, "the coordinator gets no input before it has started")
         context.node.agenda.clocks.read(now)
         for input in inputs { context.node.handleInput(input) }
         while let work = context.node.agenda.takeDue() { context.node.handleTimer(work, operations: operations) }

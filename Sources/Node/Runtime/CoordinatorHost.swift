@@ -24,7 +24,8 @@ package actor CoordinatorHost: RequestPerforming {
     /// The HTTP layer reads it on any thread.
     nonisolated let leaders = Mutex(LeaderTable())
     private nonisolated let loop = NodeThreads.coordinator
-    private nonisolated let mailbox = Mailbox<Message>()
+    /// Peers can send messages before ``start()``. They wait here until then.
+    private nonisolated let mailbox = Mailbox<Message>(waitsForConsumer: true)
     private nonisolated let requests = RequestCounter()
     private let clock: any NodeClock
     private let log: LogWriter
@@ -56,10 +57,10 @@ package actor CoordinatorHost: RequestPerforming {
         coordinator = Coordinator(restored, rules: rules, now: clock.now(), using: &random)
     }
 
-    /// Starts the coordinator and executes its initial effects.
+    /// Starts the coordinator and handles what has arrived so far.
     func start() {
         carryOut(coordinator.start(now: clock.now(), using: &random))
-        arm()
+        work()
     }
 
     // MARK: Requests

@@ -4,17 +4,20 @@ import Synchronization
 ///
 /// The lock is held for an append or a swap, never across I/O (requirement N11). The queue has no limit of its own. It
 /// is bounded because pending requests are limited and each causes a bounded number of messages.
-final class Mailbox<Message: Sendable>: Sendable {
+package final class Mailbox<Message: Sendable>: Sendable {
     private struct State: Sendable {
         var messages: [Message] = []
         /// The consumer was woken and has not found the box empty since.
-        var awake = false
+        var awake: Bool
     }
 
-    private let state = Mutex(State())
+    private let state: Mutex<State>
+
+    /// - Parameter waitsForConsumer: if set, no producer wakes the consumer before it has emptied the box once.
+    package init(waitsForConsumer: Bool = false) { state = Mutex(State(awake: waitsForConsumer)) }
 
     /// Adds a message; `true` when the caller must wake the consumer.
-    func put(_ message: Message) -> Bool {
+    package func put(_ message: Message) -> Bool {
         return state.withLock { state in
             state.messages.append(message)
             defer { state.awake = true }
@@ -41,7 +44,7 @@ final class Mailbox<Message: Sendable>: Sendable {
     }
 
     /// Takes all messages. An empty result marks the consumer as idle.
-    func takeAll() -> [Message] {
+    package func takeAll() -> [Message] {
         state.withLock { state in
             if state.messages.isEmpty { state.awake = false }
             defer { state.messages = [] }
