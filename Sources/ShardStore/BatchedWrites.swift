@@ -25,6 +25,8 @@ final class BatchedWrites {
         return name.description
     }()
 
+    /// The default file system. All threads may share the pointer: SQLite keeps the record for the life of the process,
+    /// and this code never writes to it.
     private nonisolated(unsafe) static let standard: UnsafeMutablePointer<sqlite3_vfs> = sqlite3_vfs_find(nil)
 
     private let file: File

@@ -69,7 +69,9 @@ extension Problem {
                 ?? "try again later"
         case .timeout: "repeating the call is safe"
         case .internalError: "see the node's log"
-        default: nil
+        case .invalidRequest, .leaseNotYours, .notFound, .methodNotAllowed, .requestTimeout, .conflict, .leaseGone,
+            .tooLarge, .unsupportedMediaType, .invalidFields, .idempotencyMismatch, .headersTooLarge, nil:
+            nil
         }
     }
 }

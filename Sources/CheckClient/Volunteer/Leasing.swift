@@ -221,7 +221,9 @@ extension Volunteer {
         case .idempotencyMismatch:
             leaseRequest = nil
             leasing.failed(retryAfter: nil, now: now, jitter: &jitter)
-        default:
+        case .invalidRequest, .unauthenticated, .forbidden, .identityTaken, .inviteRequired, .leaseNotYours, .notFound,
+            .methodNotAllowed, .requestTimeout, .conflict, .leaseGone, .tooLarge, .unsupportedMediaType, .invalidFields,
+            .rateLimited, .headersTooLarge, .internalError, .unavailable, .timeout, nil:
             if error.isTransient {
                 leasing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
                 say(waitingFor: .leasing, "no lease yet: \(error)")
