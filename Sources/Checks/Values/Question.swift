@@ -1,0 +1,35 @@
+import Coding
+
+/// What an organiser asks about accounts. It is the same on every platform, and each platform has a service for it.
+package enum Question: String, Hashable, Sendable, CaseIterable, CodedByProxy {
+    /// Whether the account accepts direct messages.
+    case dm
+    /// The accounts that it follows.
+    case followings
+    /// The accounts that follow it.
+    case followers
+
+    /// The name of the built-in service that answers the question on a platform.
+    package func service(on platform: Platform) -> ServiceName {
+        let name: String = self == .dm ? "dmcheck" : rawValue
+        return switch platform {
+        case .x: ServiceName(stored: name)
+        case .bluesky: ServiceName(stored: "\(name)-bluesky")
+        }
+    }
+
+    package var schema: Service.Schema { self == .dm ? .verdict : .users }
+
+    /// Whether a service is the built-in one. An operator may have given its name to another kind of service before.
+    package func isAnswered(by service: Service) -> Bool {
+        service.name == self.service(on: service.platform) && service.schema == schema
+    }
+
+    /// The questions of a text such as `dm,followings`, each once and in their usual order; `nil` if one is unknown.
+    package static func list(_ text: String) -> [Question]? {
+        let words: [Question?] = text.split(separator: ",", omittingEmptySubsequences: false).map {
+            Question(rawValue: $0.filter { $0 != " " })
+        }
+        return words.contains(nil) ? nil : allCases.filter(words.contains)
+    }
+}
