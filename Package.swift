@@ -45,6 +45,10 @@ let package = Package(
         // System libraries, which are only linked.
         .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CZip", providers: [.apt(["libzip-dev"])]),
+        .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
+        .systemLibrary(name: "CXlsxWriter", providers: [.apt(["libxlsxwriter-dev"])]),
         .target(name: "API", swiftSettings: strict),
         .target(name: "Cryptography", dependencies: ["COpenSSL"], swiftSettings: strict),
         .target(
@@ -76,6 +80,8 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
+            name: "Tables", dependencies: ["CExpat", "Checks", "CXlsxWriter", "CZip", "CZlib"], swiftSettings: strict),
+        .target(
             name: "Coordinator",
             dependencies: [
                 "Checks", "Coding", "Consensus", "HashRing", "Membership", "Wire",
@@ -87,7 +93,7 @@ let package = Package(
             name: "Node",
             dependencies: [
                 "API", "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership",
-                "ShardStore",
+                "ShardStore", "Tables",
                 "Wire",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
@@ -131,7 +137,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "LocalCluster", "Node",
+                "CheckClient", "LocalCluster", "Node", "Tables",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),

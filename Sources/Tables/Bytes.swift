@@ -1,0 +1,88 @@
+/// The characters that the formats give a meaning.
+extension UInt8 {
+    static let tab: UInt8 = 0x09
+    static let lineFeed: UInt8 = 0x0A
+    static let carriageReturn: UInt8 = 0x0D
+    static let space: UInt8 = 0x20
+    static let quote: UInt8 = 0x22
+    static let apostrophe: UInt8 = 0x27
+    static let comma: UInt8 = 0x2C
+    static let openBracket: UInt8 = 0x5B
+    static let backslash: UInt8 = 0x5C
+    static let closeBracket: UInt8 = 0x5D
+    static let openBrace: UInt8 = 0x7B
+    static let closeBrace: UInt8 = 0x7D
+
+    var isDigit: Bool { self &- 0x30 < 10 }
+    var isUppercase: Bool { self &- 0x41 < 26 }
+    var isLowercase: Bool { self &- 0x61 < 26 }
+    var isLetter: Bool { (self | 0x20).isLowercase }
+}
+
+extension Unicode.Scalar {
+    /// Whether this is white space or invisible.
+    var isBlank: Bool {
+        guard !isASCII else { return value <= 0x20 || value == 0x7F }
+        return [.control, .format, .spaceSeparator, .lineSeparator, .paragraphSeparator]
+            .contains(properties.generalCategory)
+    }
+}
+
+extension StringProtocol where SubSequence == Substring {
+    /// The text without white space and invisible characters around it.
+    var withoutBlanks: Substring {
+        let scalars = self[...].unicodeScalars
+        guard let first = scalars.firstIndex(where: { !$0.isBlank }),
+            let last = scalars.lastIndex(where: { !$0.isBlank })
+        else { return "" }
+        return Substring(scalars[first...last])
+    }
+}
+
+extension String {
+    /// The text of a cell: UTF-8 if it is valid, and otherwise Windows-1252, as Excel saves CSV in western countries.
+    init(cell bytes: UnsafeBufferPointer<UInt8>) {
+        var bits: UInt8 = 0
+        for byte in bytes { bits |= byte }
+        if bits < 0x80 {
+            self.init(decoding: bytes, as: UTF8.self)
+        } else if let valid = String(validating: bytes, as: UTF8.self) {
+            self = valid
+        } else {
+            let units = bytes.map { (0x80..<0xA0).contains($0) ? Self.windowsLetters[Int($0) - 0x80] : UInt16($0) }
+            self.init(decoding: units, as: UTF16.self)
+        }
+    }
+
+    init(cell bytes: ArraySlice<UInt8>) { self = bytes.withUnsafeBufferPointer { String(cell: $0) } }
+
+    /// The bytes 0x80 to 0x9F, where Windows-1252 differs from Unicode.
+    private static let windowsLetters: [UInt16] = Array(
+        "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".utf16)
+
+    var isDigits: Bool { !isEmpty && utf8.allSatisfy(\.isDigit) }
+
+    /// Whether the text is a decimal number, such as `-5`, `+0.25` or `1e-3`.
+    var isPlainNumber: Bool {
+        utf8.allSatisfy { $0.isDigit || "+-.eE".utf8.contains($0) } && Double(self) != nil
+    }
+}
+
+/// A spreadsheet runs a cell of CSV that looks like a formula. A leading `'` keeps it text.
+enum FormulaGuard {
+    /// Whether a text gets the mark. So does one that looks marked already, since reading takes one mark off.
+    static func isNeeded(for text: String) -> Bool {
+        guard let first = text.utf8.first(where: { $0 != .apostrophe }) else { return false }
+        var rest: String { String(text.unicodeScalars.drop { $0 == "'" }) }
+        switch first {
+        case UInt8(ascii: "="), .tab, .carriageReturn: return true
+        case UInt8(ascii: "+"), UInt8(ascii: "-"): return !rest.isPlainNumber
+        case UInt8(ascii: "@"): return !AccountCell.isName(String(rest.unicodeScalars.dropFirst()))
+        default: return false
+        }
+    }
+
+    static func removed(from text: String) -> String {
+        text.utf8.first == .apostrophe && isNeeded(for: text) ? String(text.unicodeScalars.dropFirst()) : text
+    }
+}

@@ -1,0 +1,228 @@
+import Checks
+
+/// What a cell looks like, as evidence for a column of accounts.
+enum CellShape: Hashable {
+    case empty
+    /// `@name`, or a handle that Bluesky gave out. It can only be an account.
+    case marked
+    /// The address of a profile.
+    case address
+    /// A DID, or an address with an id.
+    case certainID
+    /// A domain name: a handle, or a web site.
+    case domain
+    /// A valid name of X, such as `old_gate`.
+    case plain
+    /// A capital and small letters. It is a valid name, but more often a first name, a place or a heading.
+    case word
+    case digits
+    /// A number or a date that is not only digits.
+    case number
+    case other
+
+    init(_ text: String) {
+        guard text.utf8.count <= Self.longest, let plain = AccountCell.trimmed(text) else {
+            self = .other
+            return
+        }
+        let bytes = plain.utf8
+        if AccountCell.isPlaceholder(plain) {
+            self = .empty
+        } else if bytes.allSatisfy(\.isDigit) {
+            self = .digits
+        } else if let name = ScreenName(plain) {
+            self = Self.bare(name, written: plain)
+        } else if ScreenName(typed: text) != nil {
+            self = bytes.first == UInt8(ascii: "@") ? .marked : .address
+        } else if AccountCell.isCertainID(plain) {
+            self = .certainID
+        } else {
+            let isNumber =
+                bytes.contains(where: \.isDigit) && bytes.allSatisfy { !$0.isLetter || "ETZe".utf8.contains($0) }
+            self = isNumber ? .number : .other
+        }
+    }
+
+    private static func bare(_ name: ScreenName, written: Substring) -> CellShape {
+        let folded = name.folded
+        guard name.platform == .bluesky else {
+            if answers.contains(folded) { return .other }
+            let bytes = written.utf8
+            return bytes.first?.isUppercase == true && bytes.dropFirst().allSatisfy(\.isLowercase) ? .word : .plain
+        }
+        if folded.hasSuffix(".bsky.social") { return .marked }
+        return folded.hasPrefix("www.") || fileEndings.contains(folded.split(separator: ".").last ?? "")
+            ? .other : .domain
+    }
+
+    /// Whether the cell can be nothing but an account.
+    var isCertain: Bool { self == .marked || self == .address || self == .certainID }
+    var isName: Bool { certainty > 0 || self == .word }
+    var isNumeric: Bool { self == .digits || self == .number }
+
+    /// How much the cell looks like a name, from 0 to 2.
+    var certainty: Int {
+        switch self {
+        case .marked, .address, .domain: 2
+        case .plain: 1
+        case .empty, .certainID, .word, .digits, .number, .other: 0
+        }
+    }
+
+    /// No name or address is longer.
+    private static let longest: Int = 1024
+    private static let answers: Set<String> = ["yes", "no", "true", "false"]
+    private static let fileEndings: Set<Substring> = [
+        "csv", "doc", "docx", "gif", "htm", "html", "jpeg", "jpg", "json", "mp3", "mp4", "pdf", "png", "pptx", "svg",
+        "txt", "webp", "xls", "xlsx", "xml",
+    ]
+}
+
+/// The shapes of a column's first cells.
+struct ColumnShape {
+    private var counts: [CellShape: Int] = [:]
+    /// Cells that are not empty.
+    private(set) var filled: Int = 0
+
+    init(_ records: ArraySlice<Record>, column: Int) {
+        for record in records where column < record.cells.count && record.cells[column].kind != .json {
+            let shape = CellShape(record.account(at: column))
+            counts[shape, default: 0] += 1
+            if shape != .empty { filled += 1 }
+        }
+    }
+
+    subscript(shapes: CellShape...) -> Int { shapes.reduce(0) { $0 + counts[$1, default: 0] } }
+
+    var names: Int { self[.marked, .address, .domain, .plain, .word] }
+    var isMostlyNames: Bool { names > 0 && names * 2 >= filled }
+    /// Whether the cells alone show that the column holds accounts.
+    var isCertain: Bool { self[.marked, .address] > 0 && self[.marked, .address, .certainID] * 3 >= filled }
+    /// Whether the cells look like the names of people or things: `Ann`, `Bob Smith`.
+    var isProse: Bool { self[.word, .other] * 2 > filled && self[.word, .other] > self[.other] || names * 2 < filled }
+    var isCertainIDs: Bool { names == 0 && self[.certainID] * 2 > filled }
+    var isNumbers: Bool { names == 0 && self[.digits, .number] * 2 > filled }
+}
+
+/// What a heading says about its column. Only its Latin letters count, in any case.
+struct Heading {
+    enum Meaning: Int, Comparable {
+        case none
+        /// `id`: usually the number of a row.
+        case bareID
+        /// `name`: usually the name of a person.
+        case name
+        /// Other words beside a platform's name: `Twitter followers`.
+        case mention
+        /// Other words beside a word for an account: `author_handle`, `Your Bluesky handle, if any`.
+        case phrase
+        /// `url`, `Profile link`.
+        case address
+        case accountID
+        /// `Twitter`, `account`, `Bluesky profile`.
+        case account
+        /// `screenName`, `handle` and the others of ``Heading/screenNames``.
+        case screenName
+
+        static func < (lhs: Self, rhs: Self) -> Bool { lhs.rawValue < rhs.rawValue }
+    }
+
+    /// The letters in lower case.
+    let folded: String
+    private(set) var meaning: Meaning = .none
+    /// The platform that the heading names, if it names exactly one.
+    private(set) var platform: Platform?
+
+    /// Headings of names, best first. If a table has several, the first one wins.
+    static let screenNames: [String] = [
+        "screenname", "username", "handle", "userscreenname", "userhandle", "twitterhandle", "twitterusername",
+        "twitterscreenname", "xhandle", "xusername", "blueskyhandle",
+    ]
+    /// Weaker headings that have an order among themselves too.
+    static let accounts: [String] = ["twitter", "account", "profile", "user"]
+    /// Headings of ids, best first. A wrong value under one of them makes its row invalid.
+    static let accountIDs: [String] = ["accountid", "userid", "useridstr", "twitterid", "twitteruserid", "did"]
+
+    init(_ text: String) {
+        let bytes = Array(text.utf8.prefix(Self.longest))
+        folded = String(decoding: bytes.filter(\.isLetter).map { $0 | 0x20 }, as: UTF8.self)
+        guard !folded.isEmpty else { return }
+        let parts = Self.parts(of: folded[...])
+        let words = parts ?? Self.words(in: bytes)
+        let platforms = Set(words.compactMap { Self.platforms[$0] })
+        platform = platforms.count == 1 ? platforms.first : nil
+        if Self.screenNames.contains(folded) {
+            meaning = .screenName
+        } else if let parts {
+            meaning = Self.meaning(ofKnown: parts)
+        } else if Self.nouns.contains(where: { folded.hasSuffix($0) })
+            || !platforms.isEmpty && words.contains(where: { Self.accountWords.contains($0) })
+        {
+            meaning = .phrase
+        } else if !platforms.isEmpty {
+            meaning = .mention
+        }
+    }
+
+    /// Whether every word is known to belong in a heading of accounts or ids.
+    var isExact: Bool { meaning != .none && meaning != .mention && meaning != .phrase }
+    /// Whether the heading is a usual one for something else, or for a list as a whole.
+    var isCommon: Bool { Self.common.contains(folded) || isAboutSites }
+    /// Whether domain names under this heading are no handles.
+    var isAboutSites: Bool { Self.sites.contains(folded) }
+
+    private static func meaning(ofKnown parts: [Substring]) -> Meaning {
+        if parts == ["id"] || parts == ["id", "str"] { return .bareID }
+        if parts.contains(where: idWords.contains) { return .accountID }
+        if parts.contains(where: addressWords.contains) { return .address }
+        if parts.contains(where: { platforms[$0] != nil || accountWords.contains($0) }) { return .account }
+        return parts == ["name"] || parts == ["names"] ? .name : .none
+    }
+
+    /// Splits letters into known words; `nil` if that is not possible.
+    private static func parts(of letters: Substring, room: Int = 4) -> [Substring]? {
+        guard !letters.isEmpty else { return [] }
+        guard room > 0 else { return nil }
+        for word in vocabulary where letters.utf8.starts(with: word.utf8) {
+            if let rest = parts(of: letters.dropFirst(word.utf8.count), room: room - 1) { return [word] + rest }
+        }
+        return nil
+    }
+
+    /// The words of `Twitter_followers` or `twitterFollowers`, in lower case.
+    private static func words(in bytes: [UInt8]) -> [Substring] {
+        var spaced: [UInt8] = []
+        for (index, byte) in bytes.enumerated() {
+            if byte.isUppercase, index > 0, bytes[index - 1].isLowercase { spaced.append(.space) }
+            spaced.append(byte.isLetter ? byte | 0x20 : .space)
+        }
+        return String(decoding: spaced, as: UTF8.self).split(separator: " ")
+    }
+
+    private static let longest: Int = 256
+    private static let platforms: [Substring: Platform] = [
+        "twitter": .x, "x": .x, "bluesky": .bluesky, "bsky": .bluesky,
+    ]
+    private static let nouns: [String] = ["handle", "username", "screenname"]
+    private static let accountWords: Set<Substring> = [
+        "screenname", "screennames", "username", "usernames", "handle", "handles", "account", "accounts", "profile",
+        "profiles", "user", "users", "benutzername", "nutzername", "konto", "profil", "compte", "utilisateur", "cuenta",
+        "usuario", "perfil",
+    ]
+    private static let addressWords: Set<Substring> = ["url", "urls", "link", "links"]
+    private static let idWords: Set<Substring> = ["id", "ids", "did", "dids"]
+    /// Longest first, so that the result does not depend on the order of a set.
+    private static let vocabulary: [Substring] =
+        (Array(platforms.keys) + accountWords + addressWords + idWords + ["name", "names", "str", "social", "media"])
+        .sorted { ($1.count, $0) < ($0.count, $1) }
+    private static let sites: Set<String> = [
+        "website", "websites", "site", "sites", "web", "homepage", "domain", "domains", "host", "hostname", "blog",
+        "email", "emails", "mail", "file", "files", "filename",
+    ]
+    private static let common: Set<String> = [
+        "firstname", "lastname", "fullname", "displayname", "surname", "person", "people", "member", "members", "list",
+        "party", "city", "country", "region", "organisation", "organization", "company", "title", "role", "category",
+        "type", "group", "date", "year", "age", "note", "notes", "comment", "comments", "description", "bio",
+        "followers", "following", "platform", "author", "authors", "contact", "contacts", "source", "target", "verdict",
+    ]
+}

@@ -1,0 +1,201 @@
+/// Finds the header among the first rows of a text or a sheet. Titles may stand above it, and it may be missing.
+struct HeaderSearch {
+    struct Finding {
+        /// The position of the header among the records.
+        var header: Int?
+        /// The position of the first record that is neither a title nor the header.
+        var body: Int
+    }
+
+    /// A row with a heading of accounts or ids.
+    private struct Candidate {
+        var position: Int
+        var column: Int
+        var meaning: Heading.Meaning
+    }
+
+    private let records: [Record]
+    /// The usual number of filled cells in a row.
+    private let width: Int
+
+    /// - Parameter records: the first rows that are not empty; at least one.
+    init(_ records: [Record]) {
+        self.records = records
+        width = records.map(\.filled).sorted()[records.count / 2]
+    }
+
+    private var top: Range<Int> { records.indices.prefix(TableLimits.titleRows + 1) }
+
+    /// - Parameter column: what the user gave as the column of accounts.
+    func find(column: String?) -> Finding {
+        let known = byHeadings()
+        if let column, Int(column) == nil {
+            let naming = top.filter { ColumnChoice.columns(called: column, in: records[$0].cells.map(\.text)) != [] }
+            // A title can have the same word as the heading below it.
+            let full = naming.first { $0 == known } ?? naming.first { records[$0].filled >= min(width, 2) }
+            if let header = full ?? naming.first, header <= known ?? header {
+                return Finding(header: header, body: header + 1)
+            }
+        }
+        if let known { return Finding(header: known, body: known + 1) }
+        return byShape(column: column.flatMap { Int($0) }.flatMap { $0 > 0 ? $0 - 1 : nil })
+    }
+
+    // MARK: Known headings
+
+    private func byHeadings() -> Int? {
+        var best: Candidate?
+        for position in top {
+            guard let found = candidate(at: position), (0..<position).allSatisfy({ isTitle($0, above: found) }) else {
+                continue
+            }
+            if best.map({ isTitle($0, ratherThan: found) }) ?? true { best = found }
+        }
+        return best?.position
+    }
+
+    private func candidate(at position: Int) -> Candidate? {
+        let record = records[position]
+        let texts = record.cells.prefix(TableLimits.columns).map(\.text)
+        let shapes = texts.map(CellShape.init)
+        let isAlone = record.filled == 1
+        var best: Candidate?
+        var hasAccount = false
+        for (column, text) in texts.enumerated() where shapes[column] != .empty {
+            let heading = Heading(text)
+            let isValidName = shapes[column].isName
+            if heading.meaning == .screenName, !(isAlone && isValidName && text.utf8.contains(where: \.isDigit)) {
+                // It may be written `@handle`.
+            } else if shapes[column].isCertain {
+                hasAccount = true
+                continue
+            } else if !isHeading(heading, text, shapes[column], in: shapes, isAlone: isAlone) {
+                continue
+            }
+            guard heading.meaning > best?.meaning ?? .none, !isValue(at: position, column, heading) else { continue }
+            best = Candidate(position: position, column: column, meaning: heading.meaning)
+        }
+        return hasAccount && (position > 0 || best?.meaning != .screenName) ? nil : best
+    }
+
+    /// Tells headings from names that are made of the same words: `user_1`, `x`, `old_handle`.
+    private func isHeading(_ heading: Heading, _ text: String, _ shape: CellShape, in row: [CellShape], isAlone: Bool)
+        -> Bool
+    {
+        if shape.isName, text.utf8.contains(where: \.isDigit) || text == "x" && isAlone { return false }
+        if heading.isExact { return !(isAlone && shape == .domain && heading.meaning == .account) }
+        guard heading.meaning == .phrase, !isAlone, shape != .domain else { return false }
+        return !row.contains { $0.isNumeric || $0 == .domain }
+    }
+
+    /// Whether a word such as `Twitter` is one of the values of its column, as under a heading `Platform`.
+    private func isValue(at position: Int, _ column: Int, _ heading: Heading) -> Bool {
+        guard heading.meaning != .screenName || position > 0 else { return false }
+        let below = records[(position + 1)...].prefix(TableLimits.titleRows).map { $0[column] }.filter { !$0.isEmpty }
+        return below.count { !$0.utf8.contains(where: \.isDigit) && Heading($0).isExact } * 3 > below.count * 2
+    }
+
+    /// Whether a row can be a title or a note, and not data, if the candidate is the header.
+    private func isTitle(_ position: Int, above header: Candidate) -> Bool {
+        let (record, below) = (records[position], records[header.position])
+        if record.filled < below.filled || isComment(record) { return true }
+        let shape = CellShape(record[header.column])
+        if below.followsGap, header.position <= 2 || shape.certainty == 0 { return !shape.isCertain }
+        guard shape.certainty < 2 else { return false }
+        if below.filled > 1 { return header.meaning == .screenName || shape.certainty == 0 && isPair(record, below) }
+        return shape.certainty == 0 && (shape != .word || position == 0 && header.position == 1 || record.filled > 1)
+            && (width == 1 || header.meaning == .screenName)
+    }
+
+    /// Whether a row is a title with a comma or a note such as `Exported,2026-03-01`, above two headings.
+    private func isPair(_ record: Record, _ header: Record) -> Bool {
+        let headings = header.cells.map { Heading($0.text) }
+        return record.filled == 2 && headings.count { $0.isExact || $0.isCommon } == 2
+    }
+
+    /// Whether the first candidate is only a title that has the words of a heading, such as `Twitter accounts`.
+    private func isTitle(_ first: Candidate, ratherThan second: Candidate) -> Bool {
+        let (upper, lower) = (records[first.position], records[second.position])
+        let between = records[(first.position + 1)..<second.position].map { CellShape($0[first.column]) }
+        guard !between.contains(where: { $0.certainty > 0 || $0 == .word && !lower.followsGap }) else { return false }
+        let shapes = lower.cells.map { CellShape($0.text) }
+        if second.meaning != .screenName, shapes.contains(where: { $0.isNumeric || $0 == .domain }) { return false }
+        if upper.filled < lower.filled { return first.meaning != .screenName || upper.filled == 1 }
+        guard first.meaning != .screenName else { return false }
+        let hasMoreHeadings = [upper, lower].map {
+            $0.cells.map { Heading($0.text) }.count { $0.isExact || $0.isCommon }
+        }
+        return second.meaning == .screenName || hasMoreHeadings[1] > hasMoreHeadings[0]
+            || upper.filled > width && width == 1
+    }
+
+    private func isComment(_ record: Record) -> Bool { record[0].hasPrefix("# ") || record[0].hasPrefix("//") }
+
+    // MARK: Other headings
+
+    /// Without a known heading, a row is the header if it looks different from the rows below it.
+    private func byShape(column: Int?) -> Finding {
+        let first = top.first { !isLoneText($0) } ?? 0
+        if isHeader(first, column: column) { return Finding(header: first, body: first + 1) }
+        // In a plain list, the last title heads the column.
+        if width == 1, first > 0, records[first - 1].filled == 1, !isComment(records[first - 1]) {
+            let title = records[first - 1]
+            let column = title.cells.firstIndex { !$0.isBlank } ?? 0
+            if !records[first][column].isEmpty { return Finding(header: first - 1, body: first) }
+        }
+        // A row that only lacks its account has as many cells as the others.
+        let body = (0..<first).first { position in
+            width > 1 && records[position].cells.count == records[first].cells.count && !records[first].followsGap
+                && !isComment(records[position])
+        }
+        return Finding(header: nil, body: body ?? first)
+    }
+
+    /// Whether a row is only a comment or some words, as a title is.
+    private func isLoneText(_ position: Int) -> Bool {
+        let record = records[position]
+        if isComment(record) { return true }
+        let texts = record.cells.filter { !$0.isBlank }.map(\.text)
+        let shapes = texts.map(CellShape.init)
+        guard record.fault == nil, let text = texts.first, !shapes.contains(where: { $0.certainty > 0 || $0.isCertain })
+        else { return false }
+        if width > 1 {
+            return texts.count == 1
+                || texts.count * 2 <= width && records[min(position + 1, records.count - 1)].followsGap
+        }
+        // A misspelt account stays a row, so that it is reported.
+        guard !text.contains("@"), !text.contains("://") else { return false }
+        return texts.count > 1
+            || shapes == [.other] && (text.withoutBlanks.contains(" ") || !text.utf8.contains(where: \.isLetter))
+    }
+
+    private func isHeader(_ position: Int, column chosen: Int?) -> Bool {
+        let record = records[position]
+        let shapes = record.cells.indices.prefix(TableLimits.columns).map { CellShape(record.account(at: $0)) }
+        let below = records[(position + 1)...]
+        guard !below.isEmpty, !shapes.contains(where: { $0.isCertain || $0 == .domain }) else { return false }
+        let hasNumber = shapes.contains(where: \.isNumeric)
+        return shapes.indices.contains { column in
+            let (shape, text) = (shapes[column], record[column])
+            guard shape.isName || shape == .other, !text.contains("@"), !text.contains("://") else { return false }
+            let rest = ColumnShape(below, column: column)
+            let heading = Heading(text)
+            if !hasNumber, heading.isCommon, !text.utf8.contains(where: \.isDigit),
+                !below.contains(where: { $0[column] == text })
+            {
+                return true
+            }
+            if rest.isNumbers { return width > 1 && !hasNumber }
+            if rest.isCertainIDs { return true }
+            if shape == .other {
+                return rest.isMostlyNames && rest[.word] == 0
+                    && (heading.meaning != .none || width > 1 && !hasNumber && (rest.isCertain || column == chosen))
+            }
+            // A valid name is a heading only if it is the one cell of its kind.
+            guard rest.names > 1 || width > 1 && rest.names > 0, rest[.word] == 0 else { return false }
+            if shape == .word { return !hasNumber && (rest[.plain] == 0 || column == chosen && width > 1) }
+            return text.utf8.allSatisfy(\.isLetter) && rest[.plain, .domain] == 0 && !hasNumber
+                && (width > 1 || below.allSatisfy { $0[column].contains("@") || $0[column].contains("/") })
+        }
+    }
+}

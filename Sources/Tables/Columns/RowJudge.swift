@@ -1,0 +1,199 @@
+import Checks
+
+/// Turns the records below the header into rows: it finds each one's account, and keeps the headings up to date.
+struct RowJudge {
+    let plan: ColumnPlan
+    private(set) var layout: TableLayout
+    private let options: ReadingOptions
+    private var headingBytes: Int = 0
+    private var count: Int = 0
+    /// For JSON objects: other keys of names and of ids, for an object that lacks the usual one.
+    private var otherNames: [Int] = []
+    private var otherIDs: [Int] = []
+    /// The names that would be read from a repeated header.
+    private let headingNames: Set<ScreenName>
+
+    private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
+
+    init(_ plan: ColumnPlan, _ options: ReadingOptions) throws(TableError) {
+        self.plan = plan
+        self.options = options
+        layout = TableLayout(headings: [], accountColumn: plan.names - (plan.added?.all.count { $0 < plan.names } ?? 0))
+        let words = plan.origin == .objects ? [] : Self.usualHeadings + [plan.header?[plan.names] ?? ""]
+        headingNames = Set(words.compactMap(ScreenName.init(typed:)))
+        for column in 0..<plan.count where plan.added?.all.contains(column) != true {
+            try addHeading(
+                plan.header?[column] ?? (column == plan.names ? "account" : "column\(column + 1)"), at: column)
+        }
+    }
+
+    /// - Parameter column: the position in the file.
+    mutating func addHeading(_ text: String, at column: Int) throws(TableError) {
+        headingBytes += text.utf8.count
+        guard headingBytes <= TableLimits.headingBytes else {
+            throw .tooLarge(
+                "its headings are too long: the limit is \(TableLimits.headingBytes >> 10) KiB for all; shorten them")
+        }
+        layout.headings.append(text)
+        guard plan.origin == .objects, options.column == nil, column != plan.names, column != plan.ids else { return }
+        let heading = Heading(text)
+        if heading.meaning == .screenName { otherNames.append(column) }
+        if Heading.accountIDs.contains(heading.folded) { otherIDs.append(column) }
+    }
+
+    mutating func row(_ record: Record) throws(TableError) -> TableRow {
+        var row = TableRow(line: record.line, cells: record.cells)
+        while row.cells.count > plan.count, plan.origin != .objects, row.cells.last?.isBlank == true {
+            row.cells.removeLast()
+        }
+        let extra = plan.origin == .objects ? 0 : max(row.cells.count - plan.count, 0)
+        switch user(of: record, extra: extra) {
+        case .success(let user): row.user = user
+        case .failure(let invalid): row.invalid = invalid
+        }
+        if let added = plan.added {
+            row.cells = row.cells.indices.filter { !added.all.contains($0) }.map { row.cells[$0] }
+            takeEarlierAnswer(of: record, added, into: &row)
+        }
+        // Text that is no object has no key. It is shown where the account would be.
+        if plan.origin == .objects, record.fault != nil {
+            row.cells = Array(repeating: Cell(""), count: layout.accountColumn) + record.cells
+        }
+        switch options.purpose {
+        case .users: row.cells.removeLast(max(row.cells.count - layout.headings.count, 0))
+        case .dataset: try keep(row)
+        }
+        return row
+    }
+
+    /// Whether a row is a total, provided that no account follows it.
+    func mayBeTotal(_ row: TableRow) -> Bool {
+        guard let name = row.user?.screenName, layout.accountColumn < row.cells.count else { return false }
+        let own = row.cells[layout.accountColumn].text
+        guard own.utf8.count <= Self.longestTotal else { return false }
+        // The word may also stand to the left of a count.
+        let label = name.folded.isDigits ? row.cells.first { !$0.isBlank }?.text ?? "" : own
+        guard label.utf8.count <= Self.longestTotal,
+            label.utf8.contains(where: { $0 | 0x20 == UInt8(ascii: "m") || $0 | 0x20 == UInt8(ascii: "l") })
+        else { return false }
+        let word = label.withoutBlanks
+        return ["total", "sum", "total:", "sum:"].contains(word.lowercased())
+            && (plan.origin != .objects || word.utf8.first?.isUppercase == true)
+    }
+
+    private static let longestTotal: Int = 8
+
+    /// Checks the limits of a row whose cells are stored, and gives its extra cells headings.
+    private mutating func keep(_ row: TableRow) throws(TableError) {
+        count += 1
+        guard count <= TableLimits.rows else {
+            throw .tooLarge("it has too many rows: the limit is \(TableLimits.rows); split it")
+        }
+        guard row.cells.count <= TableLimits.columns else { throw .tooManyColumns(line: row.line) }
+        var bytes = 0
+        for cell in row.cells {
+            guard cell.text.utf8.count <= TableLimits.cellBytes else { throw .cellTooLarge(line: row.line) }
+            bytes += cell.text.utf8.count
+        }
+        guard bytes <= TableLimits.rowBytes else { throw .rowTooLarge(line: row.line) }
+        while layout.headings.count < row.cells.count {
+            try addHeading("column\(layout.headings.count + 1)", at: layout.headings.count)
+        }
+    }
+
+    // MARK: The account
+
+    /// - Parameter extra: how many more cells the record has than the header.
+    private func user(of record: Record, extra: Int) -> Result<UserReference, InvalidRow> {
+        let isLenient = options.purpose == .dataset
+        if let fault = record.fault, !(isLenient && fault.reason == .unclosedQuote) { return .failure(fault) }
+        let column = filled(plan.names, or: otherNames, in: record) ?? plan.names
+        let text = record.account(at: column)
+        func invalid(_ reason: InvalidRow.Reason, _ value: String) -> Result<UserReference, InvalidRow> {
+            .failure(InvalidRow(line: record.line, value: value, reason: reason))
+        }
+        var malformed: Result<UserReference, InvalidRow> {
+            invalid(.malformedRow, record.cells.prefix(TableLimits.shownCharacters).map(\.text).joined(separator: ","))
+        }
+        guard column < record.cells.count, Self.isValue(record.cells[column]) else {
+            return plan.origin == .workbook ? invalid(.invalidScreenName, text) : malformed
+        }
+        // In a text, a separator too many may have moved the name.
+        let isMoved = extra > 0 && plan.origin == .text
+        if isMoved, !isLenient && plan.header != nil || !isInPlace(record, extra: extra) { return malformed }
+        guard let name = ScreenName(typed: text), !isPlaceholder(text, name), !isHeader(record, name) else {
+            return invalid(.invalidScreenName, text)
+        }
+        guard !isMoved, let place = filled(plan.ids, or: otherIDs, in: record) else {
+            return .success(UserReference(screenName: name))
+        }
+        let cell = record.cells[place]
+        let isStrict = !isLenient && (plan.areIDsStrict || place != plan.ids)
+        guard Self.isValue(cell) else { return isStrict ? malformed : .success(UserReference(screenName: name)) }
+        var id = AccountCell.Identifier(cell.text, on: name.platform)
+        if case .known(let known) = id, mayBeRounded(cell), AccountCell.looksRounded(known) {
+            id = .invalid(.roundedAccountID)
+        }
+        switch id {
+        case .known(let id): return .success(UserReference(screenName: name, accountID: id))
+        case .invalid(let reason) where isStrict: return invalid(reason, cell.text)
+        case .none, .invalid: return .success(UserReference(screenName: name))
+        }
+    }
+
+    /// Whether zeros at the end of a long id are taken for lost digits. A list of users keeps such an id from a text,
+    /// since the first result completes it.
+    private func mayBeRounded(_ cell: Cell) -> Bool {
+        switch plan.origin {
+        case .workbook: cell.kind == .number
+        case .objects: cell.kind == .number && options.purpose == .dataset
+        case .text: options.purpose == .dataset
+        }
+    }
+
+    private static func isValue(_ cell: Cell) -> Bool { cell.kind != .json && cell.kind != .flag }
+
+    /// The first of these columns in which the record has something.
+    private func filled(_ column: Int?, or others: [Int], in record: Record) -> Int? {
+        if let column, !record[column].isEmpty { return column }
+        return others.first { !record[$0].isEmpty }
+    }
+
+    private func isPlaceholder(_ text: String, _ name: ScreenName) -> Bool {
+        name.folded.utf8.count <= 4 && AccountCell.isPlaceholder(text.withoutBlanks)
+    }
+
+    private func isHeader(_ record: Record, _ name: ScreenName) -> Bool {
+        guard headingNames.contains(name) else { return false }
+        let own = record[plan.names].withoutBlanks
+        guard own.lowercased() == name.folded || own == plan.header?[plan.names].withoutBlanks else { return false }
+        let others = record.cells.indices.filter { $0 != plan.names && !record.cells[$0].isBlank }
+        return others.isEmpty
+            || others.contains { column in
+                let heading = Heading(record[column])
+                return heading.meaning == .accountID
+                    || heading.folded != "" && plan.header?.contains { Heading($0).folded == heading.folded } == true
+                    || record[column] == plan.header?.dropFirst(column).first
+            }
+    }
+
+    /// Whether the cell under the heading of accounts looks more like the account than those that may have moved on.
+    private func isInPlace(_ record: Record, extra: Int) -> Bool {
+        let text = record[plan.names]
+        let certainty = CellShape(text).certainty
+        if certainty == 2 { return true }
+        // Prose has a blank after its commas.
+        if text.utf8.first == .space || certainty == 0 && record[plan.names + 1].utf8.first == .space { return false }
+        return plan.names == 0 || (1...extra).allSatisfy { CellShape(record[plan.names + $0]).certainty <= certainty }
+    }
+
+    private func takeEarlierAnswer(of record: Record, _ added: AddedColumns, into row: inout TableRow) {
+        guard let user = row.user else { return }
+        if case .known(let id) = AccountCell.Identifier(added.accountID(in: record)) {
+            // The answer was about the account in another column.
+            guard id.platform == user.screenName.platform else { return }
+            row.user?.accountID = id
+        }
+        row.earlier = added.answer(in: record)
+    }
+}

@@ -1,0 +1,298 @@
+import Checks
+
+/// Reads CSV, TSV and plain lists. The first lines wait until the separator and the columns are known.
+struct CSVRecords {
+    private let collector: RowCollector
+    private let receive: CSVJoiner.Receiver
+    private let limit: Int
+    private var lines: LineSplitter
+    private var opening: [LineSplitter.Line] = []
+    private var openingBytes: Int = 0
+    /// The separator of a first line such as `sep=;`.
+    private var declared: UInt8?
+    private var joiner: CSVJoiner?
+
+    private static let separators: [UInt8] = Array(",;\t|".utf8)
+
+    init(_ collector: RowCollector) {
+        self.collector = collector
+        receive = { record throws(TableError) in try collector.add(record) }
+        // A cell's quotation marks are doubled in the file.
+        limit = collector.options.purpose == .users ? TableLimits.lineBytes : 2 * TableLimits.rowBytes
+        lines = LineSplitter(limit: limit)
+    }
+
+    mutating func push(_ text: ArraySlice<UInt8>) throws(TableError) {
+        var text = text
+        while let line = lines.next(&text) { try read(line) }
+    }
+
+    mutating func finish() throws(TableError) {
+        if let last = lines.finish() { try read(last) }
+        if joiner == nil { try begin() }
+        try joiner?.finish(receive)
+    }
+
+    private mutating func read(_ line: LineSplitter.Line) throws(TableError) {
+        if line.isTooLong, collector.options.purpose == .dataset || joiner == nil && opening.isEmpty {
+            throw .rowTooLarge(line: line.number, limit: min(limit, TableLimits.rowBytes))
+        }
+        if try joiner?.read(line, receive) != nil { return }
+        if opening.isEmpty {
+            if line.bytes.allSatisfy({ $0 <= .space || $0 == .quote || Self.separators.contains($0) }) { return }
+            if declared == nil, let separator = Self.declaredSeparator(line.bytes) {
+                declared = separator
+                return
+            }
+        }
+        // A copy, so that the chunk is not kept.
+        var kept = line
+        kept.bytes = Array(line.bytes)[...]
+        opening.append(kept)
+        openingBytes += line.bytes.count
+        if opening.count >= TableLimits.sampleRows || openingBytes >= TableLimits.sampleBytes { try begin() }
+    }
+
+    private mutating func begin() throws(TableError) {
+        let separator = if let declared { declared } else { try detectSeparator() }
+        let plan = try ColumnPlan(rows: try sample(opening[...], separator), origin: .text, collector.options)
+        try collector.begin(plan)
+        var joiner = CSVJoiner(separator: separator, limit: limit, plan: plan, purpose: collector.options.purpose)
+        for line in opening where line.number >= plan.firstLine { try joiner.read(line, receive) }
+        self.joiner = joiner
+        opening = []
+    }
+
+    /// The records of some lines that are not empty.
+    private func sample(_ lines: ArraySlice<LineSplitter.Line>, _ separator: UInt8) throws(TableError) -> [Record] {
+        var joiner = CSVJoiner(separator: separator, limit: limit, plan: nil, purpose: .users)
+        var records: [Record] = []
+        var isAfterGap = false
+        func keep(_ record: Record) {
+            defer { isAfterGap = record.isBlank }
+            guard !record.isBlank else { return }
+            var record = record
+            let width = (record.cells.lastIndex { !$0.isBlank } ?? 0) + 1
+            if record.cells.count > TableLimits.columns { record.cells = Array(record.cells.prefix(width)) }
+            record.followsGap = isAfterGap
+            records.append(record)
+        }
+        for line in lines { try joiner.read(line, keep) }
+        try joiner.finish(keep)
+        return records
+    }
+
+    /// The separator that gives a known heading, rows of one length, and cells with accounts.
+    private func detectSeparator() throws(TableError) -> UInt8 {
+        let first = opening.prefix(2 * TableLimits.titleRows)
+        var best: (separator: UInt8, score: [Int]) = (.comma, [0])
+        for separator in Self.separators where first.contains(where: { $0.bytes.contains(separator) }) {
+            let all = try sample(first, separator)
+            let split = all.filter { $0.cells.count > 1 }.map { $0.cells.prefix(TableLimits.columns).map(\.text) }
+            let headings = split.joined().filter { !$0.utf8.contains(where: Self.separators.contains) }.map {
+                Heading($0)
+            }
+            let hasHeading = headings.contains(where: \.isExact)
+            guard hasHeading || split.count * 2 > all.count || separator == .comma else { continue }
+            let lengths = Dictionary(grouping: split, by: \.count).map { ($0.value.count, $0.key) }
+            let (rows, length) = lengths.max { $0 < $1 } ?? (0, 0)
+            let withAccounts = split.count { $0.contains { CellShape($0).certainty > 0 } }
+            let isSure = headings.contains { $0.meaning == .screenName }
+            let score = [isSure ? 1 : 0, (hasHeading ? 2 : 0) + rows + withAccounts, length]
+            if best.score.lexicographicallyPrecedes(score) { best = (separator, score) }
+        }
+        return best.separator
+    }
+
+    /// `sep=;`, as Excel writes and reads it.
+    private static func declaredSeparator(_ line: ArraySlice<UInt8>) -> UInt8? {
+        let plain = line.filter { $0 != .quote }
+        guard plain.count > 4, String(decoding: plain.prefix(4), as: UTF8.self).lowercased() == "sep=" else {
+            return nil
+        }
+        return plain[4...].allSatisfy { $0 == plain[4] || $0 == .space } ? plain[4] : nil
+    }
+}
+
+/// Joins lines into records, without losing rows after a stray quotation mark.
+///
+/// A quoted cell may span lines. Its opening mark is a mistake if it is never closed, or if most of the enclosed lines
+/// are rows. The line with the mark then has a fault, and the following lines are read again.
+private struct CSVJoiner {
+    typealias Line = LineSplitter.Line
+    typealias Receiver = (Record) throws(TableError) -> Void
+
+    /// The lines of a record so far; the last one ends within a quoted cell.
+    private struct OpenRecord {
+        var lines: [Line] = []
+        var size: Int = 0
+        /// The lines inside the quotation marks, and how many of them are rows on their own.
+        var inside: Int = 0
+        var rows: Int = 0
+    }
+
+    private enum Step { case isOpen, isWhole, isBroken }
+
+    private let fields: CSVFields
+    private let limit: Int
+    /// `nil` while the columns are not known.
+    private let plan: ColumnPlan?
+    private let purpose: ReadingOptions.Purpose
+    private var open: OpenRecord = OpenRecord()
+    /// The last line of a broken record. Lines up to it cannot open another one, which keeps the time linear.
+    private var lastBroken: Int = 0
+
+    init(separator: UInt8, limit: Int, plan: ColumnPlan?, purpose: ReadingOptions.Purpose) {
+        fields = CSVFields(separator: separator)
+        self.limit = limit
+        self.plan = plan
+        self.purpose = purpose
+    }
+
+    mutating func read(_ line: Line, _ receive: Receiver) throws(TableError) {
+        guard !open.lines.isEmpty else { return try begin(line, receive) }
+        switch try take(line) {
+        case .isOpen: break
+        case .isWhole:
+            var bytes = open.lines[0].bytes
+            for line in open.lines.dropFirst() { bytes += line.previousEnd.bytes + line.bytes }
+            let number = open.lines[0].number
+            open = OpenRecord()
+            try receive(Record(line: number, cells: fields.cells(of: bytes).cells))
+        case .isBroken:
+            try finish(receive)
+            try begin(line, receive)
+        }
+    }
+
+    /// Gives up the open record, and reads its lines one by one.
+    mutating func finish(_ receive: Receiver) throws(TableError) {
+        let lines = open.lines
+        open = OpenRecord()
+        lastBroken = lines.last?.number ?? lastBroken
+        for line in lines { try begin(line, receive) }
+    }
+
+    private mutating func begin(_ line: Line, _ receive: Receiver) throws(TableError) {
+        func fault(_ reason: InvalidRow.Reason) -> InvalidRow {
+            InvalidRow(line: line.number, bytes: line.bytes, reason: reason)
+        }
+        guard !line.isTooLong else {
+            return try receive(Record(line: line.number, cells: [], fault: fault(.lineTooLong)))
+        }
+        let (cells, isOpen) = fields.cells(of: line.bytes)
+        if isOpen, line.number > lastBroken {
+            open = OpenRecord(lines: [line], size: line.bytes.count)
+        } else {
+            try receive(Record(line: line.number, cells: cells, fault: isOpen ? fault(.unclosedQuote) : nil))
+        }
+    }
+
+    /// Adds the next line to the open record, unless it shows that the record is broken.
+    private mutating func take(_ line: Line) throws(TableError) -> Step {
+        guard !line.isTooLong, open.size + line.bytes.count <= limit else {
+            guard purpose == .dataset, open.rows * 2 <= open.inside else { return .isBroken }
+            throw .tooLarge(
+                "the quoted cell on line \(open.lines[0].number) is too long: the limit is "
+                    + "\(TableLimits.cellBytes >> 10) KiB; shorten it, or add its closing quotation mark")
+        }
+        let close = line.bytes.withUnsafeBufferPointer { CSVFields.closingQuote(in: $0, from: 0) }
+        // A line with the closing mark can be a row whose last cell ends with a mark of its own (`5,alice,height 6"`).
+        let separators = close.map { line.bytes.prefix($0).count { $0 == fields.separator } } ?? .max
+        if let plan, separators > plan.names {
+            open.inside += 1
+            if isRow(line, plan) { open.rows += 1 }
+        }
+        var step = Step.isOpen
+        if let close {
+            let rest = line.bytes.dropFirst(close + 1).drop { $0 == .space }
+            guard rest.isEmpty || rest.first == fields.separator, !enclosesRows else { return .isBroken }
+            if !fields.cells(of: rest).isOpen { step = .isWhole }
+        }
+        open.lines.append(line)
+        open.size += line.bytes.count + 1
+        return step
+    }
+
+    /// Whether two stray marks explain the open record better than one cell does.
+    private var enclosesRows: Bool {
+        // An answer table was written by a program.
+        guard let plan, plan.added == nil, open.rows * 2 > open.inside else { return false }
+        // A line or two of a real cell can look like rows. Then the first line must be a whole row too.
+        guard open.rows <= 2 else { return true }
+        return fields.cells(of: open.lines[0].bytes).cells.count == plan.count && open.rows + plan.count > 3
+    }
+
+    /// Whether a line is a valid row on its own. A blank after a separator indicates prose, so it does not count.
+    private func isRow(_ line: Line, _ plan: ColumnPlan) -> Bool {
+        let cells = fields.cells(of: line.bytes).cells
+        guard cells.count == plan.count, !cells.contains(where: { $0.text.utf8.first == .space }) else { return false }
+        let id = plan.ids.map { cells[$0].text } ?? ""
+        return ScreenName(typed: cells[plan.names].text) != nil
+            && AccountCell.Identifier(id) != .invalid(.invalidAccountID)
+    }
+}
+
+/// A lenient parser for the cells of one record.
+///
+/// A quotation mark is special only at the start of a cell (not in `6'2" and growing`).
+private struct CSVFields {
+    let separator: UInt8
+
+    /// - Returns: `isOpen` if a quotation mark is not closed. That mark is then read as part of its cell.
+    func cells(of record: ArraySlice<UInt8>) -> (cells: [Cell], isOpen: Bool) {
+        record.withUnsafeBufferPointer { bytes in
+            var cells: [Cell] = []
+            var separators = 0
+            for byte in bytes where byte == separator { separators += 1 }
+            cells.reserveCapacity(separators + 1)
+            var isOpen = false
+            var start = 0
+            while start <= bytes.count {
+                var first = start
+                while first < bytes.count, bytes[first] == .space, separator != .space { first += 1 }
+                var close: Int?
+                if !isOpen, first < bytes.count, bytes[first] == .quote {
+                    close = Self.closingQuote(in: bytes, from: first + 1)
+                    isOpen = close == nil
+                }
+                var end = close ?? first
+                while end < bytes.count, bytes[end] != separator { end += 1 }
+                let text =
+                    close.map { Self.quoted(bytes, first..<end, close: $0) }
+                    ?? String(cell: UnsafeBufferPointer(rebasing: bytes[start..<end]))
+                cells.append(Cell(FormulaGuard.removed(from: text)))
+                start = end + 1
+            }
+            return (cells, isOpen)
+        }
+    }
+
+    /// Where a quoted text ends: at the first quotation mark that is not doubled.
+    static func closingQuote(in bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Int? {
+        var index = start
+        while index < bytes.count {
+            if bytes[index] == .quote {
+                guard index + 1 < bytes.count, bytes[index + 1] == .quote else { return index }
+                index += 1
+            }
+            index += 1
+        }
+        return nil
+    }
+
+    private static func quoted(_ bytes: UnsafeBufferPointer<UInt8>, _ cell: Range<Int>, close: Int) -> String {
+        // With text after the closing mark, the marks are the writer's own: `"Red" Smith`.
+        guard bytes[(close + 1)..<cell.upperBound].allSatisfy({ $0 <= .space }) else {
+            return String(cell: UnsafeBufferPointer(rebasing: bytes[cell]))
+        }
+        let text = UnsafeBufferPointer(rebasing: bytes[(cell.lowerBound + 1)..<close])
+        guard text.contains(.quote) else { return String(cell: text) }
+        var isDoubled = false
+        let plain = text.filter { byte in
+            isDoubled = byte == .quote && !isDoubled
+            return !isDoubled
+        }
+        return String(cell: plain[...])
+    }
+}

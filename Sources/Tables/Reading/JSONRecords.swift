@@ -1,0 +1,268 @@
+/// Reads NDJSON, arrays and the pages of an API. Each key is a column.
+struct JSONRecords {
+    enum Shape {
+        /// A value on each line. A broken line is one invalid row.
+        case lines
+        /// Arrays or objects in any layout. A syntax error refuses the file, because the next row cannot be found.
+        case document
+
+        /// `nil` if the text is not JSON.
+        init?(beginning: ArraySlice<UInt8>, isNDJSON: Bool) {
+            let second = beginning.dropFirst().first { $0 > .space } ?? 0
+            let lines = beginning.split { $0 == .lineFeed || $0 == .carriageReturn }
+            let isOneLine = lines.first?.last { $0 > .space }.map { $0 == .closeBrace || $0 == .closeBracket } ?? false
+            let nextLine = lines.dropFirst().first?.first { $0 > .space }
+            if beginning.first == .openBracket,
+                "{[\"]".utf8.contains(second) || second.isDigit && !isNDJSON && (lines.count == 1 || !isOneLine)
+            {
+                self = isNDJSON && isOneLine && nextLine == .openBrace ? .lines : .document
+            } else if beginning.first == .openBrace, "{\"}".utf8.contains(second) {
+                self = !isOneLine && nextLine == .quote ? .document : .lines
+            } else if isNDJSON {
+                self = .lines
+            } else {
+                return nil
+            }
+        }
+    }
+
+    /// A value that waits to be read.
+    private struct Value {
+        var bytes: ArraySlice<UInt8>
+        /// `nil` in a document, where the rows are counted.
+        var line: Int?
+        var isTooLong: Bool = false
+        /// It is an element of an array or of a page, so it need not be an object.
+        var isElement: Bool = false
+    }
+
+    private let shape: Shape
+    private let collector: RowCollector
+    private var lines: LineSplitter = LineSplitter(limit: TableLimits.pageBytes)
+    private var splitter: JSONSplitter = JSONSplitter()
+    private var waiting: ArraySlice<Value> = []
+    /// The page that is being read, and the positions of its remaining rows.
+    private var page: (value: Value, rows: ArraySlice<Range<Int>>) = (Value(bytes: []), [])
+    private var columns: [String: Int] = [:]
+    private var keyBytes: Int = 0
+    private var count: Int = 0
+
+    /// The keys under which APIs and exports have their list.
+    private static let listKeys: [String] = [
+        "data", "users", "profiles", "follows", "followers", "following", "actors", "accounts", "members", "items",
+        "results", "records", "rows",
+    ]
+    /// The keys of a page of the X API that has no users.
+    private static let emptyPageKeys: Set<String> = ["meta", "errors", "includes"]
+
+    init(_ shape: Shape, _ collector: RowCollector) {
+        self.shape = shape
+        self.collector = collector
+        collector.origin = .objects
+    }
+
+    static func tooLong(line: Int) -> TableError {
+        .tooLarge(
+            "the JSON value at row \(line) is too long: the limit is \(TableLimits.lineBytes >> 10) KiB for a user and "
+                + "\(TableLimits.pageBytes >> 20) MiB for a page; write one object on each line")
+    }
+
+    mutating func push(_ text: ArraySlice<UInt8>) throws(TableError) {
+        var text = text
+        switch shape {
+        case .lines:
+            while let line = lines.next(&text) { add(line) }
+        case .document:
+            while let (bytes, isElement) = try splitter.next(&text) {
+                waiting.append(Value(bytes: bytes[...], isElement: isElement))
+            }
+        }
+    }
+
+    mutating func finish() throws(TableError) {
+        if let last = lines.finish() { add(last) }
+        try splitter.finish()
+    }
+
+    private mutating func add(_ line: LineSplitter.Line) {
+        // Files that were joined have a byte-order mark at the start of each part.
+        let text = line.bytes.dropFirst(line.bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop { $0 <= .space }
+        guard let last = text.lastIndex(where: { $0 > .space && $0 != .comma }) else { return }
+        waiting.append(Value(bytes: text[...last], line: line.number, isTooLong: line.isTooLong))
+    }
+
+    /// Reads one value; `false` if none is waiting.
+    mutating func step() throws(TableError) -> Bool {
+        if let range = page.rows.popFirst() {
+            let bytes = page.value.bytes.dropFirst(range.lowerBound).prefix(range.count)
+            try read(Value(bytes: bytes, line: page.value.line, isElement: true), mayBePage: false)
+        } else if let value = waiting.popFirst() {
+            try read(value, mayBePage: true)
+        } else {
+            waiting = []
+            return false
+        }
+        return true
+    }
+
+    private mutating func read(_ value: Value, mayBePage: Bool) throws(TableError) {
+        let line = value.line ?? count + 1
+        guard !value.isTooLong else { return try refuse(value, line: line, .lineTooLong) }
+        let isObject = value.bytes.first == .openBrace
+        let items = value.bytes.withUnsafeBufferPointer { bytes -> [JSONScanner.Item]? in
+            if isObject || bytes.first == .openBracket { return JSONScanner.items(of: bytes, in: bytes.indices) }
+            return JSONScanner.isValue(bytes, in: bytes.indices) ? [.init(key: "account", range: bytes.indices)] : nil
+        }
+        guard let items else {
+            if shape == .lines { return try refuse(value, line: line, .malformedRow) }
+            throw TableError("row \(line) is not valid JSON; correct it, or save the file again")
+        }
+        if isObject, mayBePage, let rows = rows(ofPage: items, value) {
+            page = (value, rows[...])
+            return
+        }
+        let limit = collector.options.purpose == .users ? TableLimits.lineBytes : 8 * TableLimits.rowBytes
+        guard value.bytes.count <= limit else { return try refuse(value, line: line, .lineTooLong) }
+        let cells = value.bytes.withUnsafeBufferPointer { bytes in
+            items.map { JSONScanner.cell(of: bytes, in: $0.range) }
+        }
+        // An array of arrays is a grid like a sheet, whose first row may be a header.
+        if count == 0, value.isElement, value.bytes.first == .openBracket { collector.origin = .text }
+        if collector.origin == .text {
+            count += 1
+            return try collector.add(Record(line: count, cells: cells))
+        }
+        guard isObject || value.isElement && value.bytes.first != .openBracket,
+            let row = try arrange(cells, items, line: line)
+        else { return try refuse(value, line: line, .malformedRow) }
+        // A list of users counts every object, also one without values.
+        if collector.options.purpose == .users, row.allSatisfy(\.isBlank) {
+            return try refuse(value, line: line, .malformedRow)
+        }
+        count += 1
+        try collector.add(Record(line: line, cells: row))
+    }
+
+    /// Puts each cell into the column of its key; `nil` if a key appears twice.
+    private mutating func arrange(_ cells: [Cell], _ items: [JSONScanner.Item], line: Int) throws(TableError) -> [Cell]?
+    {
+        // Most objects have the keys of the first one, in the same order.
+        if items.count <= collector.keys.count, zip(items, collector.keys).allSatisfy({ $0.key == $1 }) { return cells }
+        guard Set(items.map(\.key)).count == items.count else { return nil }
+        var row: [Cell] = []
+        for (item, cell) in zip(items, cells) {
+            guard let column = try column(for: item.key, line: line) else { continue }
+            if column >= row.count { row += repeatElement(Cell(""), count: column + 1 - row.count) }
+            row[column] = cell
+        }
+        return row
+    }
+
+    /// `nil` for a key past the limits, which a list of users ignores.
+    private mutating func column(for key: String, line: Int) throws(TableError) -> Int? {
+        if let known = columns[key] { return known }
+        guard columns.count < TableLimits.columns, keyBytes + key.utf8.count <= TableLimits.headingBytes else {
+            if collector.options.purpose == .users { return nil }
+            throw .tooLarge(
+                "line \(line) brings too many keys: the limit is \(TableLimits.columns) columns, with "
+                    + "\(TableLimits.headingBytes >> 10) KiB for their headings; remove some")
+        }
+        keyBytes += key.utf8.count
+        columns[key] = columns.count
+        try collector.addKey(key)
+        return columns.count - 1
+    }
+
+    private mutating func refuse(_ value: Value, line: Int, _ reason: InvalidRow.Reason) throws(TableError) {
+        if reason == .lineTooLong, collector.options.purpose == .dataset {
+            throw value.isTooLong ? Self.tooLong(line: line) : .rowTooLarge(line: line)
+        }
+        count += 1
+        let cells = reason == .lineTooLong ? [] : [Cell(String(cell: value.bytes))]
+        try collector.add(
+            Record(line: line, cells: cells, fault: InvalidRow(line: line, bytes: value.bytes, reason: reason)))
+    }
+
+    /// The positions of the rows, if an object is a page and not itself a row.
+    private func rows(ofPage members: [JSONScanner.Item], _ value: Value) -> [Range<Int>]? {
+        value.bytes.withUnsafeBufferPointer { bytes in
+            func isNested(_ item: JSONScanner.Item) -> Bool { bytes[item.range.lowerBound] | 0x20 == .openBrace }
+            guard members.contains(where: isNested) else { return nil }
+            let lists = members.filter { isNested($0) && Self.listKeys.contains($0.key) }
+            guard
+                let list = lists.first(where: { $0.key == "data" })
+                    ?? lists.first(where: { bytes[$0.range.lowerBound] == .openBracket })
+            else { return members.allSatisfy { Self.emptyPageKeys.contains($0.key) } ? [] : nil }
+            let isRow = members.contains { member in
+                guard !isNested(member) else { return false }
+                return Heading(member.key).meaning >= .account || member.key == "checkedAt"
+                    || member.key == collector.options.column
+                    || member.key == "name" && (value.isElement || shape == .lines)
+            }
+            guard !isRow else { return nil }
+            if list.key == "data" { collector.isPage = true }
+            // The look-up of one user has an object in place of the list.
+            guard bytes[list.range.lowerBound] == .openBracket else { return [list.range] }
+            return JSONScanner.items(of: bytes, in: list.range)?.map(\.range)
+        }
+    }
+}
+
+/// Cuts a JSON text of any length into its objects, and its outermost arrays into their elements.
+private struct JSONSplitter {
+    private var value: [UInt8] = []
+    private var depth: Int = 0
+    private var isInArray: Bool = false
+    private var isInString: Bool = false
+    private var isEscaped: Bool = false
+    private var count: Int = 0
+
+    /// Removes and returns the next value of `text`. If there is no complete one, keeps the text and returns `nil`.
+    mutating func next(_ text: inout ArraySlice<UInt8>) throws(TableError) -> (bytes: [UInt8], isElement: Bool)? {
+        while let byte = text.first {
+            let isOutside = depth == 0 && !isInString
+            let isDivider = byte <= .space || byte == .comma || byte == .closeBracket
+            // A number or a word ends at the byte after it.
+            if isOutside, isDivider, !value.isEmpty { return take() }
+            text = text.dropFirst()
+            if isOutside, value.isEmpty, try isBetweenValues(byte, isDivider: isDivider) { continue }
+            value.append(byte)
+            guard value.count <= TableLimits.pageBytes else { throw JSONRecords.tooLong(line: count + 1) }
+            if isInString {
+                isInString = isEscaped || byte != .quote
+                isEscaped = !isEscaped && byte == .backslash
+                if !isInString, depth == 0 { return take() }
+            } else if byte == .quote {
+                isInString = true
+            } else if byte == .openBrace || byte == .openBracket {
+                depth += 1
+            } else if byte == .closeBrace || byte == .closeBracket {
+                depth = max(depth - 1, 0)
+                if depth == 0 { return take() }
+            }
+        }
+        return nil
+    }
+
+    func finish() throws(TableError) {
+        guard isInArray || !value.isEmpty else { return }
+        throw TableError("the JSON is cut off after \(count) values; copy or save the file again")
+    }
+
+    private mutating func isBetweenValues(_ byte: UInt8, isDivider: Bool) throws(TableError) -> Bool {
+        if byte == (isInArray ? .closeBracket : .openBracket) {
+            isInArray.toggle()
+            return true
+        }
+        guard isInArray || byte == .openBrace || isDivider && byte != .closeBracket else {
+            throw TableError("other text follows the JSON after \(count) values; remove it")
+        }
+        return isDivider
+    }
+
+    private mutating func take() -> (bytes: [UInt8], isElement: Bool) {
+        defer { value = [] }
+        count += 1
+        return (value, isInArray)
+    }
+}

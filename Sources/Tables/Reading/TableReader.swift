@@ -1,0 +1,141 @@
+/// Reads people's files: CSV and its relatives, JSON, workbooks, and each of them gzipped.
+///
+/// The stages are bytes (``Gzip``), text (``TextEncoding``), records (``CSVRecords``, ``JSONRecords``, ``SheetParser``)
+/// and rows (``RowCollector``). Every row that is not empty is handed out, valid or not.
+package enum TableReader {
+    /// Detects the format from the bytes, and calls `each` with the next rows in order, in bounded memory.
+    ///
+    /// A file whose column is unclear, a damaged archive and one that grows too much are refused before the first call.
+    ///
+    /// - Returns: the final layout.
+    /// - Throws: ``TableError``, and what `chunks` or `each` throw.
+    package static func read<Chunks: AsyncSequence>(
+        _ chunks: Chunks, _ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void
+    ) async throws -> TableLayout where Chunks.Element == [UInt8] {
+        var iterator = chunks.makeAsyncIterator()
+        return try await read(options, mayBePacked: true, from: { try await iterator.next() }, each: each)
+    }
+
+    private static let gzipSignature: [UInt8] = [0x1F, 0x8B]
+    private static let zipSignature: [UInt8] = [0x50, 0x4B, 0x03, 0x04]
+
+    private static func read(
+        _ options: ReadingOptions, mayBePacked: Bool, from next: () async throws -> [UInt8]?,
+        each: (TableLayout, [TableRow]) async throws -> Void
+    ) async throws -> TableLayout {
+        var beginning: [UInt8] = []
+        var hasEnded = false
+        while beginning.count < zipSignature.count, !hasEnded {
+            if let chunk = try await next() { beginning += chunk } else { hasEnded = true }
+        }
+        var first: [UInt8]? = beginning
+        func rest() async throws -> [UInt8]? {
+            if let chunk = first.take() { return chunk }
+            return hasEnded ? nil : try await next()
+        }
+        if beginning.starts(with: gzipSignature) {
+            guard mayBePacked else { throw TableError("it is compressed with gzip twice; unpack it first") }
+            let file = try await spool(rest, options)
+            try await Gzip(file).verify()
+            let gzip = try Gzip(file)
+            return try await read(options, mayBePacked: false, from: { try gzip.next() }, each: each)
+        }
+        if beginning.starts(with: zipSignature) {
+            return try await Workbook(try await spool(rest, options)).read(options, each: each)
+        }
+        var table = try TextTable(options)
+        while let chunk = try await rest() {
+            for start in stride(from: 0, to: chunk.count, by: TableLimits.pieceBytes) {
+                try table.push(chunk[start...].prefix(TableLimits.pieceBytes))
+                while let rows = try table.nextRows() { try await each(table.layout, rows) }
+            }
+            try Task.checkCancellation()
+        }
+        try table.end()
+        while let rows = try table.nextRows() { try await each(table.layout, rows) }
+        return table.layout
+    }
+
+    /// Keeps an archive in a file, so that it can be checked as a whole before its first row is used.
+    private static func spool(_ next: () async throws -> [UInt8]?, _ options: ReadingOptions) async throws
+        -> ScratchFile
+    {
+        let file = try ScratchFile(in: options.scratchFolder)
+        while let chunk = try await next() {
+            try file.append(chunk)
+            try TableLimits.check(unpacked: file.size, packed: file.size)
+        }
+        return file
+    }
+}
+
+/// Reads a table that is text, from chunks of any size. It does no I/O.
+package struct TextTable {
+    private var encoding: TextEncoding = TextEncoding()
+    /// The text so far, while the format is not known.
+    private var beginning: [UInt8] = []
+    private var csv: CSVRecords?
+    private var json: JSONRecords?
+    private let collector: RowCollector
+    private var hasEnded: Bool = false
+    private var isFinished: Bool = false
+
+    package init(_ options: ReadingOptions) throws(TableError) {
+        guard options.sheet == nil else {
+            throw TableError("it is not a workbook and has no sheets; leave --sheet out", field: "sheet")
+        }
+        collector = RowCollector(options)
+    }
+
+    package var layout: TableLayout { collector.layout }
+
+    /// Adds bytes. Call ``nextRows()`` until it gives `nil` before adding more.
+    package mutating func push(_ bytes: ArraySlice<UInt8>) throws(TableError) { try take(encoding.decode(bytes)) }
+
+    package mutating func end() throws(TableError) {
+        let rest = try encoding.finish()
+        hasEnded = true
+        try take(rest)
+        try csv?.finish()
+        try json?.finish()
+    }
+
+    /// The next batch of rows; `nil` if more bytes are needed, or after the last one.
+    package mutating func nextRows() throws(TableError) -> [TableRow]? {
+        while !collector.hasBatch, try json?.step() == true {}
+        if !collector.hasBatch, hasEnded, !isFinished {
+            isFinished = true
+            try collector.finish()
+        }
+        return collector.takeBatch()
+    }
+
+    private mutating func take(_ text: ArraySlice<UInt8>) throws(TableError) {
+        var text = text
+        if csv == nil, json == nil {
+            beginning += text
+            guard beginning.count >= TableLimits.pieceBytes || hasEnded else { return }
+            try detectFormat(beginning.prefix(TableLimits.pieceBytes).drop { $0 <= .space })
+            text = beginning[...]
+            beginning = []
+        }
+        try csv?.push(text)
+        try json?.push(text)
+    }
+
+    private mutating func detectFormat(_ start: ArraySlice<UInt8>) throws(TableError) {
+        let options = collector.options
+        if start.starts(with: "window.YTD.".utf8) {
+            throw .idsOnly("it is a part of an X archive, such as following.js or follower.js", options.purpose)
+        }
+        if let shape = JSONRecords.Shape(beginning: start, isNDJSON: options.isNDJSON) {
+            json = JSONRecords(shape, collector)
+            return
+        }
+        let opening = String(decoding: start.prefix(16), as: UTF8.self).lowercased()
+        if ["<?xml", "<!", "<html", "<table", "<head", "<body", "<meta", "<div"].contains(where: opening.hasPrefix) {
+            throw TableError("it is HTML or XML; save the table as CSV or .xlsx")
+        }
+        csv = CSVRecords(collector)
+    }
+}

@@ -1,0 +1,154 @@
+/// Converts the bytes of a text to UTF-8.
+///
+/// A byte-order mark determines the encoding. Without one, UTF-16 is detected by the zero byte in every Latin letter.
+/// Other encodings pass unchanged, and each cell is decoded by itself.
+struct TextEncoding: Sendable {
+    private enum Encoding {
+        /// Too few bytes have arrived to detect the encoding.
+        case unknown(beginning: [UInt8])
+        case utf8
+        case utf16(UTF16Pieces)
+    }
+
+    private var encoding: Encoding = .unknown(beginning: [])
+
+    /// Converts the next chunk. A character split between chunks is completed by the next call.
+    mutating func decode(_ bytes: ArraySlice<UInt8>) throws(TableError) -> ArraySlice<UInt8> {
+        switch encoding {
+        case .utf8: return bytes
+        case .utf16(var pieces):
+            defer { encoding = .utf16(pieces) }
+            return pieces.decode(bytes)
+        case .unknown(var beginning):
+            beginning += bytes
+            guard beginning.count >= TableLimits.beginningBytes else {
+                encoding = .unknown(beginning: beginning)
+                return []
+            }
+            return try begin(with: beginning[...])
+        }
+    }
+
+    /// Returns the buffered text at the end of the input.
+    mutating func finish() throws(TableError) -> ArraySlice<UInt8> {
+        if case .unknown(let beginning) = encoding {
+            let text = try begin(with: beginning[...])
+            return try text + finish()
+        }
+        guard case .utf16(var pieces) = encoding else { return [] }
+        defer { encoding = .utf16(pieces) }
+        return pieces.finish()
+    }
+
+    private mutating func begin(with start: ArraySlice<UInt8>) throws(TableError) -> ArraySlice<UInt8> {
+        if let kind = Self.foreignKinds.first(where: { start.starts(with: $0.signature) }) {
+            throw TableError(kind.advice)
+        }
+        if start.starts(with: [0xEF, 0xBB, 0xBF]) {
+            encoding = .utf8
+            return start.dropFirst(3)
+        }
+        if start.starts(with: [0xFF, 0xFE]) || start.starts(with: [0xFE, 0xFF]) {
+            encoding = .utf16(UTF16Pieces(isBigEndian: start.first == 0xFE))
+            return try decode(start.dropFirst(2))
+        }
+        let probe = start.prefix(TableLimits.beginningBytes)
+        let zeros = probe.indices.filter { probe[$0] == 0 }
+        // A few zero bytes are padding from a fixed-width export, not UTF-16.
+        guard zeros.count * 16 > probe.count else {
+            let controls = probe.count { $0 < .tab || (0x0E..<0x1A).contains($0) }
+            guard controls <= 4 || controls * 32 <= probe.count else { throw Self.notText }
+            encoding = .utf8
+            return start
+        }
+        let first = zeros.count { ($0 - start.startIndex).isMultiple(of: 2) }
+        let second = zeros.count - first
+        // In UTF-16 nearly all zero bytes are in the same half of a code unit. Some non-Latin characters differ.
+        guard max(first, second) > 4 * min(first, second) else { throw Self.notText }
+        encoding = .utf16(UTF16Pieces(isBigEndian: first > second))
+        return try decode(start)
+    }
+
+    private static let notText: TableError = TableError("it is not text; save it as CSV or .xlsx")
+
+    /// Signatures of unsupported file types that users often try to import.
+    private static let foreignKinds: [(signature: [UInt8], advice: String)] = [
+        ([0x50, 0x4B, 0x05, 0x06], "it is an empty ZIP archive; save the table as CSV or .xlsx"),
+        (
+            [0xD0, 0xCF, 0x11, 0xE0],
+            "it is an old Excel workbook (.xls), or one with a password; save it as .xlsx without a password, or as CSV"
+        ),
+        ([0x37, 0x7A, 0xBC, 0xAF], "it is a 7-Zip archive; unpack it first"),
+        (Array("Rar!\u{1A}".utf8), "it is a RAR archive; unpack it first"),
+        (Array("PAR1\u{15}".utf8), "it is a Parquet file; save it as CSV"),
+        (Array("SQLite format 3".utf8), "it is a database; export the table as CSV"),
+        (Array("{\\rtf".utf8), "it is rich text (RTF); save it as plain text"),
+        ([0x89, 0x50, 0x4E, 0x47], "it is a picture; save the table as CSV"),
+        ([0xFF, 0xD8, 0xFF], "it is a picture; save the table as CSV"),
+        ([0x42, 0x5A, 0x68, 0x39, 0x31, 0x41, 0x59, 0x26], "it is compressed with bzip2; unpack it first"),
+        ([0xFD, 0x37, 0x7A, 0x58, 0x5A], "it is compressed with xz; unpack it first"),
+        ([0x28, 0xB5, 0x2F, 0xFD], "it is compressed with zstd; unpack it first"),
+        ([0x25, 0x50, 0x44, 0x46], "it is a PDF; save the list as CSV"),
+        ([0xFF, 0xFE, 0x00, 0x00], "its encoding is UTF-32; save it as UTF-8"),
+        ([0x00, 0x00, 0xFE, 0xFF], "its encoding is UTF-32; save it as UTF-8"),
+    ]
+}
+
+/// UTF-16 that arrives in pieces which may end within a character.
+private struct UTF16Pieces: Sendable {
+    let isBigEndian: Bool
+    private var half: UInt8?
+    /// The first half of a surrogate pair.
+    private var lead: UInt16?
+
+    init(isBigEndian: Bool) { self.isBigEndian = isBigEndian }
+
+    mutating func decode(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        var text: [UInt8] = []
+        text.reserveCapacity(bytes.count)
+        for byte in bytes {
+            guard let first = half else {
+                half = byte
+                continue
+            }
+            half = nil
+            let (high, low) = isBigEndian ? (first, byte) : (byte, first)
+            add(UInt16(high) << 8 | UInt16(low), to: &text)
+        }
+        return text[...]
+    }
+
+    /// An incomplete final character becomes a replacement character.
+    mutating func finish() -> ArraySlice<UInt8> {
+        defer { (half, lead) = (nil, nil) }
+        return half == nil && lead == nil ? [] : Self.replacement[...]
+    }
+
+    private mutating func add(_ unit: UInt16, to text: inout [UInt8]) {
+        if let first = lead {
+            lead = nil
+            if (0xDC00...0xDFFF).contains(unit) {
+                let value = 0x10000 + (UInt32(first) - 0xD800) << 10 + (UInt32(unit) - 0xDC00)
+                return add(Unicode.Scalar(value), to: &text)
+            }
+            text += Self.replacement
+        }
+        if unit < 0x80 {
+            text.append(UInt8(unit))
+        } else if (0xD800...0xDBFF).contains(unit) {
+            lead = unit
+        } else {
+            add(Unicode.Scalar(unit), to: &text)
+        }
+    }
+
+    private func add(_ scalar: Unicode.Scalar?, to text: inout [UInt8]) {
+        guard let scalar, let encoded = UTF8.encode(scalar) else {
+            text += Self.replacement
+            return
+        }
+        text.append(contentsOf: encoded)
+    }
+
+    private static let replacement: [UInt8] = [0xEF, 0xBF, 0xBD]
+}

@@ -1,0 +1,173 @@
+import Checks
+
+/// One cell of a table.
+package struct Cell: Hashable, Sendable {
+    /// Cells are stored, so the raw values never change.
+    package enum Kind: UInt8, Sendable {
+        case text = 0
+        case number = 1
+        /// The text is an ISO date, a time of day, or both.
+        case date = 2
+        /// The text is `true` or `false`, in any letter case.
+        case flag = 3
+        /// An array or an object as its JSON text. An empty text is `null`.
+        case json = 4
+    }
+
+    package var text: String
+    package var kind: Kind
+
+    package init(_ text: String, kind: Kind = .text) {
+        self.text = text
+        self.kind = kind
+    }
+
+    var isBlank: Bool { text.utf8.allSatisfy { $0 <= .space } }
+}
+
+/// How a file is read.
+package struct ReadingOptions: Sendable {
+    package enum Purpose: Sendable {
+        /// Only the accounts are kept. A row with a wrong id, too many cells or too many bytes is invalid.
+        case users
+        /// Every cell is kept. An id that cannot be used is ignored, and a row that is too large refuses the file.
+        case dataset
+    }
+
+    package var purpose: Purpose
+    /// The column of accounts: its heading, or its number from 1.
+    package var column: String?
+    package var sheet: String?
+    /// An existing private folder for temporary files.
+    package var scratchFolder: String
+    /// The sender says that the text is NDJSON, so it is read as that even if its first line is broken.
+    package var isNDJSON: Bool = false
+
+    package init(purpose: Purpose, column: String? = nil, sheet: String? = nil, scratchFolder: String) {
+        self.purpose = purpose
+        self.column = column
+        self.sheet = sheet
+        self.scratchFolder = scratchFolder
+    }
+}
+
+/// The columns of a table.
+package struct TableLayout: Hashable, Sendable {
+    /// The owner's headings as written; they may be empty or repeated. The added columns of an earlier answer table are
+    /// not among them. The list grows when a row has more cells or a new key.
+    package var headings: [String]
+    /// An index into ``headings``.
+    package var accountColumn: Int
+    /// The sheets of a workbook besides the one that was read.
+    package var otherSheets: Int
+
+    package init(headings: [String], accountColumn: Int, otherSheets: Int = 0) {
+        self.headings = headings
+        self.accountColumn = accountColumn
+        self.otherSheets = otherSheets
+    }
+}
+
+/// What an earlier answer table says about a row. An empty cell is an empty text.
+package struct EarlierAnswer: Hashable, Sendable {
+    package var verdict: String
+    package var checkedAt: String
+    package var changedAt: String
+    package var previousVerdict: String
+
+    package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String) {
+        self.verdict = verdict
+        self.checkedAt = checkedAt
+        self.changedAt = changedAt
+        self.previousVerdict = previousVerdict
+    }
+}
+
+/// A row that is not empty.
+package struct TableRow: Hashable, Sendable {
+    /// From 1: the line of a text, the row of a sheet, or the position in a JSON array.
+    package var line: Int
+    /// There may be fewer cells than headings.
+    package var cells: [Cell]
+    /// `nil` if the row is invalid.
+    package var user: UserReference?
+    package var earlier: EarlierAnswer?
+    /// Why there is no ``user``.
+    package var invalid: InvalidRow?
+
+    package init(line: Int, cells: [Cell], user: UserReference? = nil, earlier: EarlierAnswer? = nil) {
+        self.line = line
+        self.cells = cells
+        self.user = user
+        self.earlier = earlier
+    }
+}
+
+/// A rejected row, as an import lists it.
+package struct InvalidRow: Error, Hashable, Sendable {
+    package enum Reason: String, CaseIterable, Sendable {
+        case invalidScreenName
+        case invalidAccountID
+        /// A known answer that is `unknown`, or not a verdict of the service.
+        case invalidVerdict
+        /// A known user of another platform than the service's.
+        case unsuitable
+        /// The id has lost its last digits: `1.13403E+18`, as spreadsheets write long numbers.
+        case roundedAccountID
+        case malformedRow
+        case unclosedQuote
+        case lineTooLong
+        /// The name was deleted with `block`.
+        case blocked
+        /// The id differs from the one that is stored.
+        case accountMismatch
+    }
+
+    package var line: Int
+    /// What was refused, shortened by ``shown(_:)``.
+    package var value: String
+    package var reason: Reason
+
+    package init(line: Int, value: String, reason: Reason) {
+        self.line = line
+        self.value = Self.shown(value)
+        self.reason = reason
+    }
+
+    package init(line: Int, bytes: some Collection<UInt8>, reason: Reason) {
+        // A character has at most four bytes.
+        let value = String(decoding: bytes.prefix(TableLimits.shownCharacters * 4), as: UTF8.self)
+        self.init(line: line, value: value, reason: reason)
+    }
+
+    /// A refused value as an answer shows it. A valid name stays whole, so that the caller can find its user.
+    package static func shown(_ value: String) -> String {
+        ScreenName(value) == nil ? String(value.unicodeScalars.prefix(TableLimits.shownCharacters)) : value
+    }
+}
+
+/// A row as its format gives it, before the columns have a meaning.
+struct Record {
+    var line: Int
+    var cells: [Cell]
+    /// Set if the format could not read the row properly.
+    var fault: InvalidRow?
+    /// The profile addresses that cells of a workbook link to, by column.
+    var links: [Int: String] = [:]
+    /// An empty row stands directly above this one.
+    var followsGap: Bool = false
+
+    var isBlank: Bool { fault == nil && cells.allSatisfy(\.isBlank) }
+    var filled: Int { cells.count { !$0.isBlank } }
+    /// About the memory that the cells take.
+    var size: Int { cells.reduce(0) { $0 + $1.text.utf8.count + MemoryLayout<Cell>.stride } }
+
+    subscript(column: Int) -> String { column < cells.count ? cells[column].text : "" }
+
+    /// The text that names the cell's account. A link counts if the cell shows only a label, such as `Profile`.
+    func account(at column: Int) -> String {
+        let text = self[column]
+        guard !links.isEmpty, let link = links[column] else { return text }
+        return CellShape(text).certainty == 0 || Heading(text).isExact ? link : text
+    }
+}

@@ -1,0 +1,192 @@
+import Checks
+
+/// Reads one sheet of an `.xlsx` file (ECMA-376, SpreadsheetML).
+struct Workbook {
+    private struct Sheet {
+        var name: String
+        var relation: String
+        var isHidden: Bool
+    }
+
+    /// A reference from one part to another, or to an address.
+    private struct Relation {
+        var kind: String
+        var target: String
+    }
+
+    private let archive: Archive
+
+    /// Bytes kept of a part that lists sheets, formats or links. Excel allows about 65,000 of each.
+    private static let listBytes: Int = 32 << 20
+
+    init(_ file: ScratchFile) throws(TableError) { archive = try Archive(file) }
+
+    func read(_ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void) async throws
+        -> TableLayout
+    {
+        let main = try await mainPart()
+        let relations = try await relations(of: main)
+        func part(_ kind: String) -> String? {
+            relations.values.first { $0.kind == kind }.map { Self.path($0.target, from: main) }.flatMap {
+                archive.contains($0) ? $0 : nil
+            }
+        }
+        let (all, countsFrom1904) = try await sheets(in: main)
+        let sheets = all.filter { relations[$0.relation]?.kind == "worksheet" }
+        let sheet = try Self.choose(options.sheet, from: sheets)
+        let path = Self.path(relations[sheet.relation]?.target ?? "", from: main)
+        // Damage is found before the first row is handed out.
+        try await archive.read(path) { _ in }
+
+        let strings = try StringsParser(scratchFolder: options.scratchFolder)
+        if let path = part("sharedStrings") { try await archive.parse(path, with: strings) }
+        let collector = RowCollector(options)
+        (collector.origin, collector.otherSheets) = (.workbook, all.count - 1)
+        let parser = SheetParser(
+            collector, strings: strings.strings, dateForms: try await dateForms(in: part("styles")),
+            countsFrom1904: countsFrom1904, links: try await links(in: path))
+        var hasRows = false
+        func handOut() async throws {
+            while let rows = collector.takeBatch() {
+                hasRows = true
+                try await each(collector.layout, rows)
+            }
+        }
+        do {
+            try await archive.parse(path, with: parser, afterPiece: handOut)
+            try collector.finish()
+        } catch var error as TableError where !hasRows && !error.isTooLarge && sheets.count > 1 {
+            error.description += ". That is the sheet \(TableError.quoted(sheet.name)); \(Self.advice(sheets))"
+            throw error
+        }
+        try await handOut()
+        return collector.layout
+    }
+
+    // MARK: Sheets
+
+    private func mainPart() async throws -> String {
+        let named = try await relations(of: "").values.first { $0.kind == "officeDocument" }
+        let path = named.map { Self.path($0.target, from: "") } ?? "xl/workbook.xml"
+        if archive.contains(path), path.hasSuffix(".xml"), !path.hasPrefix("word/"), !path.hasPrefix("ppt/") {
+            return path
+        }
+        let kinds: [(part: String, advice: String)] = [
+            ("content.xml", "it is an OpenDocument file, such as .ods; save it as .xlsx or CSV"),
+            ("xl/workbook.bin", "it is a binary workbook (.xlsb); save it as .xlsx or CSV"),
+            ("Index/Document.iwa", "it is a file of Numbers; export it as .xlsx or CSV"),
+            (
+                "word/document.xml",
+                "it is a Word document; copy the table into a spreadsheet, and save that as .xlsx or CSV"
+            ),
+        ]
+        throw TableError(
+            kinds.first { archive.contains($0.part) }?.advice
+                ?? "it is a ZIP archive, but no spreadsheet; unpack it, and give the CSV or .xlsx file in it")
+    }
+
+    private func sheets(in path: String) async throws -> (sheets: [Sheet], countsFrom1904: Bool) {
+        var sheets: [Sheet] = []
+        var countsFrom1904 = false
+        var room = Self.listBytes
+        try await archive.tags(in: path) { tag throws(TableError) in
+            if tag.isCalled("workbookPr"), let value = tag["date1904"] {
+                countsFrom1904 = value == "1" || value == "true"
+            }
+            guard tag.isCalled("sheet"), let name = tag["name"], let relation = tag["id"] else { return }
+            try Self.take(name, relation, from: &room)
+            sheets.append(Sheet(name: name, relation: relation, isHidden: (tag["state"] ?? "visible") != "visible"))
+        }
+        return (sheets, countsFrom1904)
+    }
+
+    /// The sheet with that name or number. By default it is the first one that people see.
+    private static func choose(_ wanted: String?, from sheets: [Sheet]) throws(TableError) -> Sheet {
+        guard let first = sheets.first(where: { !$0.isHidden }) ?? sheets.first else { throw .empty }
+        guard let wanted else { return first }
+        if let index = ColumnChoice.columns(called: wanted, in: sheets.map(\.name)).first { return sheets[index] }
+        if let number = Int(wanted), (1...sheets.count).contains(number) { return sheets[number - 1] }
+        throw TableError("it has no sheet \(TableError.quoted(wanted)); \(advice(sheets))", field: "sheet")
+    }
+
+    private static func advice(_ sheets: [Sheet]) -> String {
+        "choose one with --sheet (over HTTP: sheet=). The sheets are: "
+            + TableError.listing(sheets.map { TableError.quoted($0.name) })
+    }
+
+    // MARK: Other parts
+
+    /// The relations of a part by their ids.
+    private func relations(of part: String) async throws -> [String: Relation] {
+        let path = Self.path("_rels/\(part.split(separator: "/").last ?? "").rels", from: part)
+        guard archive.contains(path) else { return [:] }
+        var relations: [String: Relation] = [:]
+        var room = Self.listBytes
+        try await archive.tags(in: path) { tag throws(TableError) in
+            guard let id = tag["Id"], let target = tag["Target"], let kind = tag["Type"]?.split(separator: "/").last,
+                kind != "hyperlink" || CellShape(target) == .address
+            else { return }
+            try Self.take(id, target, String(kind), from: &room)
+            relations[id] = Relation(kind: String(kind), target: target)
+        }
+        return relations
+    }
+
+    /// For each style of cells, how it shows dates.
+    private func dateForms(in path: String?) async throws -> [SheetDate.Form?] {
+        guard let path else { return [] }
+        var codes: [Int: String] = [:]
+        var forms: [Int: SheetDate.Form?] = [:]
+        var styles: [SheetDate.Form?] = []
+        var isInCellStyles = false
+        var room = Self.listBytes
+        try await archive.tags(in: path) { tag throws(TableError) in
+            if tag.isCalled("cellXfs") || tag.isCalled("cellStyleXfs") { isInCellStyles = tag.isCalled("cellXfs") }
+            let id = tag["numFmtId"].flatMap { Int($0) } ?? 0
+            if tag.isCalled("numFmt"), styles.isEmpty, let code = tag["formatCode"] {
+                try Self.take(code, from: &room)
+                codes[id] = code
+            } else if tag.isCalled("xf"), isInCellStyles {
+                try Self.take(from: &room)
+                let form = forms[id] ?? SheetDate.form(ofFormat: id, code: codes[id])
+                forms[id] = .some(form)
+                styles.append(form)
+            }
+        }
+        return styles
+    }
+
+    /// The profiles that cells link to, by row and column. A sheet lists its links after its rows.
+    private func links(in sheet: String) async throws -> [Int: [Int: String]] {
+        let targets = try await relations(of: sheet).filter { $0.value.kind == "hyperlink" }
+        guard !targets.isEmpty else { return [:] }
+        var links: [Int: [Int: String]] = [:]
+        var room = Self.listBytes
+        try await archive.tags(in: sheet) { tag throws(TableError) in
+            guard tag.isCalled("hyperlink"), let target = tag["id"].flatMap({ targets[$0] })?.target,
+                let place = tag["ref"], let column = SheetParser.column(of: place),
+                let row = Int(place.drop(while: \.isLetter).prefix(while: \.isNumber))
+            else { return }
+            try Self.take(target, from: &room)
+            links[row, default: [:]][column] = target
+        }
+        return links
+    }
+
+    /// Counts an entry of a list against ``listBytes``.
+    private static func take(_ texts: String..., from room: inout Int) throws(TableError) {
+        room -= texts.reduce(128) { $0 + $1.utf8.count }
+        guard room >= 0 else {
+            throw .tooLarge("the workbook has too many sheets, formats or links; save the table as CSV")
+        }
+    }
+
+    /// The path in the archive of a target, which is relative to the part that names it.
+    private static func path(_ target: String, from part: String) -> String {
+        var names = target.hasPrefix("/") ? [] : Array(part.split(separator: "/").dropLast())
+        for name in target.split(separator: "/") where name != "." {
+            if name == ".." { _ = names.popLast() } else { names.append(name) }
+        }
+        return names.joined(separator: "/")
+    }
+}

@@ -1,0 +1,156 @@
+/// The formats in which a table is written.
+package enum TableFormat: String, CaseIterable, Sendable {
+    case csv, tsv, ndjson, xlsx
+
+    /// The format that a file's ending names.
+    package init?(path: String) { self.init(rawValue: path.formatEnding) }
+
+    package var contentType: String {
+        switch self {
+        case .csv: "text/csv; charset=utf-8"
+        case .tsv: "text/tab-separated-values; charset=utf-8"
+        case .ndjson: "application/x-ndjson"
+        case .xlsx: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+        }
+    }
+}
+
+/// Writes a table in pieces. Text stays text: no cell becomes a formula, and no id a rounded number.
+package final class TableWriter {
+    private let format: TableFormat
+    private let width: Int
+    /// The header, until the first call takes it.
+    private var header: [UInt8] = []
+    private let keys: [String]
+    private let workbook: WorkbookWriter?
+
+    package init(_ format: TableFormat, headings: [String], scratchFolder: String) throws {
+        self.format = format
+        width = headings.count
+        keys = format == .ndjson ? Self.keys(for: headings) : []
+        workbook = format == .xlsx ? try WorkbookWriter(headings: headings, scratchFolder: scratchFolder) : nil
+        if format == .csv || format == .tsv { header = try add([headings.map { Cell($0) }]) }
+    }
+
+    /// The next bytes of the file. A workbook has none before ``finish(_:)``. Short rows are filled up.
+    package func add(_ rows: [[Cell]]) throws -> [UInt8] {
+        var bytes = header
+        header = []
+        for cells in rows {
+            switch format {
+            case .csv: bytes.append(row: cells, width: width, separator: .comma)
+            case .tsv: bytes.append(row: cells, width: width, separator: .tab)
+            case .ndjson:
+                bytes.append(object: cells, keys: keys)
+                bytes.append(.lineFeed)
+            case .xlsx: try workbook?.add(cells)
+            }
+        }
+        return bytes
+    }
+
+    /// Writes the rest of the file, in pieces.
+    package func finish(_ write: ([UInt8]) async throws -> Void) async throws {
+        let rest = try add([])
+        if !rest.isEmpty { try await write(rest) }
+        try await workbook?.finish(write)
+    }
+
+    /// The keys of NDJSON. An empty heading becomes `column3`, and a repeated one `name_2`.
+    package static func keys(for headings: [String]) -> [String] { headings.madeUnique { $0 } }
+
+    /// One row as in NDJSON, without a line end.
+    package static func jsonObject(keys: [String], cells: [Cell]) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(object: cells, keys: keys)
+        return bytes
+    }
+}
+
+extension String {
+    /// The ending of a path in lower case. `jsonl` is another name for `ndjson`.
+    var formatEnding: String {
+        guard let dot = lastIndex(of: ".") else { return "" }
+        let ending = self[dot...].dropFirst().lowercased()
+        return ending == "jsonl" ? "ndjson" : ending
+    }
+}
+
+extension [String] {
+    /// Names that are not empty and differ from each other. The first use of a name keeps it.
+    ///
+    /// - Parameter form: names with the same form count as equal.
+    func madeUnique(reserved: Set<String> = [], form: (String) -> String) -> [String] {
+        var taken = reserved.union(map(form))
+        var seen = reserved
+        var numbers: [String: Int] = [:]
+        return enumerated().map { index, name in
+            if !name.isEmpty, seen.insert(form(name)).inserted { return name }
+            let stem = name.isEmpty ? "column\(index + 1)" : name
+            var unique = stem
+            while !taken.insert(form(unique)).inserted {
+                numbers[stem, default: 1] += 1
+                unique = "\(stem)_\(numbers[stem, default: 1])"
+            }
+            return unique
+        }
+    }
+}
+
+extension [UInt8] {
+    /// Appends a line of CSV or TSV.
+    mutating func append(row cells: [Cell], width: Int, separator: UInt8) {
+        for column in 0..<Swift.max(width, cells.count) {
+            if column > 0 { append(separator) }
+            guard column < cells.count else { continue }
+            var text = cells[column].text
+            let isGuarded = FormulaGuard.isNeeded(for: text)
+            text.withUTF8 { text in
+                let isQuoted = text.contains {
+                    $0 == separator || $0 == .quote || $0 == .lineFeed || $0 == .carriageReturn
+                }
+                if isQuoted { append(.quote) }
+                if isGuarded { append(.apostrophe) }
+                guard isQuoted else { return append(contentsOf: text) }
+                for byte in text {
+                    if byte == .quote { append(.quote) }
+                    append(byte)
+                }
+                append(.quote)
+            }
+        }
+        append(.lineFeed)
+    }
+
+    mutating func append(object cells: [Cell], keys: [String]) {
+        append(.openBrace)
+        for (column, key) in keys.enumerated() {
+            if column > 0 { append(.comma) }
+            append(json: key)
+            append(UInt8(ascii: ":"))
+            let cell = column < cells.count ? cells[column] : Cell("")
+            switch cell.kind {
+            case .text, .date: append(json: cell.text)
+            case .number, .json: self += (cell.text.isEmpty ? "null" : cell.text).utf8
+            case .flag: self += (cell.text.isEmpty ? "null" : cell.text.lowercased()).utf8
+            }
+        }
+        append(.closeBrace)
+    }
+
+    /// Appends a JSON string.
+    mutating func append(json text: String) {
+        append(.quote)
+        for byte in text.utf8 {
+            switch byte {
+            case .quote, .backslash: self += [.backslash, byte]
+            case .lineFeed: self += #"\n"#.utf8
+            case .carriageReturn: self += #"\r"#.utf8
+            case .tab: self += #"\t"#.utf8
+            case ..<UInt8.space, 0x7F: self += "\\u00\(byte < 16 ? "0" : "")\(String(byte, radix: 16))".utf8
+            default: append(byte)
+            }
+        }
+        append(.quote)
+    }
+}
