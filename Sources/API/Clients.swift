@@ -215,6 +215,8 @@ public struct OfferedService: Model {
     @Field(.valid(.schema)) public var schema = ""
     /// Where its users are: `x` or `bluesky`.
     @Field(.valid(.platform)) public var platform = ""
+    /// Which list a service of schema `users` reads, `followings` or `followers`, if its setting or its name says so.
+    @Field(.listDirection) public var direction: String? = nil
 
     package init() {}
 }

@@ -133,10 +133,15 @@ public struct Lease: Model {
     @Always(.valid(.schema)) public var schema: String? = nil
     /// Set if the service has the schema `users`. Longer lists end as `skipped`, so they need not be read.
     public var maxConnections: UInt32?
+    /// Which list to read, `followings` or `followers`, if the service's setting or its name says so.
+    @Field(.listDirection) public var direction: String? = nil
+    /// Set if results may carry ``CheckResult/flags``. They may once all nodes of the cluster know them.
+    public var takesFlags: Bool?
 
     package static let schemaNote =
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
-        + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list"
+        + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list; "
+        + "takesFlags: results may carry flags"
     package init() {}
 }
 

@@ -45,6 +45,9 @@ public struct CheckResult: Hashable, Sendable {
     @Field(.length(1...64), note: "RFC 3339") public var checkedAt: Date? = nil
     /// A remark.
     @Field(.length(0...CheckResult.noteBytes)) public var note: String? = nil
+    /// What else the checker found: `followingOnly`, `demo`, `conditional`, `optedOut` or `listShort`. A node ignores other
+    /// words. Send flags only under a lease with ``Lease/takesFlags``, because an older node rejects the row.
+    public var flags: [String] = []
     /// Set for the schema `users`. It has users only if the outcome is ``Verdict/listed``.
     public var list: ListPart?
     /// Further optional fields by name. In JSON they are members of the row itself.
@@ -81,6 +84,13 @@ public struct CheckResult: Hashable, Sendable {
         self.note = note
     }
 
+    /// The same row with these flags.
+    package func flagged(_ flags: [String]) -> CheckResult {
+        var row = self
+        row.flags = flags
+        return row
+    }
+
     /// Whether no further row follows for this user.
     package var isFinal: Bool { list?.isLast ?? true }
 
@@ -90,7 +100,7 @@ public struct CheckResult: Hashable, Sendable {
 
 extension CheckResult: Codable {
     private enum CodingKeys: String, CodingKey {
-        case screenName, accountID, verdict, followsChecker, checkedAt, note, outcome, related, part, complete
+        case screenName, accountID, verdict, followsChecker, checkedAt, note, outcome, related, part, complete, flags
     }
 
     /// Reads a row of either schema. A bare name is an error, because an empty list would close all its relations.
@@ -112,6 +122,11 @@ extension CheckResult: Codable {
                 checkedAt: row.decodeIfPresent(Date.self, forKey: .checkedAt),
                 note: row.decodeIfPresent(String.self, forKey: .note))
         }
+        if let text = try? row.decode(String.self, forKey: .flags) {
+            flags = text.split(separator: " ").map(String.init)
+        } else {
+            flags = try row.decodeIfPresent([String].self, forKey: .flags) ?? []
+        }
         details = try [String: JSONValue](Self.detailFields, from: decoder)
     }
 
@@ -120,6 +135,7 @@ extension CheckResult: Codable {
         var row = encoder.container(keyedBy: CodingKeys.self)
         try row.encode(screenName, forKey: .screenName)
         try row.encodeIfPresent(accountID, forKey: .accountID)
+        if !flags.isEmpty { try row.encode(flags, forKey: .flags) }
         try details.encodeSorted(to: encoder)
         if let list {
             try row.encode(verdict, forKey: .outcome)
@@ -139,9 +155,13 @@ extension CheckResult: Codable {
 extension CheckResult: Shaped {
     /// One form for each schema. Both have all properties that are not named here.
     package static var shape: Shape {
+        let flags = FieldDescription(
+            "flags", .optional(.list(.text)),
+            note: "followingOnly, demo, conditional, optedOut or listShort; other words are ignored; "
+                + "only under a lease with takesFlags")
         let fields =
-            FieldDescription.all(of: CheckResult(screenName: "", verdict: .unknown), except: "list", "details")
-            + detailFields
+            FieldDescription.all(of: CheckResult(screenName: "", verdict: .unknown), except: "list", "details", "flags")
+            + [flags] + detailFields
         let shared = fields.filter { $0.name != "verdict" && $0.name != "followsChecker" }
         return .either([(.object(fields), nil), (.object(shared + ListPart.fields), nil)])
     }
@@ -273,6 +293,8 @@ public struct VerdictPeriod: Model {
     public var clients: [String] = []
     /// The leases under which it was reported.
     public var leases: [String] = []
+    /// The flags of the result that made it valid; `nil` if it has none.
+    public var flags: [String]?
 
     package static let schemaName = "Verdict"
     package static let schemaNote =
@@ -299,6 +321,8 @@ public struct ClientObservation: Model {
     public var followsChecker = false
     /// The client's remark.
     public var note: String?
+    /// The result's flags; `nil` if it has none.
+    public var flags: [String]?
     /// `current` if the current verdict rests on it; else `unused` or `reverted`.
     @Field(.valid(.observationStatus)) public var status = ""
 

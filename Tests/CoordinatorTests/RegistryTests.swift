@@ -15,9 +15,13 @@ struct RegistryTests {
         }
         let (services, settings) = (registry.services, registry.settings)
         #expect(
-            services.map(\.name.text) == ["dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample"])
-        #expect(services.map(\.state) == [.active, .active, .active, .active, .paused])
-        #expect(services.map(\.platform) == [.x, .bluesky, .x, .x, .x])
+            services.map(\.name.text) == [
+                "dmcheck", "dmcheck-bluesky", "followers", "followers-bluesky", "followings", "followings-bluesky",
+                "profile-sample",
+            ])
+        #expect(services.map(\.state) == [.active, .active, .active, .active, .active, .active, .paused])
+        #expect(services.map(\.platform) == [.x, .bluesky, .x, .bluesky, .x, .bluesky, .x])
+        #expect(services.map(\.direction) == [nil, nil, .followers, .followers, .followings, .followings, nil])
         #expect(settings == ClusterSettings())
     }
 

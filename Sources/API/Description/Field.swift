@@ -78,6 +78,9 @@ public indirect enum Rule: Sendable {
     /// Stands for one field for each setting of a service.
     case serviceSettings
 
+    /// Which of an account's two lists a service reads.
+    package static let listDirection: Rule = .oneOf(["followings", "followers"])
+
     /// Names and words that the node's own types define, so that they are not repeated here.
     public enum Term: Sendable {
         case screenName, namePrefix, accountID, serviceName, operatorName, nodeName, leaseID, secret, time

@@ -88,13 +88,16 @@ package enum ListDirection: String, Hashable, Sendable, CaseIterable {
 /// What a checker has to know about a service of the schema `users`.
 package struct ListService: Hashable, Sendable {
     package let name: String
-    package let direction: ListDirection
+    /// `nil` if nothing says which list it asks for. A platform's checker takes no such service.
+    package let knownDirection: ListDirection?
     /// A longer list ends as `skipped`.
     package let maxConnections: Int
 
-    package init(name: String, direction: ListDirection, maxConnections: Int) {
+    package var direction: ListDirection { knownDirection ?? .followings }
+
+    package init(name: String, direction: ListDirection?, maxConnections: Int) {
         self.name = name
-        self.direction = direction
+        knownDirection = direction
         self.maxConnections = maxConnections
     }
 }

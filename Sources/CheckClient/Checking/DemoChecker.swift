@@ -2,19 +2,23 @@
 ///
 /// The verdict is derived from the 64-bit FNV-1a hash of the lower-case name, modulo 1000.
 package struct DemoChecker: Checker {
+    /// Every result says that it is made up.
+    private static let flags: [String] = ["demo"]
+
     package init() {}
 
     package func check(
         _ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void
     ) async throws {
         for user in users {
-            say(.result(CheckResult(screenName: user.screenName, verdict: Self.verdict(of: user.screenName))))
+            let result = CheckResult(screenName: user.screenName, verdict: Self.verdict(of: user.screenName))
+            say(.result(result.flagged(Self.flags)))
         }
     }
 
     package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
         for user in job.users {
-            await say(.result(DemoGraph.shared.result(for: user.screenName, job.service.direction)))
+            await say(.result(DemoGraph.shared.result(for: user.screenName, job.service.direction).flagged(Self.flags)))
         }
     }
 

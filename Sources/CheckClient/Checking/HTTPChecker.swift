@@ -69,6 +69,9 @@ package struct HTTPChecker: Checker {
         if let service {
             request.headers.add(name: "x-dmcheck-service", value: service.name)
             request.headers.add(name: "x-dmcheck-max-connections", value: String(service.maxConnections))
+            if let direction = service.knownDirection {
+                request.headers.add(name: "x-dmcheck-direction", value: direction.rawValue)
+            }
         }
         request.body = .bytes(ByteBuffer(bytes: try JSONCoding.encode(user)))
         let answer: (status: UInt, text: String)

@@ -143,9 +143,9 @@ private struct ActorProfile: Decodable {
 
     /// The result has the leased name, whatever the handle is now.
     func result(for user: UserReference) -> CheckResult {
-        CheckResult(
-            screenName: user.screenName, accountID: accountID,
-            verdict: associated?.chat?.allowIncoming == "all" ? .dm : .nonDM)
+        let senders = associated?.chat?.allowIncoming ?? "following"
+        return CheckResult(screenName: user.screenName, accountID: accountID, verdict: senders == "all" ? .dm : .nonDM)
+            .flagged(senders == "following" ? ["followingOnly"] : [])
     }
 }
 

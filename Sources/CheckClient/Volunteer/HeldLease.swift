@@ -20,6 +20,8 @@ struct HeldLease: Sendable {
     let service: String
     /// Set if the service has the schema `users`.
     let listService: ListService?
+    /// Whether every node that may get its reports knows flags.
+    private let takesFlags: Bool
     /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
     /// The deadline, by the volunteer's clock.
@@ -52,9 +54,10 @@ struct HeldLease: Sendable {
     var report = Retry()
     var renewal = Retry()
 
-    init(_ lease: Lease, direction: ListDirection, deadline: Double, now: Double) {
+    init(_ lease: Lease, direction: ListDirection?, deadline: Double, now: Double) {
         id = lease.id
         service = lease.service
+        takesFlags = lease.takesFlags == true
         listService = lease.maxConnections.map {
             ListService(name: lease.service, direction: direction, maxConnections: Int($0))
         }
@@ -73,6 +76,9 @@ struct HeldLease: Sendable {
         self.deadline = deadline
         renewAt = now + max(0, deadline - now) * 2 / 3
     }
+
+    /// The results of the report that is being sent, in the form that the cluster takes.
+    var reportedResults: [CheckResult] { reporting.map { takesFlags ? $0.result : $0.result.flagged([]) } }
 
     /// Requeues the rows of a failed report.
     mutating func takeBackRows() {

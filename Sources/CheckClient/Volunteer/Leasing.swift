@@ -115,8 +115,8 @@ extension Volunteer {
 
     private mutating func hold(_ lease: Lease, now: Double) {
         let deadline = lease.deadline.timeIntervalSince1970 - clockOffset
-        // A platform's checker takes no service whose direction is unknown.
-        let direction = configuration.direction(of: lease.service) ?? .followings
+        let stated = lease.direction ?? services.directions[lease.service]
+        let direction = configuration.direction(of: lease.service, stated: stated)
         var held = HeldLease(lease, direction: direction, deadline: deadline, now: now)
         // If all its users were deleted, the next report ends the lease.
         held.releasing = lease.users.isEmpty
@@ -287,7 +287,7 @@ extension Volunteer {
             leases[place].reporting = Array(lease.rows.prefix(count))
             leases[place].rows.removeFirst(count)
             leases[place].report.begin()
-            call(.report(lease: lease.id, Report(results: leases[place].reporting.map(\.result), release: release)))
+            call(.report(lease: lease.id, Report(results: leases[place].reportedResults, release: release)))
         }
     }
 

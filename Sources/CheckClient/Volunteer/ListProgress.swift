@@ -33,7 +33,8 @@ struct ListProgress: Codable, Hashable, Sendable {
         list.related = list.related.filter { names.insert($0.screenName.lowercased()).inserted }
         count += list.related.count
         guard count <= maxConnections else {
-            return [CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .skipped)]
+            let skipped = CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .skipped)
+            return [skipped.flagged(result.flags)]
         }
         let parts = list.split(from: nextPart)
         nextPart += parts.count

@@ -6,6 +6,8 @@ struct ServiceRotation: Sendable {
     private var pauses: [Double] = []
     /// Services that the volunteer was told it cannot work for.
     var leftOut: Set<String> = []
+    /// The directions that the cluster has listed, by service. A lease from an older node has none.
+    var directions: [String: String] = [:]
 
     init(names: [String]) { self.names = names }
 
@@ -46,6 +48,7 @@ extension Volunteer {
         serviceListing.pause(Limits.serviceListingSeconds, now: now)
         guard let platform = configuration.platform else { return }
         if case .stopping = phase { return }
+        for service in offered { services.directions[service.name] = service.direction }
         if let wanted = configuration.service {
             let reason = offered.first { $0.name == wanted }.flatMap { obstacle(to: $0, on: platform) }
             if let reason { stop(.failed(reason), now: now) } else { services.replace(with: [wanted]) }
@@ -69,7 +72,13 @@ extension Volunteer {
             return "--checker \(platform.name) cannot serve \(service.name) (platform \(service.platform), schema "
                 + "\(service.schema)); leave --service out, or use another checker"
         }
-        guard service.schema == "users", configuration.direction(of: service.name) == nil else { return nil }
+        guard service.schema == "users" else { return nil }
+        if let given = configuration.direction, let set = service.direction, given.rawValue != set,
+            ListDirection(service: service.name) == nil
+        {
+            return "the service \(service.name) reads \(set), not \(given.rawValue); leave --direction out"
+        }
+        guard configuration.direction(of: service.name, stated: service.direction) == nil else { return nil }
         return "the name of the service \(service.name) does not say which list to read; to work for it, give "
             + "--service \(service.name) with --direction followers or --direction followings"
     }

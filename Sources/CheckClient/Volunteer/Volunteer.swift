@@ -20,7 +20,7 @@ package struct VolunteerConfiguration: Sendable {
     package var limit: Int?
     /// The most users to look up in any 24 hours, earlier runs included.
     package var limitPerDay: Int?
-    /// Which list ``service`` asks for; `nil`: its name tells.
+    /// Which list ``service`` asks for; `nil`: the cluster or its name tells.
     package var direction: ListDirection?
 
     package init(
@@ -40,7 +40,10 @@ package struct VolunteerConfiguration: Sendable {
         self.direction = direction
     }
 
-    func direction(of service: String) -> ListDirection? { direction ?? ListDirection(service: service) }
+    /// - Parameter stated: What the cluster says. An older node says nothing.
+    func direction(of service: String, stated: String?) -> ListDirection? {
+        direction ?? stated.flatMap { ListDirection(rawValue: $0) } ?? ListDirection(service: service)
+    }
 }
 
 /// A volunteer's state machine, without I/O. Its inputs are the time, call outcomes and checker results. Its outputs

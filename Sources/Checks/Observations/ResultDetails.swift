@@ -13,7 +13,35 @@ package struct ResultDetails: Hashable, Sendable {
     }
 
     /// What the event `reported` in a user's trace shows.
-    var traced: [EventRecord.Detail] { (note.map { [.init(name: "note", value: .text($0))] } ?? []) + (fields ?? []) }
+    var traced: [EventRecord.Detail] { (note.map { [.init(name: "note", value: .text($0))] } ?? []) + readableFields }
+
+    // MARK: Flags
+
+    /// The field that stores the flags, as one bit for each. Its name is short because most rows of Bluesky have it.
+    package static let flagsField: String = "f"
+    /// The flags that a checker may set. Their order is stored: only append.
+    package static let flagWords: [String] = ["followingOnly", "demo", "conditional", "optedOut", "listShort"]
+
+    /// What the checker says beside the verdict, in the order of ``flagWords``. Setting drops all other words, so a newer
+    /// checker loses no result, and no text of a volunteer reaches a table.
+    package var flags: [String] {
+        get {
+            guard hasFields, case .number(let bits) = self[Self.flagsField] else { return [] }
+            return Self.flagWords.enumerated().filter { bits >> $0.offset & 1 == 1 }.map(\.element)
+        }
+        set {
+            let bits = newValue.compactMap(Self.flagWords.firstIndex).reduce(0) { $0 | 1 << $1 }
+            self[Self.flagsField] = bits == 0 ? nil : .number(bits)
+        }
+    }
+
+    /// The named fields without the one that stores the flags.
+    package var fieldsBesideFlags: [EventRecord.Detail] { fields?.filter { $0.name != Self.flagsField } ?? [] }
+
+    /// The named fields for people to read, with the flags as words.
+    package var readableFields: [EventRecord.Detail] {
+        (flags.isEmpty ? [] : [.init(name: "flags", value: .text(flags.joined(separator: " ")))]) + fieldsBesideFlags
+    }
 
     // MARK: Storage
 

@@ -37,6 +37,9 @@ package struct Service: Hashable, Sendable, NumberedRecord {
     /// The services that discovered users are marked for.
     package var discoversFor: [ServiceName] { settings.discoverFor ?? [name] }
 
+    /// Which list it reads: by its setting, else by its name. `nil` if neither says, or if it reads no lists.
+    package var direction: Question? { schema == .users ? settings.direction ?? name.direction : nil }
+
     package init(name: ServiceName, schema: Schema, platform: Platform = .x, state: State, settings: ServiceSettings) {
         self.name = name
         self.schema = schema
@@ -54,6 +57,7 @@ package struct Service: Hashable, Sendable, NumberedRecord {
         }
         for (name, number) in zip(ServiceSettingName.allCases, numbers) { service.settings[name] = Int(number) }
         service.settings.discoverFor = try coder.field(6, \.settings.discoverFor?.wire).map([ServiceName].init(wire:))
+        service.settings.direction = try coder.field(7, \.settings.direction)
         return service
     }
 }
@@ -81,6 +85,19 @@ package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConverti
     package static let followers = ServiceName(stored: "followers")
     /// The accounts that a user of X follows.
     package static let followings = ServiceName(stored: "followings")
+
+    /// The list that the name suggests; `nil` if it suggests both or neither. Older volunteers go by this rule, so it
+    /// never changes.
+    package var direction: Question? {
+        func has(_ words: String...) -> Bool { words.contains { text.firstRange(of: $0) != nil } }
+        return
+            switch (has("follower", "followed-by", "followedby"), has("following", "follows", "followee", "friends"))
+        {
+        case (true, false): .followers
+        case (false, true): .followings
+        case (true, true), (false, false): nil
+        }
+    }
 
     package static func < (lhs: ServiceName, rhs: ServiceName) -> Bool { lhs.text < rhs.text }
     package var description: String { text }

@@ -30,6 +30,8 @@ package struct ServiceSettings: Hashable, Sendable {
     package var maxConnections = 1000
     /// The services that discovered users are marked for; `nil`: the service itself.
     package var discoverFor: [ServiceName]?
+    /// Which list a service of schema `users` reads; `nil`: its name decides.
+    package var direction: Question?
     /// Whether results are confirmed by sampling.
     package var trust = Trust.off
     /// Agreeing comparisons after which a client is trusted.

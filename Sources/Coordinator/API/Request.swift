@@ -220,6 +220,7 @@ package struct ServiceChange: Hashable, Sendable, NumberedRecord {
     /// Applied in order.
     package var settings: [Setting]
     package var discoverFor: [ServiceName]?
+    package var direction: Question?
 
     package struct Setting: Hashable, Sendable, NumberedRecord {
         package var name: ServiceSettingName
@@ -235,8 +236,10 @@ package struct ServiceChange: Hashable, Sendable, NumberedRecord {
     }
 
     package init(
-        schema: Service.Schema?, platform: Platform? = nil, settings: [Setting], discoverFor: [ServiceName]? = nil
+        schema: Service.Schema?, platform: Platform? = nil, settings: [Setting], discoverFor: [ServiceName]? = nil,
+        direction: Question? = nil
     ) {
+        self.direction = direction
         self.discoverFor = discoverFor
         self.schema = schema
         self.platform = platform
@@ -250,6 +253,7 @@ package struct ServiceChange: Hashable, Sendable, NumberedRecord {
             schema: coder.field(2, \.schema),
             platform: platform.map { name throws(CodingError) in try Platform(rawValue: name).orMalformed() },
             settings: coder.repeated(3, \.settings),
-            discoverFor: coder.field(6, \.discoverFor?.wire).map([ServiceName].init(wire:)))
+            discoverFor: coder.field(6, \.discoverFor?.wire).map([ServiceName].init(wire:)),
+            direction: coder.field(7, \.direction))
     }
 }

@@ -88,13 +88,26 @@ extension ServiceChange {
         let ofSettings = settings.map(\.name.stateVersion).max() ?? 1
         return max(
             ofSettings, schema?.stateVersion ?? 1, discoverFor == nil ? 1 : StateVersion.relationsAndTrust,
-            platform == .bluesky ? StateVersion.bluesky : 1)
+            platform == .bluesky ? StateVersion.bluesky : 1, direction == nil ? 1 : StateVersion.datasets)
     }
 
     /// Refuses a change with a setting that is out of range or contradicts another.
     func refusal(for name: ServiceName, in registry: Registry) -> Refusal? {
         settings.compactMap { Refusal.ifOutside($0.name.allowed, $0.value, $0.name.rawValue) }.first
-            ?? discoveryRefusal(of: name, in: registry) ?? contradiction(of: name, in: registry)
+            ?? discoveryRefusal(of: name, in: registry) ?? directionRefusal(of: name, in: registry)
+            ?? contradiction(of: name, in: registry)
+    }
+
+    private func directionRefusal(of name: ServiceName, in registry: Registry) -> Refusal? {
+        guard let direction else { return nil }
+        guard (self.schema ?? registry.service(name)?.schema) == .users else {
+            return .invalidFields(field: "direction", detail: "Only a service of schema users reads lists.")
+        }
+        guard let named = name.direction, named != direction else { return nil }
+        return .invalidFields(
+            field: "direction",
+            detail: "The name \(name) means \(named.rawValue), and older volunteers go by the name. "
+                + "Create a service with another name.")
     }
 
     /// Refuses a `discoverFor` that could never mark a user. It may name a service that does not exist yet, so that two

@@ -151,6 +151,13 @@ package struct Registry: Hashable, Sendable {
             let lists = ServiceChange(schema: .users, settings: [.init(name: .bucketSize, value: 4)])
             for name in [ServiceName.followers, .followings] { _ = put(name, lists) }
         }
+        if brings(StateVersion.datasets) {
+            let lists = ServiceChange(
+                schema: .users, platform: .bluesky, settings: [.init(name: .bucketSize, value: 4)])
+            for name in [Question.followers, .followings].map({ $0.service(on: .bluesky) }) where service(name) == nil {
+                _ = put(name, lists)
+            }
+        }
         // From version 3 on, the shards learn of each version from their configuration.
         if newer > stateVersion, newer >= StateVersion.relationsAndTrust { changed(configuration: true) }
         stateVersion = newer
@@ -169,6 +176,7 @@ package struct Registry: Hashable, Sendable {
                 settings: ServiceSettings())
         for setting in change.settings { service.settings[setting.name] = setting.value }
         if let names = change.discoverFor { service.settings.discoverFor = names }
+        if let direction = change.direction { service.settings.direction = direction }
         if service == old { return .service(service, created: false) }
         if let position {
             services[position] = service

@@ -69,6 +69,7 @@ extension Endpoints {
                 $0.name = service.name.text
                 $0.schema = service.schema.rawValue
                 $0.platform = service.platform.rawValue
+                $0.direction = service.direction?.rawValue
             }
         }
     }

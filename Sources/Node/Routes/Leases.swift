@@ -16,14 +16,16 @@ extension Endpoints {
                 guard case .leases(let leases) = response else { throw UnexpectedResponse(response: response) }
                 let page = try Page(call.page, of: Array(leases.indices), \.self)
                 return .json {
-                    $0.write("items", page.items.map { leases[$0] }, now: environment.now())
+                    $0.write(
+                        "items", page.items.map { leases[$0] }, now: environment.now(), registry: environment.registry()
+                    )
                     $0.field("nextCursor", orNull: page.nextCursor)
                 }
             },
             Route(custom: ShowLease.self, at: .lease) { operation, call in
                 let response = try await perform(.showLease(call.caller, leaseID(operation.lease, call)))
                 guard case .lease(let lease) = response else { throw UnexpectedResponse(response: response) }
-                return .json { $0.members(of: lease, now: environment.now()) }
+                return .json { $0.members(of: lease, now: environment.now(), registry: environment.registry()) }
             },
             Route(RenewLease.self, at: .lease) { operation, call in
                 let response = try await perform(.renew(call.caller, leaseID(operation.lease, call)))
@@ -59,7 +61,7 @@ extension Endpoints {
             $0.field("granted", grant.leases.count)
             $0.field("cap", grant.cap)
             $0.field("outstanding", grant.outstanding)
-            $0.write("leases", grant.leases, now: environment.now())
+            $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
         }
         guard let seconds = grant.retryAfterSeconds else { return answer }
@@ -99,12 +101,15 @@ extension Endpoints {
 
 /// Leases are written without their model, because every user passes through here. A test compares the two.
 extension JSONWriter {
-    fileprivate mutating func write(_ name: StaticString, _ leases: [LeaseRecord], now: Timestamp) {
-        array(name) { for lease in leases { $0.object { $0.members(of: lease, now: now) } } }
+    fileprivate mutating func write(_ name: StaticString, _ leases: [LeaseRecord], now: Timestamp, registry: Registry?)
+    {
+        array(name) { for lease in leases { $0.object { $0.members(of: lease, now: now, registry: registry) } } }
     }
 
-    /// - Parameter now: decides whether the lease is dead or slow.
-    fileprivate mutating func members(of lease: LeaseRecord, now: Timestamp) {
+    /// - Parameters:
+    ///   - now: decides whether the lease is dead or slow.
+    ///   - registry: this node's copy, which may be a moment behind.
+    fileprivate mutating func members(of lease: LeaseRecord, now: Timestamp, registry: Registry?) {
         let half = (lease.grantedAt.milliseconds + lease.deadline.milliseconds) / 2
         field("id", lease.id.description)
         field("service", lease.service.text)
@@ -115,6 +120,8 @@ extension JSONWriter {
         field("attempt", lease.attempt)
         field("schema", lease.schema.rawValue)
         field("maxConnections", ifPresent: lease.lists?.maxConnections)
+        if let direction = registry?.service(lease.service)?.direction { field("direction", direction.rawValue) }
+        if let registry, registry.stateVersion >= StateVersion.datasets { field("takesFlags", true) }
         var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
         array("users") {
             for index in lease.users.indices {

@@ -36,9 +36,13 @@ extension EventRecord.Value {
     }
 }
 
+extension ResultDetails {
+    fileprivate var flagsIfAny: [String]? { flags.isEmpty ? nil : flags }
+}
+
 extension Detailed where Base: Model {
     fileprivate init(_ details: ResultDetails, _ fill: (inout Base) -> Void) {
-        self.init(.with(fill), details: (details.fields ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.json })
+        self.init(.with(fill), details: details.fieldsBesideFlags.reduce(into: [:]) { $0[$1.name] = $1.value.json })
     }
 }
 
@@ -52,6 +56,7 @@ extension Detailed<VerdictPeriod> {
             $0.validTo = record.validTo?.date
             $0.clients = record.clients.map(\.description)
             $0.leases = record.leases.map(\.description)
+            $0.flags = record.details.flagsIfAny
         }
     }
 }
@@ -67,6 +72,7 @@ extension Detailed<ClientObservation> {
             $0.verdict = item.result.verdict.name
             $0.followsChecker = item.result.followsChecker
             $0.note = item.result.note
+            $0.flags = item.result.details.flagsIfAny
             $0.status = item.status.name
         }
     }

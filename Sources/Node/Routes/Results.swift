@@ -171,6 +171,8 @@ private struct ReportRow {
             } else if key == "note" {
                 details.note = member.string
                 if (details.note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
+            } else if key == "flags" {
+                if let words = Self.words(in: member) { details.flags = words } else { fault = "flags" }
             } else if let field = DetailField.all.first(where: { key.equals($0.name) }) {
                 if let value = field.read(member) { details[field.name] = value } else { fault = field.name }
             } else {
@@ -188,6 +190,14 @@ private struct ReportRow {
         self.screenName = screenName
         self.verdict = verdict
         return true
+    }
+
+    /// Reads an array of words, or one text with spaces between them.
+    private static func words(in value: JSONValue) -> [String]? {
+        if let text = value.string { return text.split(separator: " ").map(String.init) }
+        guard value.kind == .array else { return nil }
+        let words = value.elements.compactMap(\.string)
+        return words.count == value.count ? words : nil
     }
 }
 

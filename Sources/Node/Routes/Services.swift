@@ -31,6 +31,7 @@ extension Endpoints {
             change.discoverFor = names.compactMap { ServiceName($0.text) }
                 .reduce(into: [ServiceName]()) { if !$0.contains($1) { $0.append($1) } }
         }
+        change.direction = given.settings["direction"].flatMap { Question(rawValue: $0.text) }
         for setting in ServiceSettingName.allCases {
             guard let value = given.settings[setting.rawValue].flatMap(setting.stored) else { continue }
             change.settings.append(.init(name: setting, value: value))
@@ -56,6 +57,7 @@ extension API.Service {
         state = service.state.rawValue
         for name in ServiceSettingName.allCases { settings[name.rawValue] = name.shown(service.settings[name]) }
         if service.schema == .users { settings["discoverFor"] = .array(service.discoversFor.map { .string($0.text) }) }
+        settings["direction"] = service.direction.map { .string($0.rawValue) }
     }
 }
 
@@ -65,7 +67,10 @@ extension ServiceSettings {
         [
             FieldDescription(
                 "discoverFor", .optional(.list(.text)), .each(.valid(.serviceName), atMost: 16),
-                note: "the services that found users are marked for")
+                note: "the services that found users are marked for"),
+            FieldDescription(
+                "direction", .optional(.text), .listDirection,
+                note: "which list a service of schema users reads; its name decides if not given"),
         ] + ServiceSettingName.allCases.map(\.declaration)
 }
 

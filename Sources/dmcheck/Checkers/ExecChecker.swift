@@ -30,6 +30,7 @@ package struct ExecChecker: Checker {
         .inherit.updating([
             "PYTHONUNBUFFERED": ProcessInfo.processInfo.environment["PYTHONUNBUFFERED"] ?? "1",
             "DMCHECK_SERVICE": service?.name, "DMCHECK_MAX_CONNECTIONS": service.map { String($0.maxConnections) },
+            "DMCHECK_DIRECTION": service?.knownDirection?.rawValue,
         ])
     }
 

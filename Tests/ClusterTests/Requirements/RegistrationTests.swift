@@ -30,9 +30,10 @@ struct RegistrationTests {
             let items = try await volunteer.call(.GET, path).json["items"].array
             #expect(
                 items.map { $0["name"].string } == [
-                    "dmcheck", "dmcheck-bluesky", "followers", "followings", "profile-sample",
+                    "dmcheck", "dmcheck-bluesky", "followers", "followers-bluesky", "followings", "followings-bluesky",
+                    "profile-sample",
                 ])
-            #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x", "x", "x"])
+            #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x", "bluesky", "x", "bluesky", "x"])
             #expect(try await other.call(.GET, path).status == 403)
             #expect(try await node.api.call(.GET, path).status == 401)
         }

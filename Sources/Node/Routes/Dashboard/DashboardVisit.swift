@@ -77,7 +77,7 @@ extension HTML {
     static func validTo(_ end: Timestamp?) -> HTML { end.map(time) ?? pill("current", "good") }
 
     static func verdict(_ verdict: Verdict, conditional: Bool, _ more: ResultDetails) -> HTML {
-        let fields: HTML = more.fields.map(details) ?? ""
+        let fields: HTML = more.fields == nil ? "" : details(more.readableFields)
         return "<b>\(verdict.name)</b>\(conditional ? " (follows the checker)" as HTML : "")\(fields)"
     }
 

@@ -34,8 +34,11 @@ const isDID = id => typeof id === "string" && id.startsWith("did:") && id.length
 const actorOf = user => isDID(user.accountID) ? user.accountID : user.screenName.toLowerCase();
 
 function resultOf(profile) {
-  const verdict = profile.associated?.chat?.allowIncoming === "all" ? "dm" : "non_dm";
-  return isDID(profile.did) ? { verdict, accountID: profile.did } : { verdict };
+  const senders = profile.associated?.chat?.allowIncoming ?? "following";
+  const result = { verdict: senders === "all" ? "dm" : "non_dm" };
+  if (isDID(profile.did)) result.accountID = profile.did;
+  if (senders === "following") result.flags = ["followingOnly"];
+  return result;
 }
 
 export class Bluesky {

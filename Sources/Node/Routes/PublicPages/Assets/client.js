@@ -90,6 +90,8 @@ export class Client {
       const users = [...lease.users];
       while (users.length > 0) {
         const results = await this.bluesky.check(users.splice(0, usersPerRequest));
+        // An older node rejects a row with flags.
+        if (!lease.takesFlags) for (const result of results) delete result.flags;
         const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
         this.page.onResults(results, receipt.accepted + receipt.replayed);
         if (receipt.state !== "open") return;
