@@ -99,7 +99,7 @@ build_product() {
 # show_build PRODUCT FILE: shows a build's progress and errors, and saves its whole output in FILE.
 show_build() {
     local terminal='' line='' tenth last=0 shown=0
-    [[ ! -t 2 ]] || terminal=yes
+    [[ ! -t 2 || ${TERM:-} == dumb ]] || terminal=yes
     if [[ $terminal ]]; then write_over "building $1: getting its packages" >&2; else say "building $1: getting its packages"; fi
     tee "$2" | while IFS= read -r line || [[ $line ]]; do
         if [[ $line =~ ^\[([0-9]+)/([1-9][0-9]*)\] ]]; then

@@ -93,6 +93,8 @@ public struct Cluster: Model {
         public var leaders = 0
         /// Its clock's offset from the median of the other nodes.
         @Always public var clockOffsetSeconds: Double? = nil
+        /// The version of its program; `nil` if it does not answer, or is too old to say.
+        public var version: String?
 
         package init() {}
     }

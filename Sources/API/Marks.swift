@@ -2,7 +2,9 @@ package struct MarkUsers: APIOperation {
     package static let endpoint = Endpoint<MarkOutcome>(
         Self(), .POST, "/v1/marks", "Mark users for a service", access: .operator, body: .users,
         answers: .json(200, "How many were marked"), problems: [.notFound, .conflict])
-    @Field(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
+    package var ask: String? = nil
     @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
     package var users = UserSelection.unmarked
 }
@@ -11,9 +13,11 @@ package struct RecheckUsers: APIOperation {
     package static let endpoint = Endpoint<RecheckOutcome>(
         Self(), .POST, "/v1/rechecks", "Check users again", access: .operator, body: .users,
         answers: .json(200, "How many were queued again"), problems: [.notFound, .conflict])
-    @Field(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
+    package var ask: String? = nil
     @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
-    @Field(.each(.valid(.screenName)), note: "these, or") package var users: [String]? = nil
+    @Field(UserSelection.typedNames, note: "these, or") package var users: [String]? = nil
     @Field(.range(0...Int(Int32.max)), note: "recheck users whose verdict is older than this")
     package var olderThanSeconds: Int? = nil
 }
@@ -22,13 +26,18 @@ package struct CountTasks: APIOperation {
     package static let endpoint = Endpoint<Counts>(
         Self(), .GET, "/v1/counts", "Tasks of a service by state", access: .operator, answers: .json(200, "Counts"),
         problems: [.notFound])
-    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Query(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
 }
 
 extension Call {
     /// Marks users to be checked.
     public static func mark(_ users: UserSelection, service: String? = nil, priority: String? = nil) -> Self
     where Answer == MarkOutcome { Self(MarkUsers(service: service, priority: priority, users: users)) }
+
+    /// Marks users for questions such as `dm,followings`, each on its own platform. Give either them or a service.
+    public static func mark(_ users: UserSelection, service: String? = nil, ask: String?, priority: String? = nil)
+        -> Self
+    where Answer == MarkOutcome { Self(MarkUsers(service: service, ask: ask, priority: priority, users: users)) }
 
     /// Queues users to be checked again: either those named, or all whose verdict is older than an age.
     public static func recheck(
@@ -37,7 +46,17 @@ extension Call {
         Self(RecheckUsers(service: service, priority: priority, users: users, olderThanSeconds: olderThanSeconds))
     }
 
-    /// A service's task counts by state.
+    /// The same for questions such as `dm,followings`. Give either them or a service.
+    public static func recheck(
+        _ users: [String]? = nil, olderThanSeconds: Int? = nil, service: String? = nil, ask: String?,
+        priority: String? = nil
+    ) -> Self where Answer == RecheckOutcome {
+        Self(
+            RecheckUsers(
+                service: service, ask: ask, priority: priority, users: users, olderThanSeconds: olderThanSeconds))
+    }
+
+    /// A service's task counts by state; without a service, those of the question `dm` on all platforms.
     public static func counts(service: String? = nil) -> Self where Answer == Counts {
         Self(CountTasks(service: service))
     }
@@ -50,7 +69,9 @@ public enum UserSelection: Codable, Hashable, Sendable, Shaped {
     /// Every user that was never marked for the service.
     case unmarked
 
-    package static let shape = Shape.either([(.list(.text), .each(.valid(.screenName))), (.text, .oneOf(["unmarked"]))])
+    /// The node also takes `@name` and the address of a profile, so it checks the names itself.
+    static let typedNames: Rule = .each(.length(1...2048))
+    package static let shape = Shape.either([(.list(.text), typedNames), (.text, .oneOf(["unmarked"]))])
 
     /// Reads a list of names or the word `unmarked`.
     public init(from decoder: any Decoder) throws {

@@ -37,7 +37,7 @@ package struct ShowOrigin: APIOperation {
         Self(), .GET, "/v1/users/{screenName}/origin", "Who made a verdict, and how many others they made",
         access: .operator, answers: .json(200, "The verdict and its sources"), problems: [.notFound, .conflict])
     @Path package var screenName = ""
-    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Query(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
     @Query(.valid(.time), note: "the verdict valid then") package var asOf: String? = nil
 }
 

@@ -3,7 +3,7 @@ package struct AddKnownUsers: APIOperation {
         Self(), .POST, "/v1/known", "Add users whose verdict is known, to measure clients", access: .operator,
         body: .users, answers: .json(200, "Counts, and the first rows that were not stored"),
         problems: [.notFound, .conflict])
-    @Field(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
     @Field(.rows, note: "at most 18000; a row that is wrong is an invalid row") package var users: [KnownUser] = []
 }
 

@@ -4,7 +4,7 @@ package struct ListUsers: APIOperation {
     package static let endpoint = Endpoint<Page<UserRow>>(
         Self(), .GET, "/v1/users", "Users by state", access: .operator, answers: .json(200, "A page of users"),
         problems: [.notFound])
-    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Query(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
     @Query(.valid(.taskState)) package var state: String? = nil
     @Query(.valid(.priority)) package var priority: String? = nil
     @Query(.valid(.namePrefix)) package var prefix: String? = nil

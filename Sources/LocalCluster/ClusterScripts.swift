@@ -73,7 +73,7 @@ package struct ClusterScripts {
     }
 
     package mutating func add(_ node: NodeProcess) throws {
-        let (name, removal) = (node.name, "Scripts/remove-node \(node.name)")
+        let (name, removal) = (node.name, "Scripts/remove-node \(node.name) --dir \(path)")
         if cluster.isMember(node) {
             throw LocalFailure("\(name) is a member; choose another name, or \(removal) first")
         } else if Files.exists(node.data) {
@@ -90,7 +90,9 @@ package struct ClusterScripts {
             }
             guard view.member(node.name) != nil else { return try discard(node) }
             try cluster.set(node, isMember: true)
-            note("\(name) is a member; Scripts/cluster-status says how it is, \(removal) takes it out again")
+            note(
+                "\(name) is a member; Scripts/cluster-status --dir \(path) says how it is, \(removal) takes it out again"
+            )
         }
         try launch(newcomers: [node])
         try waitUntilReady(node, orBlocked: true)
@@ -102,9 +104,11 @@ package struct ClusterScripts {
 
     package mutating func remove(_ node: NodeProcess) throws {
         if !cluster.isMember(node) {
-            throw LocalFailure("\(node.name) is no member of the cluster in \(path); Scripts/cluster-status lists them")
+            throw LocalFailure(
+                "\(node.name) is no member of the cluster in \(path); Scripts/cluster-status --dir \(path) lists them")
         } else if cluster.members.count == 1 {
-            throw LocalFailure("\(node.name) is the last node; Scripts/cluster-down --wipe ends the cluster")
+            throw LocalFailure(
+                "\(node.name) is the last node; Scripts/cluster-down --wipe --dir \(path) ends the cluster")
         }
         // Only the other members are asked from here on.
         onFailure { [cluster] in try cluster.set(node, isMember: true) }

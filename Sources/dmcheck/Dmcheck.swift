@@ -1,20 +1,26 @@
 import ArgumentParser
+import CheckClient
 
 /// The command line: `dmcheck COMMAND`.
 @main
 struct Dmcheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmcheck",
-        abstract: "Hands out lists of users to volunteers and stores their results.",
+        abstract: "Finds out which accounts on Bluesky and X accept direct messages, and who follows whom.",
         discussion: """
-            To begin: "dmcheck start" runs a node, "dmcheck users add FILE --mark" imports users to check, and "dmcheck \
-            work" checks them as a volunteer.
+            dmcheck check FILE -o answers.csv
+
+            That gives a spreadsheet of accounts back, with the answers beside each row. It needs no set-up.
+
+            To share the work among volunteers: "dmcheck start" runs a node, "dmcheck dataset add FILE" gives it a \
+            spreadsheet, and "dmcheck work" checks the Bluesky accounts as a volunteer.
 
             Operator commands find the cluster by --url, --ca and --token-file, by DMCHECK_URL, DMCHECK_CA and \
             DMCHECK_TOKEN_FILE, or by the local data folder (--data, DMCHECK_DATA, ./dmcheck-data).
 
             Exit: 0 done; 1 refused or failed, with one line on standard error; 2 wrong usage.
             """,
+        version: ProgramVersion.text,
         subcommands: [
             StartCommand.self, WorkCommand.self, JoinTokenCommand.self, NodeCommand.self, ShardCommand.self,
             UsersCommand.self, ClientCommand.self, ServiceCommand.self, InviteCommand.self, SettingsCommand.self,

@@ -15,6 +15,8 @@ package actor XChecker: Checker {
         self.now = now
     }
 
+    private var remedy: String { XToken.remedy(for: tokens.path) }
+
     package func close() async { await api.close() }
 
     package func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {
@@ -86,10 +88,10 @@ package actor XChecker: Checker {
         }
         let detail = (problem?.detail ?? problem?.title ?? "no reason given").prefix(200)
         switch response.status {
-        case 401: return "X refuses the token in \(tokens.path): it has expired or was revoked; \(XToken.remedy)"
+        case 401: return "X refuses the token in \(tokens.path): it has expired or was revoked; \(remedy)"
         case 403:
             return
-                "X does not allow look-ups with this token (\(detail)), they need the scope \(scope); \(XToken.remedy)"
+                "X does not allow look-ups with this token (\(detail)), they need the scope \(scope); \(remedy)"
         default: return nil
         }
     }
@@ -107,7 +109,7 @@ package actor XChecker: Checker {
             throw .temporary("X failed to fill in receives_your_dm", mayBeCharged: true)
         }
         throw .permanent(
-            "the token cannot see receives_your_dm: X shows it to a user's token, not to an app's; \(XToken.remedy)",
+            "the token cannot see receives_your_dm: X shows it to a user's token, not to an app's; \(remedy)",
             mayBeCharged: true)
     }
 }

@@ -15,7 +15,9 @@ package struct XToken: Codable, Hashable, Sendable {
         case expiresAt = "expires_at"
     }
 
-    static let remedy = "get a new token with: dmcheck login x --client-id ID"
+    static func remedy(for file: String) -> String {
+        "get a new token with: dmcheck login x --client-id ID --checker-token-file \(file.shellWord)"
+    }
 
     var canRefresh: Bool { refreshToken != nil && clientID != nil }
 
@@ -41,7 +43,8 @@ package struct XToken: Codable, Hashable, Sendable {
         if [400, 401, 403].contains(response.status) {
             let reason = fields["error_description"] ?? fields["error"] ?? "status \(response.status)"
             throw .permanent(
-                "X refuses to issue a token: the login has expired or is not valid (\(reason.prefix(200))); \(remedy)")
+                "X refuses to issue a token: the login has expired or is not valid (\(reason.prefix(200))); \(remedy(for: "FILE"))"
+            )
         }
         guard response.status == 200, let accessToken = fields["access_token"] else {
             throw .temporary("X answers \(response.status) without a token")
@@ -67,7 +70,7 @@ package struct XTokenFile: Sendable {
 
     package func read() throws(PlatformFailure) -> XToken {
         guard let file = FileHandle(forReadingAtPath: path) else {
-            throw .permanent("cannot read the token file \(path); \(XToken.remedy)")
+            throw .permanent("cannot read the token file \(path); \(XToken.remedy(for: path))")
         }
         defer { try? file.close() }
         let contents = (try? file.read(upToCount: Limits.tokenFileBytes)) ?? Data()
@@ -75,7 +78,9 @@ package struct XTokenFile: Sendable {
         let token =
             text.hasPrefix("{") ? try? JSONCoding.decode(XToken.self, from: text.utf8) : XToken(accessToken: text)
         guard let token, !token.accessToken.isEmpty, token.accessToken.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
-        else { throw .permanent("\(path) holds neither a token nor JSON with access_token; \(XToken.remedy)") }
+        else {
+            throw .permanent("\(path) holds neither a token nor JSON with access_token; \(XToken.remedy(for: path))")
+        }
         return token
     }
 

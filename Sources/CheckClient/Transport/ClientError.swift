@@ -62,7 +62,8 @@ extension Problem {
         case .unauthenticated: "check the token (--token-file) or register the client again"
         case .forbidden: "use an operator's token"
         case .identityTaken: "use another profile, or ask an operator to reset the client"
-        case .inviteRequired: "ask an operator for an invitation and give it with --invite"
+        case .inviteRequired:
+            "ask an operator for a new invite link, or for an invitation to give with --url and --invite"
         case .quarantined: "ask an operator to reinstate the client"
         case .rateLimited, .unavailable:
             retryAfterSeconds.flatMap { Int(exactly: $0.rounded(.up)) }.map { "try again in \($0) s" }

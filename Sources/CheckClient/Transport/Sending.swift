@@ -10,6 +10,8 @@ struct Reply<Answer: Sendable>: Sendable {
     let answer: Answer
     /// The `Date` header, if present. It has whole seconds, so half a second is added.
     let nodeTime: Date?
+    /// Whether the status is `201`.
+    var isCreated: Bool = false
 }
 
 extension ClusterClient {
@@ -19,6 +21,13 @@ extension ClusterClient {
     ///   whether the call was carried out; the same call again is safe.
     public func send<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Answer {
         try await exchange(call).answer
+    }
+
+    /// Makes a call that creates something or changes it, and tells which it did.
+    package func createOrChange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> (answer: Answer, isNew: Bool)
+    {
+        let reply = try await exchange(call)
+        return (reply.answer, reply.isCreated)
     }
 
     func exchange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Reply<Answer> {
@@ -80,7 +89,8 @@ extension ClusterClient {
             let answer = try JSONCoding.decode(Answer.self, from: bytes.isEmpty ? Array("{}".utf8) : bytes)
             return Reply(
                 answer: answer,
-                nodeTime: response.headers.first(name: "date").flatMap(HTTPDate.moment)?.addingTimeInterval(0.5))
+                nodeTime: response.headers.first(name: "date").flatMap(HTTPDate.moment)?.addingTimeInterval(0.5),
+                isCreated: response.status == .created)
         } catch {
             throw AttemptError(failure: nil, error: .malformedAnswer("\(response.url?.path ?? ""): \(error)"))
         }

@@ -80,7 +80,8 @@ extension Volunteer {
         }
         guard configuration.direction(of: service.name, stated: service.direction) == nil else { return nil }
         return "the name of the service \(service.name) does not say which list to read; to work for it, give "
-            + "--service \(service.name) with --direction followers or --direction followings"
+            + "--service \(service.name) with --direction followers or --direction followings, or ask an "
+            + "operator to set its direction"
     }
 
     mutating func serviceListingFailed(_ error: ClientError, now: Double) {

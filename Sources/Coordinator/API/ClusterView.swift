@@ -48,10 +48,13 @@ package struct ClusterView: Hashable, Sendable {
         package var leaders: Int
         /// How far its clock is from its peers' median.
         package var clockOffsetMilliseconds: Int
+        /// The version of its program; empty if it does not answer, or is too old to say.
+        package var programVersion: String
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
-            weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int
+            weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""
         ) {
+            self.programVersion = programVersion
             self.name = name
             self.id = id
             self.http = http

@@ -150,7 +150,9 @@ extension CallAnswer: Coded {
         case .registry(let outcome, let version): writer.put(Tag.registry, version, outcome)
         case .room(let users): writer.put(Tag.room, users)
         case .drained: writer.put(Tag.drained)
-        case .report(let report): writer.put(Tag.report, report)
+        case .report(let report):
+            writer.put(Tag.report, report)
+            writer.raw(Array(report.programVersion.utf8))
         case .lost(let loss): writer.put(Tag.lost, loss)
         case .notLeader(let node): writer.put(Tag.notLeader, node)
         }
@@ -165,7 +167,10 @@ extension CallAnswer: Coded {
             self = try .registry(reader.take(), version: version)
         case .room: self = try .room(reader.take())
         case .drained: self = .drained
-        case .report: self = try .report(reader.take())
+        case .report:
+            var report = try reader.take(NodeReport.self)
+            report.programVersion = try String(validating: reader.rest(), as: UTF8.self).orMalformed()
+            self = .report(report)
         case .lost: self = try .lost(reader.take())
         case .notLeader: self = try .notLeader(reader.take(NodeID?.self))
         }

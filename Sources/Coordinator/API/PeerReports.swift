@@ -145,7 +145,11 @@ package struct NodeReport: Sendable, PackedRecord {
     package var replicas: [Replica]
     /// How far its clock is from its peers' median.
     package var clockOffsetMilliseconds: Int
-    package init(replicas: [Replica], clockOffsetMilliseconds: Int) {
+    /// The version of its program; empty if it is not known. It is no part of the packed form: ``CallAnswer`` writes it
+    /// behind the report.
+    package var programVersion: String
+    package init(replicas: [Replica], clockOffsetMilliseconds: Int, programVersion: String = "") {
+        self.programVersion = programVersion
         self.replicas = replicas
         self.clockOffsetMilliseconds = clockOffsetMilliseconds
     }

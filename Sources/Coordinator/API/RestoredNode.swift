@@ -77,6 +77,8 @@ package struct NodeIdentity: Sendable {
         @Sendable (ClusterSecrets, _ isCompromised: Bool, Timestamp) -> ClusterSecrets.Authority? = { _, _, _ in nil }
     /// The newest version of commands that its program applies.
     package var stateVersion = StateVersion.newest
+    /// The version of its program, for operators to see.
+    package var programVersion: String = ""
     /// How often the node has started. Gossip from a later start overrides gossip from earlier ones.
     package var starts: UInt64 = 0
 

@@ -116,19 +116,21 @@ struct RowFanOut: Operation {
             added.blocked.sort()
             node.finish(.added(added))
         case .mark(let names, _):
-            marked.unknown = inOrder(marked.unknown, of: names)
-            marked.unsuitable = inOrder(marked.unsuitable, of: names)
+            marked.unknown = marked.unknown.inOrder(of: names)
+            marked.unsuitable = marked.unsuitable.inOrder(of: names)
             node.finish(.marked(marked))
         case .recheck(let names, _):
-            rechecked.unknown = inOrder(rechecked.unknown, of: names)
-            rechecked.unsuitable = inOrder(rechecked.unsuitable, of: names)
+            rechecked.unknown = rechecked.unknown.inOrder(of: names)
+            rechecked.unsuitable = rechecked.unsuitable.inOrder(of: names)
             node.finish(.rechecked(rechecked))
         }
     }
+}
 
-    /// Some names in the order in which the request named them.
-    private func inOrder(_ subset: [ScreenName], of names: [ScreenName]) -> [ScreenName] {
-        var remaining = Set(subset)
+extension [ScreenName] {
+    /// These names, each once, in the order in which a request named them.
+    package func inOrder(of names: [ScreenName]) -> [ScreenName] {
+        var remaining = Set(self)
         return names.filter { remaining.remove($0) != nil }
     }
 }

@@ -13,7 +13,8 @@ extension ClusterView {
                 health: node.peers.health(of: member.node), zone: member.zone, weight: member.weight,
                 shards: shards.count { $0.replicas.contains { $0.node == member.node } },
                 leaders: shards.count { $0.leader == member.node },
-                clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0)
+                clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0,
+                programVersion: survey.reports[member.node]?.programVersion ?? "")
         }
         let registryMoves = survey.leadership(of: .registry).map {
             Self.isAtTarget($0.configuration, .registry, leader: nil, in: node)

@@ -116,7 +116,16 @@ extension NodeState {
 
     /// This node's replicas and leaderships.
     var report: NodeReport {
-        NodeReport(replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset))
+        NodeReport(
+            replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset),
+            programVersion: identity.programVersion)
+    }
+
+    /// The report in a form that a peer can read. Older programs refuse one with a version behind it.
+    func report(for peer: NodeID) -> NodeReport {
+        var report = report
+        if registry.member(peer)?.stateVersion ?? 0 < StateVersion.datasets { report.programVersion = "" }
+        return report
     }
 
     // MARK: The clock

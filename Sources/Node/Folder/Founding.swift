@@ -9,6 +9,8 @@ import Logging
 import ShardStore
 import Wire
 
+import enum API.ProgramVersion
+
 /// A node's stored state, read from its folder at start or created for an empty folder.
 struct StoredNodeState: Sendable {
     let identity: IdentityFile
@@ -193,6 +195,7 @@ enum Restoring {
             inviteDigest: { SHA256.hash(Array($0.utf8)) },
             foundingOperators: found.operators)
         identity.key = key
+        identity.programVersion = ProgramVersion.text
         identity.digest = { SHA256.hash($0) }
         identity.nextAuthority = ClusterSecrets.Authority.next
         identity.secrets = secrets

@@ -5,6 +5,8 @@ import Foundation
 import Metrics
 import Synchronization
 
+import enum API.ProgramVersion
+
 /// Gauges for the cluster's totals and counters for this node's storage, updated at each scrape.
 struct StateGauges: Sendable {
     private let registry: PrometheusRegistry
@@ -87,6 +89,7 @@ struct ClusterGauges: Sendable {
 
     init(registry: PrometheusRegistry) {
         self.registry = registry
+        registry.gauge("dmcheck_build_info", ("version", ProgramVersion.text)).record(1)
         withoutLeader = registry.gauge("dmcheck_shards_without_leader")
         underReplicated = registry.gauge("dmcheck_underreplicated_shards")
         led = registry.gauge("dmcheck_shards_led")

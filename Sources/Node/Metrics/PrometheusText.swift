@@ -63,6 +63,7 @@ struct PrometheusText {
 private enum MetricHelp {
     static let texts = [
         "dmcheck_alarms_total": "Alarms raised; the log says which.",
+        "dmcheck_build_info": "Always 1; its label is the version of this node's program.",
         "dmcheck_certificate_expiry_timestamp_seconds":
             "Expiry time of the certificate for clients or peers.",
         "dmcheck_client_reliability": "The agreement of each of the least reliable clients.",

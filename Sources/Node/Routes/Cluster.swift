@@ -87,6 +87,7 @@ extension Cluster.Member {
         shards = member.shards
         leaders = member.leaders
         clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
+        version = member.programVersion.isEmpty ? nil : member.programVersion
     }
 }
 

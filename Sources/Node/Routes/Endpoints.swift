@@ -3,6 +3,7 @@ import Checks
 import Coordinator
 import Cryptography
 import HashRing
+import Tables
 
 /// The handlers of the operations that the module `API` describes, in files of the same names. A handler gets a
 /// validated operation, sends a request to the coordinator and fills the answer. The coordinator makes all decisions.
@@ -78,12 +79,21 @@ extension PathValue {
 }
 
 extension ClientID: PathValue { static let pathFormat = "a client's id is 1 to 19 digits without a leading zero" }
-extension ScreenName: PathValue {
-    static let pathFormat = "a screen name is 1 to 15 of A-Z a-z 0-9 _, or a Bluesky handle"
-}
 extension ServiceName: PathValue { static let pathFormat = "a service's name is 1 to 32 of a-z 0-9 -, a letter first" }
 extension RevertID: PathValue { static let pathFormat = "a revert's id is 16 hexadecimal digits" }
 extension ShardID: PathValue { static let pathFormat = "a shard's id is a number" }
+
+extension ScreenName {
+    static let format: String = "1 to 15 of A-Z a-z 0-9 _, a Bluesky handle, or the address of a profile"
+
+    /// Takes every form that an import takes.
+    ///
+    /// - Throws: `not-found` if the text is no name.
+    init(path text: String) throws(MalformedCall) {
+        guard let name = ScreenName(typed: text) else { throw .invalidPath("a screen name is \(Self.format)") }
+        self = name
+    }
+}
 
 extension MalformedCall {
     static func invalidPath(_ format: String) -> Self { Self(.notFound("The name in the path is invalid: \(format).")) }

@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Tables
 
 /// Marking users for a service, rechecking them, and counting.
 extension Endpoints {
@@ -9,54 +10,110 @@ extension Endpoints {
             Route(MarkUsers.self, handler: mark),
             Route(RecheckUsers.self, handler: recheck),
             Route(CountTasks.self) { operation, call in
-                let response = try await perform(.counts(call.caller, ServiceName(field: operation.service)))
-                guard case .counts(let counts) = response else { throw UnexpectedResponse(response: response) }
-                return Counts(counts, now: environment.now())
+                Counts(try await counts(of: meantServices(operation.service), for: call.caller), now: environment.now())
             },
         ]
     }
 
     private func mark(_ operation: MarkUsers, _ call: Call) async throws -> MarkOutcome {
-        let marking = Marking(service: operation.service, priority: operation.priority)
-        let request: Request =
-            switch operation.users {
-            case .names(let users): .mark(call.caller, try names(users), marking)
-            case .unmarked: .markUnmarked(call.caller, marking)
-            }
-        let response = try await perform(request)
-        if case .done = response { return .with { $0.unsuitable = [] } }
-        guard case .marked(let tally) = response else { throw UnexpectedResponse(response: response) }
+        let users: [ScreenName]? = if case .names(let users) = operation.users { try names(users) } else { nil }
+        let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
+            let marking = Marking(service: part.service.text, priority: operation.priority)
+            return part.users.map { .mark(call.caller, $0, marking) } ?? .markUnmarked(call.caller, marking)
+        }
+        var sum = MarkTally()
+        for response in try await perform(all: requests) {
+            if case .done = response { continue }
+            guard case .marked(let tally) = response else { throw UnexpectedResponse(response: response) }
+            sum.marked += tally.marked
+            sum.already += tally.already
+            sum.unknown += tally.unknown
+            sum.unsuitable += tally.unsuitable
+        }
         return .with {
-            $0.marked = tally.marked
-            $0.already = tally.already
-            $0.unknown = tally.unknown.map(\.folded)
-            $0.unsuitable = tally.unsuitable.map(\.folded)
+            $0.marked = sum.marked
+            $0.already = sum.already
+            $0.unknown = sum.unknown.inOrder(of: users ?? []).map(\.folded)
+            $0.unsuitable = sum.unsuitable.inOrder(of: users ?? []).map(\.folded)
         }
     }
 
     private func recheck(_ operation: RecheckUsers, _ call: Call) async throws -> RecheckOutcome {
-        let marking = Marking(service: operation.service, priority: operation.priority)
-        let request: Request =
-            switch (operation.users, operation.olderThanSeconds) {
-            case (let users?, nil): .recheck(call.caller, try names(users), marking)
-            case (nil, let seconds?): .recheckOlder(call.caller, thanSeconds: seconds, marking)
-            case (nil, nil), (_?, _?):
-                throw MalformedCall(.invalidFields("Either users or olderThanSeconds must be given.", field: "users"))
-            }
-        let response = try await perform(request)
-        if case .done = response { return .with { $0.unsuitable = [] } }
-        guard case .rechecked(let tally) = response else { throw UnexpectedResponse(response: response) }
+        guard (operation.users == nil) != (operation.olderThanSeconds == nil) else {
+            throw MalformedCall(.invalidFields("Either users or olderThanSeconds must be given.", field: "users"))
+        }
+        let users = try operation.users.map(names)
+        let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
+            let marking = Marking(service: part.service.text, priority: operation.priority)
+            return operation.olderThanSeconds.map { .recheckOlder(call.caller, thanSeconds: $0, marking) }
+                ?? .recheck(call.caller, part.users ?? [], marking)
+        }
+        var sum = RecheckTally()
+        for response in try await perform(all: requests) {
+            if case .done = response { continue }
+            guard case .rechecked(let tally) = response else { throw UnexpectedResponse(response: response) }
+            sum.requeued += tally.requeued
+            sum.running += tally.running
+            sum.unknown += tally.unknown
+            sum.unsuitable += tally.unsuitable
+        }
         return .with {
-            $0.requeued = tally.requeued
-            $0.running = tally.running
-            $0.unknown = tally.unknown.map(\.folded)
-            $0.unsuitable = tally.unsuitable.map(\.folded)
+            $0.requeued = sum.requeued
+            $0.running = sum.running
+            $0.unknown = sum.unknown.inOrder(of: users ?? []).map(\.folded)
+            $0.unsuitable = sum.unsuitable.inOrder(of: users ?? []).map(\.folded)
+        }
+    }
+
+    /// Divides users among the services that a call means. `nil` stands for all users, here and in the parts.
+    private func parts(of users: [ScreenName]?, service: String?, ask: String?) throws(MalformedCall)
+        -> [(service: ServiceName, users: [ScreenName]?)]
+    {
+        guard ask == nil || service == nil else {
+            throw MalformedCall(.invalidFields("Give either ask or service.", field: "ask"))
+        }
+        guard let questions = Question.list(ask ?? "dm") else {
+            throw MalformedCall(.invalidFields("ask takes dm, followings and followers, with commas.", field: "ask"))
+        }
+        let registry = environment.registry()
+        var parts: [(service: ServiceName, users: [ScreenName]?)] = []
+        for question in questions {
+            let meant = MeantServices(named: service, else: question, in: registry, takingWork: true)
+            if question != .dm, let registry { try require(meant, for: question, of: users, in: registry) }
+            for service in meant.all {
+                let own = users?.filter { meant.service(on: $0.platform) == service }
+                // A call without users still goes to one service, which checks the caller.
+                if own != [] || (users == [] && parts.isEmpty) { parts.append((service, own)) }
+            }
+        }
+        return parts
+    }
+
+    /// Refuses a question that would silently go unasked on a platform. For all users, a revoked service is passed over.
+    private func require(_ meant: MeantServices, for question: Question, of users: [ScreenName]?, in registry: Registry)
+        throws(MalformedCall)
+    {
+        for platform in Platform.allCases where !meant.covers(platform) {
+            let name = question.service(on: platform)
+            let isRevoked = registry.service(name)?.state == .revoked
+            guard users?.contains(where: { $0.platform == platform }) ?? !isRevoked else { continue }
+            let detail =
+                registry.service(name) == nil && registry.stateVersion < StateVersion.datasets
+                ? "The service \(name) comes when every node has the new program; finish the upgrade."
+                : "The service \(name) is missing, revoked or of another kind; name a service instead of a question."
+            throw MalformedCall(Problem(slug: .conflict, detail: detail))
         }
     }
 
     private func names(_ users: [String]) throws(MalformedCall) -> [ScreenName] {
         guard users.count <= HTTPLimits.usersPerRequest else { throw .tooManyUsers }
-        return users.compactMap { ScreenName($0) }
+        return try users.indices.map { index throws(MalformedCall) in
+            guard let name = ScreenName(typed: users[index]) else {
+                let field = "users[\(index)]"
+                throw MalformedCall(.invalidFields("\(field) must be \(ScreenName.format).", field: field))
+            }
+            return name
+        }
     }
 }
 

@@ -70,7 +70,8 @@ extension Endpoints {
     }
 
     private func origin(_ operation: ShowOrigin, _ call: Call) async throws -> API.VerdictOrigin {
-        let (name, service) = (try ScreenName(path: operation.screenName), ServiceName(field: operation.service))
+        let name = try ScreenName(path: operation.screenName)
+        let service = meantServices(operation.service).service(on: name.platform)
         let response = try await perform(
             .query(call.caller, .audit(.origin(name, service, asOf: Timestamp(field: operation.asOf))), of: .user(name))
         )

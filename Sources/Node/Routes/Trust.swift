@@ -35,10 +35,22 @@ extension Endpoints {
         guard let users = call.json?["users"], users.count <= HTTPLimits.usersPerRequest else {
             throw MalformedCall.tooManyUsers
         }
-        var known = KnownImport(service: try await service(ServiceName(field: operation.service), for: call.caller))
+        let registry = try await registry(for: call.caller)
+        let services = MeantServices(named: operation.service, in: registry, takingWork: true).all
+            .compactMap(registry.service)
+        guard let schema = services.first?.schema else { throw Refusal(.unknownService) }
+        var known = KnownImport(schema: schema, platforms: services.map(\.platform))
         for (index, row) in users.elements.enumerated() { known.judge(row, line: index + 1) }
-        let response = try await perform(.addKnown(call.caller, known.answers, known.service.name))
-        guard case .added(let stored) = response else { throw UnexpectedResponse(response: response) }
+        var stored = UserTally()
+        for service in services {
+            let rows = known.answers.indices.filter { known.answers[$0].user.screenName.platform == service.platform }
+            let response = try await perform(.addKnown(call.caller, rows.map { known.answers[$0] }, service.name))
+            guard case .added(let part) = response else { throw UnexpectedResponse(response: response) }
+            stored.added += part.added
+            stored.existing += part.existing
+            stored.accountMismatches += part.accountMismatches.map { rows[$0] }
+            stored.blocked += part.blocked.map { rows[$0] }
+        }
         var tally = ImportOutcome()
         tally.add(known.batch, stored)
         return .with {
@@ -52,7 +64,9 @@ extension Endpoints {
 
 /// Validates the rows of `POST /v1/known`.
 private struct KnownImport {
-    let service: Checks.Service
+    let schema: Checks.Service.Schema
+    /// Those of the services that get the answers.
+    let platforms: [Platform]
     var batch = ImportBatch()
     /// One for each valid row of the batch.
     var answers: [KnownAnswer] = []
@@ -62,9 +76,9 @@ private struct KnownImport {
         guard let name = row["screenName"]?.string, let word = row["verdict"]?.string,
             row.count == (account == nil ? 2 : 3)
         else { return batch.refuse(line, row.text, .malformedRow) }
-        guard let verdict = Checks.Verdict(name: word), verdict != .unknown, service.schema.verdicts.contains(verdict)
+        guard let verdict = Checks.Verdict(name: word), verdict != .unknown, schema.verdicts.contains(verdict)
         else { return batch.refuse(line, word.utf8, .invalidVerdict) }
-        if let platform = ImportedField.screenName(name)?.platform, platform != service.platform {
+        if let platform = ImportedField.screenName(name)?.platform, !platforms.contains(platform) {
             return batch.refuse(line, name.utf8, .unsuitable)
         }
         if let account, account.kind != .string { return batch.refuse(line, row.text, .malformedRow) }

@@ -7,13 +7,14 @@ extension Endpoints {
     var users: [Route] {
         [
             Route(ListUsers.self) { operation, call in
+                let services = meantServices(operation.service)
                 let filter = UserFilter(
-                    service: ServiceName(field: operation.service),
+                    service: services.all[0],
                     state: operation.state.flatMap { TaskState(rawValue: $0) },
                     lane: operation.priority.flatMap { Lane(name: $0) }, prefix: operation.prefix?.lowercased(),
                     possiblyRenamed: operation.possiblyRenamed)
-                let page = try await list(.users(filter), call.page, for: call.caller)
-                return Page(page, UserRow.init)
+                let listing = UserListing(endpoints: self, caller: call.caller, services: services, filter: filter)
+                return Page(try await listing.page(call.page), UserRow.init)
             },
             Route(ShowUser.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)

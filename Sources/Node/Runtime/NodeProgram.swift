@@ -13,8 +13,11 @@ import Logging
 package enum NodeProgram {
     /// Runs a node until a ``StopSignal`` arrives. It then rejects new requests, finishes pending ones and returns.
     ///
+    /// - Parameter whenServing: gets the address at which the node listens.
     /// - Throws: an error whose `description` is the line to print.
-    package static func run(_ configuration: NodeConfiguration, logger: Logger) async throws {
+    package static func run(
+        _ configuration: NodeConfiguration, logger: Logger, whenServing: (HostPort) -> Void = { _ in }
+    ) async throws {
         #if PlantedFaults
             var configuration = configuration
             if let fault = try PlantedFault.named(in: ProcessInfo.processInfo.environment) {
@@ -32,6 +35,7 @@ package enum NodeProgram {
         let node = try await RunningNode.start(
             configuration, logger: logger, handlesSignals: true,
             crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
+        whenServing(node.http)
         try await node.run()
     }
 }

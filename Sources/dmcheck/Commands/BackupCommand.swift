@@ -125,7 +125,7 @@ struct RestoreCommand: ParsableCommand {
             """
             \(data): cluster \(report.cluster) with the \(report.shards) shards that cluster \(report.from) had at \
             \(report.takenAt)
-            next, as the folder's owner: dmcheck start --data \(data); the operator's token is \(data)/operator.token, clients need \
+            next, as the folder's owner: dmcheck start --data \(data.shellWord); the operator's token is \(data)/operator.token, clients need \
             \(data)/certs/ca.pem
             """)
     }

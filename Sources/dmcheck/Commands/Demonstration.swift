@@ -37,7 +37,7 @@ struct Demonstration {
             status = await runUntilStopped()
             ClusterScripts.stop(cluster.nodes)
         }
-        if isatty(commentary) == 1 { try? say("", to: commentary) }
+        if Terminal.canRewriteLines(of: commentary) { try? say("", to: commentary) }
         return StopRequest.signal.map { 128 + $0 } ?? status
     }
 
@@ -104,14 +104,14 @@ struct Demonstration {
             let total = isGraph ? finished + counts.unfinished : marked
             if finished != moved.finished { moved = (finished, second) }
             let line = Self.progress(counts, of: total, after: second)
-            if isatty(commentary) == 1 {
+            if Terminal.canRewriteLines(of: commentary) {
                 Terminal.progress(line, on: commentary)
             } else if second >= nextLine || finished == total {
                 try say(line, to: commentary)
                 nextLine = second + 3
             }
             if finished >= total, counts.discovery?.underWay ?? 0 == 0 {
-                if isatty(commentary) == 1 { try say("", to: commentary) }
+                if Terminal.canRewriteLines(of: commentary) { try say("", to: commentary) }
                 return counts
             }
             guard volunteers.contains(where: \.isRunning) else {

@@ -3,9 +3,9 @@ import CheckClient
 
 struct CountsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "counts", abstract: "Count a service's users by state and by verdict.")
+        commandName: "counts", abstract: "Count users by state and by verdict.")
 
-    @Option(help: "The service (dmcheck).")
+    @Option(help: "The service (the question dm on both platforms).")
     var service: String?
 
     @OptionGroup var cluster: ClusterOptions
@@ -25,7 +25,7 @@ struct CountsCommand: AsyncParsableCommand {
                 facts.append(("  left out", Wording.tally(discovery.leftOut)))
             }
             if let renamed = counts.possiblyRenamed, renamed > 0 {
-                facts.append(("possibly renamed", "\(renamed); see users list --possibly-renamed"))
+                facts.append(("possibly renamed", "\(renamed); see \(cluster.advice("users list --possibly-renamed"))"))
             }
             if let oldest = counts.oldestWaitingSeconds {
                 facts.append(("longest wait", Wording.duration(seconds: oldest)))

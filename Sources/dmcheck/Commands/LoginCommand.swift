@@ -60,13 +60,14 @@ struct XLoginCommand: AsyncParsableCommand {
         Terminal.output(
             json
                 ? try JSONValue.object(["tokenFile": .string(checkerTokenFile)]).line
-                : "Logged in. Give dmcheck work these options: --checker x --checker-token-file \(checkerTokenFile)")
+                : "Logged in. Give dmcheck work these options: --checker x --checker-token-file \(checkerTokenFile.shellWord)"
+        )
     }
 
     private static func show(_ address: String, json: Bool) throws {
         guard !json else { return Terminal.output(try JSONValue.object(["url": .string(address)]).line) }
         Terminal.output("Open this address in a browser on this machine, and authorize the app:\n\(address)")
-        guard Terminal.showsProgress else { return }
+        guard Terminal.isWatched else { return }
         let opener = Process()
         opener.executableURL = URL(fileURLWithPath: "/usr/bin/xdg-open")
         opener.arguments = [address]

@@ -38,7 +38,9 @@ struct NodeCommand: AsyncParsableCommand {
 
         func run() async throws {
             let answer = try await cluster.connected { [name, timeout] client in
-                try await client.cluster(within: timeout) { ClusterReport($0).arrivals(at: name) }
+                try await client.cluster(within: timeout, statusCommand: cluster.advice("shard list")) {
+                    ClusterReport($0).arrivals(at: name)
+                }
             }
             let waiting = ClusterReport(answer).waiting
             Terminal.output(
@@ -60,7 +62,8 @@ struct NodeCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await waiting.perform(
-                .drainNode(name), cluster, begun: "\(name) is being drained; dmcheck node list shows the progress",
+                .drainNode(name), cluster,
+                begun: "\(name) is being drained; for the progress see \(cluster.advice("node list"))",
                 done: "\(name) is drained"
             ) { [name] in ClusterReport($0).holdings(of: name) }
         }
@@ -91,7 +94,7 @@ struct NodeCommand: AsyncParsableCommand {
         func run() async throws {
             try await waiting.perform(
                 .removeNode(name, isCompromised: compromised), cluster,
-                begun: "\(name) is being removed; dmcheck node list shows the progress",
+                begun: "\(name) is being removed; for the progress see \(cluster.advice("node list"))",
                 done: "\(name) is removed",
                 endsCaller: { [name] client in
                     for try await found in client.items(of: Call<Page<Operator>>.operators) where found.node == name {

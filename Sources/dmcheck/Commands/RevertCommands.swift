@@ -7,7 +7,7 @@ struct RevertCommand: AsyncParsableCommand {
         discussion: """
             Its observations in the period (by default all) no longer count. Earlier verdicts and relations come back, \
             and the users are checked again. The client can still take leases: quarantine it first. The cluster \
-            finishes the job even if you interrupt this command. "dmcheck client unrevert" undoes it.
+            finishes the job even if you interrupt this command. "dmcheck client unrevert ID" undoes it.
             """)
 
     @Argument(help: "The client's id.")
@@ -48,7 +48,7 @@ struct UnrevertCommand: AsyncParsableCommand {
         do {
             try await progress.follow(.undoRevert(revert), cluster)
         } catch let error as ClientError where error.kind == .notFound {
-            throw CommandFailure("\(id) is neither a revert nor a client; see dmcheck client reverts ID")
+            throw CommandFailure("\(id) is neither a revert nor a client; see \(cluster.advice("client list"))")
         }
     }
 
@@ -98,13 +98,13 @@ struct RevertProgress: ParsableArguments {
             guard wait else { return started }
             return try await client.poll(
                 Call.revertStatus(started.value.id).verbatim, within: timeout,
-                statusCommand: "dmcheck client reverts \(started.value.client)"
+                statusCommand: cluster.advice("client reverts \(started.value.client)")
             ) { answer in
                 let revert = answer.value
                 return revert.state == "done" ? nil : "\(revert.status), \(revert.observations) observations"
             }
         }
-        Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+        Terminal.output(cluster.json ? try answer.json.line : answer.value.text(cluster))
     }
 }
 
@@ -118,12 +118,12 @@ extension Revert {
         "\(from.map(Wording.time) ?? "the beginning") to \(Wording.time(to ?? startedAt))"
     }
 
-    fileprivate var text: String {
+    fileprivate func text(_ cluster: ClusterOptions) -> String {
         var facts: [(name: String, value: String)] = [
             ("revert", id), ("client", client), ("period", period), ("state", status),
             ("observations", "\(observations)"), ("users", "\(users)"),
         ]
-        if undoneAt == nil { facts.append(("to undo it", "dmcheck client unrevert \(id)")) }
+        if undoneAt == nil { facts.append(("to undo it", cluster.advice("client unrevert \(id)"))) }
         return TextTable.facts(facts)
     }
 }
@@ -133,10 +133,10 @@ struct OriginCommand: AsyncParsableCommand {
         commandName: "origin", abstract: "Show who reported a user's verdict, and which others may have the same cause."
     )
 
-    @Argument(help: "The screen name or handle.")
+    @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
     var name: String
 
-    @Option(help: "The service (dmcheck).")
+    @Option(help: "The service (the question dm on the user's platform).")
     var service: String?
 
     @Option(help: PointInTime.help("Trace the verdict of this time"))
@@ -144,9 +144,9 @@ struct OriginCommand: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    func run() async throws { try await cluster.show(.origin(of: name, service: service, asOf: asOf?.text), Self.text) }
+    func run() async throws { try await cluster.show(.origin(of: name, service: service, asOf: asOf?.text), text) }
 
-    private static func text(_ origin: VerdictOrigin) -> String {
+    private func text(_ origin: VerdictOrigin) -> String {
         let since = origin.validFrom.map { ", since \(Wording.time($0))" } ?? ""
         var facts: [(name: String, value: String)] = [
             ("name", origin.screenName), ("service", origin.service), ("verdict", (origin.verdict ?? "none") + since),
@@ -156,13 +156,13 @@ struct OriginCommand: AsyncParsableCommand {
                 ("reported by", "client \(source.client) at \(Wording.time(source.at))"), ("  lease", source.lease),
                 ("  verdicts of that lease", source.sameLease.verdictsText),
                 ("  verdicts of that client", source.sameClient.verdictsText),
-                ("  to list them", "dmcheck client observations \(source.client)"),
+                ("  to list them", cluster.advice("client observations \(source.client)")),
             ]
         }
         guard !origin.observations.isEmpty else { return TextTable.facts(facts) }
         var table = TextTable("TIME", "CLIENT", "VERDICT", "STATUS", "LEASE")
         let rows = origin.observations.map {
-            [Wording.time($0.at), $0.client, $0.verdict + $0.detailsText, $0.status, $0.lease]
+            [Wording.time($0.at), $0.client, $0.verdict + $0.detailsText(flags: $0.flags), $0.status, $0.lease]
         }
         return ([TextTable.facts(facts), ""] + table.lines(rows)).joined(separator: "\n")
     }
@@ -188,7 +188,10 @@ struct ObservationsCommand: AsyncParsableCommand {
         let call = Call.observations(of: id, from: period.from?.text, to: period.to?.text, lease: lease)
         let table = TextTable("TIME", "NAME", "SERVICE", "VERDICT", "STATUS", "LEASE")
         try await cluster.list(call, limit: rows.limit, table) {
-            [Wording.time($0.at), $0.screenName, $0.service, $0.verdict + $0.detailsText, $0.status, $0.lease]
+            [
+                Wording.time($0.at), $0.screenName, $0.service, $0.verdict + $0.detailsText(flags: $0.flags), $0.status,
+                $0.lease,
+            ]
         }
     }
 }

@@ -37,10 +37,10 @@ struct ServiceCommand: AsyncParsableCommand {
                 dmcheck service set dmcheck leaseSeconds=600 redundancy=2
                 dmcheck service set dmcheck trust=sampled spotCheckShare=0.1
                 dmcheck service set followings maxDepth=3 discoverFor=followings,dmcheck
-                dmcheck service set followers-bluesky --schema users --platform bluesky
+                dmcheck service set fans --schema users --platform bluesky direction=followers
 
                 "discoverFor=" adds found users without marking them; maxDepth=0 adds none. \
-                "dmcheck service show" lists all settings.
+                "dmcheck service show NAME" lists all settings.
                 """)
 
         @Argument(help: "The service's name.")
@@ -60,8 +60,13 @@ struct ServiceCommand: AsyncParsableCommand {
         func validate() throws { _ = try change() }
 
         func run() async throws {
-            let change = try change()
-            try await cluster.show(.setService(name, change), \.text)
+            let call = Call.setService(name, try change()).verbatim
+            let (service, isNew) = try await cluster.connected { try await $0.createOrChange(call) }
+            if isNew {
+                let notice = "created the new service \(name); for all services see \(cluster.advice("service list"))"
+                if cluster.json { Terminal.printError("dmcheck: \(notice)") } else { Terminal.output(notice) }
+            }
+            Terminal.output(cluster.json ? try service.json.line : service.value.text)
         }
 
         private func change() throws -> ServiceChange {
@@ -128,7 +133,7 @@ struct ServiceCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await cluster.perform(
-                .discoverUsers(service: name), "discovery continues; see \"dmcheck counts --service \(name)\"")
+                .discoverUsers(service: name), "discovery continues; see \(cluster.advice("counts --service \(name)"))")
         }
     }
 }

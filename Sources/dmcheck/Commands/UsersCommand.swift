@@ -1,6 +1,8 @@
 import ArgumentParser
 import CheckClient
 
+import enum Checks.Question
+
 struct UsersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "users", abstract: "Manage the users to be checked.",
@@ -12,33 +14,53 @@ struct UsersCommand: AsyncParsableCommand {
 
     /// The `--service` and `--priority` options.
     struct Lane: ParsableArguments {
-        @Option(help: "The service (dmcheck).")
+        @Option(help: "The service (the question dm on each user's platform).")
         var service: String?
 
         @Option(help: "normal or urgent.", completion: .list(["normal", "urgent"]))
         var priority: String?
     }
 
+    /// The `--ask` option.
+    struct Questions: ParsableArguments {
+        @Option(
+            help: ArgumentHelp(
+                "dm, followings or followers, with commas; instead of --service (dm).", valueName: "questions"))
+        var ask: String?
+
+        func validate(with lane: Lane) throws {
+            guard let ask else { return }
+            guard lane.service == nil else { throw ValidationError("Give either --ask or --service.") }
+            guard Question.list(ask) != nil else {
+                throw ValidationError("--ask takes dm, followings and followers, separated by commas.")
+            }
+        }
+    }
+
     struct Mark: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Mark users for a check.")
 
-        @Argument(help: "Screen names or handles.")
+        @Argument(help: "Screen names, handles or addresses of profiles.", transform: TypedName.plain)
         var names: [String] = []
 
         @Flag(help: "Every user that was never marked for the service.")
         var unmarked = false
 
+        @OptionGroup var questions: Questions
         @OptionGroup var lane: Lane
         @OptionGroup var cluster: ClusterOptions
 
         func validate() throws {
+            try questions.validate(with: lane)
             guard unmarked != !names.isEmpty else {
                 throw ValidationError("Give either screen names or --unmarked.")
             }
         }
 
         func run() async throws {
-            let call = Call.mark(unmarked ? .unmarked : .names(names), service: lane.service, priority: lane.priority)
+            let call = Call.mark(
+                unmarked ? .unmarked : .names(names), service: lane.service, ask: questions.ask, priority: lane.priority
+            )
             try await cluster.show(call) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
@@ -51,16 +73,18 @@ struct UsersCommand: AsyncParsableCommand {
     struct Recheck: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Mark users for another check.")
 
-        @Argument(help: "Screen names or handles.")
+        @Argument(help: "Screen names, handles or addresses of profiles.", transform: TypedName.plain)
         var names: [String] = []
 
         @Option(help: ArgumentHelp("Every user whose verdict is older, as in 30d or 12h.", valueName: "age"))
         var olderThan: LengthOfTime?
 
+        @OptionGroup var questions: Questions
         @OptionGroup var lane: Lane
         @OptionGroup var cluster: ClusterOptions
 
         func validate() throws {
+            try questions.validate(with: lane)
             guard (olderThan != nil) != !names.isEmpty else {
                 throw ValidationError("Give either screen names or --older-than AGE.")
             }
@@ -69,7 +93,7 @@ struct UsersCommand: AsyncParsableCommand {
         func run() async throws {
             let call = Call.recheck(
                 names.isEmpty ? nil : names, olderThanSeconds: olderThan?.seconds, service: lane.service,
-                priority: lane.priority)
+                ask: questions.ask, priority: lane.priority)
             try await cluster.show(call) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
@@ -87,7 +111,7 @@ struct UsersCommand: AsyncParsableCommand {
             completion: .list(["unmarked", "pending", "bucketed", "leased", "done", "failed"]))
         var state: String?
 
-        @Option(help: "Only names with this prefix.")
+        @Option(help: "Only names with this prefix.", transform: TypedName.prefix)
         var prefix: String?
 
         @Flag(help: "Only those under whose name a client found another account.")
@@ -114,7 +138,7 @@ struct UsersCommand: AsyncParsableCommand {
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Delete a user with its results and relations.")
 
-        @Argument(help: "The screen name or handle.")
+        @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String
 
         @Flag(help: "Keep the name out of later imports and discoveries.")
@@ -130,7 +154,7 @@ struct UsersCommand: AsyncParsableCommand {
     struct Unblock: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Allow a blocked name to be imported again.")
 
-        @Argument(help: "The screen name or handle.")
+        @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String
 
         @OptionGroup var cluster: ClusterOptions
@@ -143,7 +167,7 @@ struct UsersShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show a user's tasks, verdicts and newest relations.")
 
-    @Argument(help: "The screen name.")
+    @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
     var name: String
 
     @Option(help: PointInTime.help("Show the state at this time"))
@@ -162,11 +186,16 @@ struct UsersShowCommand: AsyncParsableCommand {
         if events {
             try await cluster.list(.userEvents(name), TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
         } else {
-            try await cluster.show(.user(name, asOf: asOf?.text), Self.text)
+            let answer = try await cluster.connected { client in
+                let user = try await client.send(Call.user(name, asOf: asOf?.text).verbatim)
+                let showsRelations = !cluster.json && user.value.relations?.isEmpty == false
+                return (user: user, lists: showsRelations ? try await client.listDirections() : [:])
+            }
+            Terminal.output(cluster.json ? try answer.user.json.line : text(answer.user.value, answer.lists))
         }
     }
 
-    private static func text(_ user: UserRecord) -> String {
+    private func text(_ user: UserRecord, _ lists: [String: ListDirection]) -> String {
         var facts = [
             ("name", user.screenName), ("account", user.accountID ?? "-"), ("added", Wording.time(user.addedAt)),
         ]
@@ -179,7 +208,11 @@ struct UsersShowCommand: AsyncParsableCommand {
                 ))
         }
         if user.accountMismatches?.isEmpty == false {
-            facts.append(("", "if that is right: add the user again with its id and --replace-ids"))
+            facts.append(
+                (
+                    "",
+                    "if that is right: put the name and that id into a file, and run \(cluster.advice("users add FILE --replace-ids"))"
+                ))
         }
         for task in user.tasks {
             let details = [task.priority, task.attempt.map { "attempt \($0)" }, task.reason].compactMap(\.self)
@@ -190,16 +223,16 @@ struct UsersShowCommand: AsyncParsableCommand {
             facts.append(
                 (
                     verdict.conditional ? "conditional" : "verdict",
-                    "\(verdict.service): \(verdict.verdict)\(verdict.detailsText), \(Wording.time(verdict.validFrom)) to \(until), "
+                    "\(verdict.service): \(verdict.verdict)\(verdict.detailsText(flags: verdict.flags)), \(Wording.time(verdict.validFrom)) to \(until), "
                         + "by \(verdict.clients.joined(separator: " "))"
                 ))
         }
         var lines = [TextTable.facts(facts.map { (name: $0.0, value: $0.1) })]
         if let relations = user.relations, !relations.isEmpty {
             var table = Relation.table
-            lines += [""] + table.lines(relations.map(\.cells))
+            lines += [""] + table.lines(relations.map { $0.cells(lists) })
             if relations.count >= 100 {
-                lines.append("these are the newest; for all: dmcheck users relations \(user.screenName)")
+                lines.append("these are the newest; for all: \(cluster.advice("users relations \(user.screenName)"))")
             }
         }
         return lines.joined(separator: "\n")
@@ -216,7 +249,7 @@ struct RelationsCommand: AsyncParsableCommand {
         commandName: "relations", abstract: "List a user's relations.",
         discussion: "Closed relations are included. For the current ones only, give --as-of now.")
 
-    @Argument(help: "The screen name or handle.")
+    @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
     var name: String
 
     @Option(help: "Only the relations of this service.")
@@ -233,20 +266,37 @@ struct RelationsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let call = Call.relations(of: name, service: service, direction: direction?.rawValue, asOf: asOf?.text)
-        try await cluster.list(call, limit: rows.limit, Relation.table, \.cells)
+        let lists = cluster.json ? [:] : try await cluster.connected { try await $0.listDirections() }
+        try await cluster.list(call, limit: rows.limit, Relation.table) { $0.cells(lists) }
+    }
+}
+
+extension ClusterClient {
+    /// Which list each service reads, if its setting or its name says so.
+    fileprivate func listDirections() async throws -> [String: ListDirection] {
+        var lists: [String: ListDirection] = [:]
+        for try await service in items(of: Call<Page<Service>>.services) {
+            lists[service.name] =
+                service.settings["direction"].flatMap { ListDirection(rawValue: $0.text) }
+                ?? ListDirection(service: service.name)
+        }
+        return lists
     }
 }
 
 extension Relation {
     fileprivate static let table = TextTable("RELATION", "NAME", "SERVICE", "FROM", "TO", "CLIENT")
 
-    fileprivate var cells: [String] {
-        [verb, screenName, service, Wording.time(validFrom), validTo.map(Wording.time) ?? "now", client]
+    fileprivate func cells(_ lists: [String: ListDirection]) -> [String] {
+        [
+            verb(lists[service]), screenName, service, Wording.time(validFrom), validTo.map(Wording.time) ?? "now",
+            client,
+        ]
     }
 
-    private var verb: String {
+    private func verb(_ list: ListDirection?) -> String {
         let isOwnList = direction == "out"
-        guard let list = ListDirection(service: service) else { return isOwnList ? "lists" : "listed by" }
+        guard let list else { return isOwnList ? "lists" : "listed by" }
         return isOwnList == (list == .followings) ? "follows" : "followed by"
     }
 }
@@ -260,5 +310,8 @@ extension Event {
 
 extension Detailed {
     /// The text that follows the verdict; empty without details.
-    var detailsText: String { details.isEmpty ? "" : " (\(JSONValue.object(details).text))" }
+    func detailsText(flags: [String]?) -> String {
+        let words = (flags ?? []) + (details.isEmpty ? [] : [JSONValue.object(details).text])
+        return words.isEmpty ? "" : " (\(words.joined(separator: " ")))"
+    }
 }

@@ -7,7 +7,10 @@ struct WorkCommand: AsyncParsableCommand {
         commandName: "work", abstract: "Volunteer: take leases, check their users, report.",
         discussion: """
             dmcheck work LINK
+            dmcheck work
             dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json --checker 'exec:python3 check.py'
+
+            Without a link or an address it works for the node on this machine (--data, DMCHECK_DATA, ./dmcheck-data).
 
             The profile is the volunteer's identity. It is created if the file does not exist. On SIGTERM or SIGINT, \
             or when its terminal closes, the volunteer reports its results and gives the rest back. After a crash it \
@@ -32,11 +35,13 @@ struct WorkCommand: AsyncParsableCommand {
                             one result as JSON; one request at a time for each of
                             --processes.
 
-            Verdicts: dm, non_dm, unknown, nonexistent, protected, suspended. x and bluesky follow the platform's \
-            rate limit. Other checkers get at most 180 users in any 15 minutes, times --speed, shared by all --processes.
+            Verdicts: dm, non_dm, unknown, nonexistent, protected, suspended. A result may have "flags": \
+            ["followingOnly"], or conditional, optedOut, listShort or demo. x and bluesky follow the platform's rate \
+            limit. Other checkers get at most 180 users in any 15 minutes, times --speed, shared by all --processes.
 
             Lists: for a service such as followers or followings, a result is {"screenName": "...", "related": \
             [{"screenName": "..."}, ...]}, or has an "outcome": skipped, protected, suspended, nonexistent or unknown. \
+            A command finds followings or followers in DMCHECK_DIRECTION, a URL in the header X-Dmcheck-Direction. \
             Long lists are split for you. X charges for every user in a list, so there they count toward the limits.
             """)
 
@@ -45,7 +50,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The checker: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo for nodes on loopback).",
+            "The checker: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo with a --url on loopback).",
             valueName: "checker"),
         completion: .list(["x", "bluesky", "builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
@@ -68,14 +73,15 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "The service to work for (x and bluesky: all of their platform; else dmcheck).")
     var service: String?
 
-    @Option(help: "The list that --service asks for, if its name does not say so.")
+    @Option(help: "The list that --service asks for, if neither its settings nor its name say so.")
     var direction: ListDirection?
 
     func validate() throws {
         if direction != nil, service == nil { throw ValidationError("--direction needs --service.") }
         try volunteer.validate(with: node)
         if checker == .x, checkerTokenFile == nil {
-            throw ValidationError("--checker x needs --checker-token-file; 'dmcheck login x' writes one.")
+            throw ValidationError(
+                "--checker x needs --checker-token-file; 'dmcheck login x --client-id ID' writes one.")
         }
         if checker != .x, checkerTokenFile != nil { throw ValidationError("--checker-token-file is for --checker x.") }
         guard limit ?? 1 > 0, limitPerDay ?? 1 > 0 else {
@@ -92,10 +98,10 @@ struct WorkCommand: AsyncParsableCommand {
     func run() async throws {
         let environment = ProcessInfo.processInfo.environment
         let access = try await volunteer.open(node)
-        // Made-up verdicts go to another machine only on request.
-        let isLocal = access.nodes.allSatisfy(\.isLoopback)
-        let choice = checker ?? (isLocal ? .demo : .bluesky)
-        if checker == nil, isLocal {
+        // Scripts that name a node on loopback expect the demo. Everybody else has to ask for made-up verdicts.
+        let isTrial = access.origin == .address && access.nodes.allSatisfy(\.isLoopback)
+        let choice = checker ?? (isTrial ? .demo : .bluesky)
+        if checker == nil, isTrial {
             Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)

@@ -9,11 +9,19 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The file with the operator's token.", valueName: "file"), completion: .file())
     var tokenFile: String?
 
-    @Option(help: ArgumentHelp("The local data folder.", valueName: "dir"), completion: .directory)
-    var data: String?
+    @OptionGroup var local: DataOption
 
     var json: Bool { node.json }
-    var folder: String { data ?? ProcessInfo.processInfo.environment["DMCHECK_DATA"] ?? "./dmcheck-data" }
+    var data: String? { local.data }
+    var folder: String { local.folder }
+
+    /// A command to advise, with the options that make it reach the same cluster as this one.
+    func advice(_ command: String) -> String {
+        let options: [(String, String?)] =
+            node.url.map { ("--url", $0) } + [("--ca", node.ca), ("--token-file", tokenFile), ("--data", data)]
+        return (["dmcheck", command] + options.compactMap { name, value in value.map { "\(name) \($0.shellWord)" } })
+            .joined(separator: " ")
+    }
 
     /// Runs `body` with an operator's client. With `socket`, connects as the owner of that data folder instead.
     func connected<Result: Sendable>(
@@ -27,7 +35,7 @@ struct ClusterOptions: ParsableArguments {
         guard let tokenFile = location.tokenFile else {
             throw ValidationError(
                 "there is no operator's token in \(folder); give the founding node's folder with --data, or --url, --ca and "
-                    + "--token-file (on a member's machine dmcheck operator create makes a token)")
+                    + "--token-file (on a member's machine dmcheck operator create NAME --data DIR makes a token)")
         }
         guard let token = FileManager.default.contents(atPath: tokenFile) else {
             throw CommandFailure(
@@ -83,6 +91,16 @@ struct ClusterOptions: ParsableArguments {
     }
 }
 
+/// The `--data` option of a command that looks for the node on this machine.
+struct DataOption: ParsableArguments {
+    static let defaultFolder: String = "./dmcheck-data"
+
+    @Option(help: ArgumentHelp("The local data folder.", valueName: "dir"), completion: .directory)
+    var data: String?
+
+    var folder: String { data ?? ProcessInfo.processInfo.environment["DMCHECK_DATA"] ?? Self.defaultFolder }
+}
+
 /// The `--limit` option of a listing.
 struct RowLimit: ParsableArguments {
     @Option(help: "The maximum number of rows.")
@@ -136,6 +154,14 @@ package struct ClusterLocation: Hashable, Sendable {
         self.authority = authority ?? given("DMCHECK_CA") ?? inFolder("certs/ca.pem")
         self.tokenFile = tokenFile ?? given("DMCHECK_TOKEN_FILE") ?? inFolder("operator.token")
     }
+
+    /// The URL at which a node that listens on `HOST:PORT` is reached from its own machine.
+    static func url(ofListener listener: String, isPlain: Bool) -> String {
+        var address = listener
+        if address.hasPrefix("0.0.0.0:") { address = "127.0.0.1:" + address.dropFirst(8) }
+        if address.hasPrefix("[::]:") { address = "[::1]:" + address.dropFirst(5) }
+        return (isPlain ? "http://" : "https://") + address
+    }
 }
 
 /// What a data folder's `node.json` says about where its node listens.
@@ -143,13 +169,9 @@ private struct NodeFile: Decodable {
     let http: String
     let insecureHTTP: Bool?
 
-    /// The URL at which the node is reached from its own machine.
     static func url(_ contents: Data) -> String? {
         guard let file = try? JSONDecoder().decode(NodeFile.self, from: contents) else { return nil }
-        var address = file.http
-        if address.hasPrefix("0.0.0.0:") { address = "127.0.0.1:" + address.dropFirst(8) }
-        if address.hasPrefix("[::]:") { address = "[::1]:" + address.dropFirst(5) }
-        return (file.insecureHTTP == true ? "http://" : "https://") + address
+        return ClusterLocation.url(ofListener: file.http, isPlain: file.insecureHTTP == true)
     }
 }
 

@@ -14,11 +14,13 @@ struct VolunteerOptions: ParsableArguments {
         completion: .file())
     var profile: String?
 
-    @Option(help: "The public name of a new profile: 1-15 letters, digits and _.")
+    @Option(help: "The public name of a new profile: 1-15 letters, digits and _.", transform: TypedName.plain)
     var name: String?
 
     @Option(help: "An invite, if the cluster requires one.")
     var invite: String?
+
+    @OptionGroup var local: DataOption
 
     /// The options with the files that they name.
     struct Access {
@@ -27,6 +29,15 @@ struct VolunteerOptions: ParsableArguments {
         let invite: String?
         let nodes: [NodeAddress]
         let trust: Trust
+        let origin: Origin
+
+        /// Where the nodes' addresses come from.
+        enum Origin {
+            case link
+            /// `--url`, `DMCHECK_URL` or the profile.
+            case address
+            case dataFolder
+        }
 
         var authority: AuthorityUpdate? {
             switch trust {
@@ -37,20 +48,23 @@ struct VolunteerOptions: ParsableArguments {
 
         /// A client without retries: the volunteer decides when to repeat a call.
         func client(connections: Int) throws -> ClusterClient {
-            try ClusterClient(
+            // No proxy reaches the node of this machine.
+            let proxies = ProxySettings(
+                environment: ProcessInfo.processInfo.environment, exceptLoopback: origin == .dataFolder)
+            return try ClusterClient(
                 nodes: nodes, credential: profile.credential, trust: trust, patienceSeconds: 0,
-                connections: connections, proxies: NodeOptions.proxies)
+                connections: connections, proxies: proxies)
         }
     }
 
     func validate(with node: NodeOptions) throws {
         if let name, !Profile.isScreenName(name) { throw ValidationError("--name is 1-15 letters, digits and _.") }
         guard let link else {
-            if profile == nil, node.urls == nil { throw ValidationError("Give an invite link or --url.") }
+            if profile == nil, node.urls == nil, localNode(node).urls.isEmpty { throw noNode }
             return
         }
-        guard node.url.isEmpty, node.ca == nil, invite == nil else {
-            throw ValidationError("An invite link cannot be combined with --url, --ca or --invite.")
+        guard node.url.isEmpty, node.ca == nil, invite == nil, local.data == nil else {
+            throw ValidationError("An invite link cannot be combined with --url, --ca, --data or --invite.")
         }
         do { _ = try InviteLink(link) } catch { throw ValidationError("\(error)") }
     }
@@ -58,11 +72,31 @@ struct VolunteerOptions: ParsableArguments {
     /// Opens or makes the profile. The first start with a link also downloads the authority's certificate.
     func open(_ node: NodeOptions) async throws -> Access {
         if let link { return try await open(InviteLink(link)) }
-        let path = try profile ?? Self.defaultProfile(Profile.key(of: NodeAddress.given(node.urls ?? [])))
-        let profile = try openProfile(path)
+        let location = localNode(node)
+        let path = try profile ?? Self.defaultProfile(Profile.key(of: NodeAddress.given(location.urls)))
+        let (profile, invite) = (try openProfile(path), invite.map(InviteLink.invite(in:)))
+        if local.data == nil, node.urls ?? profile.url != nil {
+            return Access(
+                profile: profile, profilePath: path, invite: invite, nodes: try node.nodes(for: profile),
+                trust: node.trust(for: profile), origin: .address)
+        }
+        guard !location.urls.isEmpty else { throw noNode }
         return Access(
-            profile: profile, profilePath: path, invite: invite.map(InviteLink.invite(in:)),
-            nodes: try node.nodes(for: profile), trust: node.trust(for: profile))
+            profile: profile, profilePath: path, invite: invite, nodes: try NodeAddress.given(location.urls),
+            trust: location.authority.map { .authority(file: $0) } ?? node.trust(for: profile), origin: .dataFolder)
+    }
+
+    /// The cluster as an operator's command would find it.
+    private func localNode(_ node: NodeOptions) -> ClusterLocation {
+        ClusterLocation(
+            urls: node.url, authority: node.ca, tokenFile: nil, environment: ProcessInfo.processInfo.environment,
+            folder: local.folder, read: { FileManager.default.contents(atPath: $0) })
+    }
+
+    private var noNode: ValidationError {
+        ValidationError(
+            "There is no node's data in \(local.folder). Give an invite link or --url, or the folder of a node on this "
+                + "machine with --data.")
     }
 
     private func open(_ link: InviteLink) async throws -> Access {
@@ -78,7 +112,7 @@ struct VolunteerOptions: ParsableArguments {
         }
         return Access(
             profile: try openProfile(path), profilePath: path, invite: link.invite,
-            nodes: Array(nodes.prefix(Limits.nodes)), trust: trust)
+            nodes: Array(nodes.prefix(Limits.nodes)), trust: trust, origin: .link)
     }
 
     private func openProfile(_ path: String) throws -> Profile {

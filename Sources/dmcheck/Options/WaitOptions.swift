@@ -23,7 +23,8 @@ struct WaitOptions: ParsableArguments {
             let endsCaller = try await endsCaller(client)
             _ = try await client.send(call)
             do {
-                _ = try await client.cluster(within: timeout, until: remaining)
+                _ = try await client.cluster(
+                    within: timeout, statusCommand: cluster.advice("shard list"), until: remaining)
             } catch let error as ClientError where endsCaller && error.kind == .unauthenticated {
                 // The token was revoked, so the operation is complete.
             }
@@ -41,8 +42,10 @@ extension ClusterClient {
     /// Polls until `remaining` returns `nil`, and returns the cluster's final status.
     ///
     /// - Throws: ``CommandFailure`` with the remaining work, on timeout.
-    func cluster(within timeout: LengthOfTime, until remaining: (Cluster) -> String?) async throws -> Cluster {
-        try await poll(.cluster(), within: timeout, statusCommand: "dmcheck shard list", until: remaining)
+    func cluster(within timeout: LengthOfTime, statusCommand: String, until remaining: (Cluster) -> String?)
+        async throws -> Cluster
+    {
+        try await poll(.cluster(), within: timeout, statusCommand: statusCommand, until: remaining)
     }
 
     /// Repeats a call and shows progress until `remaining` returns `nil`. Returns the last answer.

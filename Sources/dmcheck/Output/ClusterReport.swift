@@ -25,13 +25,13 @@ package struct ClusterReport: Sendable {
     package var nodes: String {
         var table = TextTable(
             "NAME", "STATE", "HEALTH", "LEADERS", "SHARDS", "ARRIVING", "LEAVING", "ZONE", "WEIGHT", "CLOCK", "HTTP",
-            "PEER")
+            "PEER", "VERSION")
         let rows = members.map { member in
             [
                 member.name, member.state, member.health, "\(member.leaders)", "\(member.shards)",
                 "\(arriving(at: member.name))", "\(leaving(member.name))", member.zone.isEmpty ? "-" : member.zone,
                 "\(member.weight)", member.clockOffsetSeconds.map { Wording.number($0) + " s" } ?? "-", member.http,
-                member.peer,
+                member.peer, member.version ?? "unknown",
             ]
         }
         return (table.lines(rows) + [""] + summary).joined(separator: "\n")

@@ -6,8 +6,15 @@ import Node
 /// Standard output and standard error. All text for people passes through here and is escaped with
 /// ``Swift/StringProtocol/shown(keepingLines:)``.
 package enum Terminal {
-    /// Whether standard error is a terminal.
-    static var showsProgress: Bool { isatty(STDERR_FILENO) == 1 }
+    /// Whether standard error is a terminal, so that a person reads it.
+    static var isWatched: Bool { isatty(STDERR_FILENO) == 1 }
+    /// Whether standard error shows a progress line.
+    static var showsProgress: Bool { canRewriteLines(of: STDERR_FILENO) }
+
+    /// Whether a stream is a terminal that understands escape codes.
+    static func canRewriteLines(of stream: Int32) -> Bool {
+        isatty(stream) == 1 && ProcessInfo.processInfo.environment["TERM"] != "dumb"
+    }
 
     /// Writes a line to standard output, or several.
     package static func output(_ line: String) { put(line + "\n") }
@@ -63,7 +70,7 @@ package enum Terminal {
 
     /// Replaces the progress line, on a terminal only.
     package static func progress(_ line: String, on stream: Int32 = STDERR_FILENO) {
-        guard isatty(stream) == 1 else { return }
+        guard canRewriteLines(of: stream) else { return }
         _ = writeAll(Array(("\r\u{1B}[K" + fitted(line.shown(), columns: columns(of: stream))).utf8), to: stream)
     }
 

@@ -132,7 +132,13 @@ struct StartCommand: AsyncParsableCommand {
         // Log to standard error. Standard output is reserved for command results.
         LoggingSystem.bootstrap { LogStream.handler(label: $0) }
         SignalMask.clear()
-        try await NodeProgram.run(configuration, logger: Logger(label: "dmcheck"))
+        try await NodeProgram.run(configuration, logger: Logger(label: "dmcheck")) { http in
+            guard Terminal.isWatched else { return }
+            let hasToken = FileManager.default.fileExists(atPath: "\(configuration.dataFolder)/operator.token")
+            Terminal.printError(
+                Welcome.text(
+                    for: configuration, at: http, hasToken: hasToken, environment: ProcessInfo.processInfo.environment))
+        }
     }
 }
 

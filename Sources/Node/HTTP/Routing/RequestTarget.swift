@@ -95,7 +95,7 @@ package struct QueryParameter: Sendable {
             JSONStringRule("a nextCursor of this listing", pattern: "^[A-Za-z0-9_-]{1,1024}$") {
                 Base64URL.decode($0) != nil && $0.utf8.count <= 1024
             }), "nextCursor of the page before")
-    package static let service = QueryParameter("service", .text(.serviceName), "dmcheck if not given")
+    package static let service = QueryParameter("service", .text(.serviceName), "dm on each platform if not given")
 
     func accepts(_ value: String) -> Bool {
         switch form {
@@ -134,7 +134,4 @@ package struct QueryValues: Sendable {
     }
 
     package subscript(name: String) -> String? { values.first { $0.name == name }?.value }
-
-    package var service: ServiceName { self["service"].flatMap { ServiceName($0) } ?? .dmcheck }
-
 }

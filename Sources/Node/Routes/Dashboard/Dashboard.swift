@@ -79,14 +79,17 @@ extension Endpoints {
     }
 
     private func work(_ caller: Caller) async throws -> WorkOverview {
-        async let countsOfX = perform(.counts(caller, .dmcheck))
+        let meant = meantServices(nil)
+        async let countsOfDM = counts(of: meant, for: caller)
         let report = try await statistics(caller)
-        let response = try await countsOfX
-        guard case .counts(var sum) = response else { throw UnexpectedResponse(response: response) }
+        var sum = try await countsOfDM
         let services = report.statistics.totals.services
-        for var part in services where part.service != .dmcheck {
-            if part.service != .dmcheckBluesky { part.counts.unmarked = 0 }
-            sum.add(part.counts)
+        // A cluster that only reads lists would otherwise show no progress.
+        if sum.marked == 0 {
+            for var part in services where !meant.all.contains(part.service) {
+                part.counts.unmarked = 0
+                sum.add(part.counts)
+            }
         }
         return WorkOverview(statistics: report, services: services, counts: sum, now: environment.now())
     }

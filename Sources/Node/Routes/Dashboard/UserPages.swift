@@ -13,18 +13,22 @@ struct UserPages {
         guard prefix.isEmpty || ScreenName.isPrefix(prefix) else {
             return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)
         }
-        let service = visit.call.query.service
+        let service = visit.call.query["service"]
         let services = try await visit.read(.readRegistry(visit.caller)) {
             if case .registry(let registry) = $0 { registry.services } else { nil }
         }
-        let choices = services.map(\.name).map { other -> HTML in
-            other == service
-                ? "<b>\(other.text)</b>" : "<a href=\"?q=\(prefix)&amp;service=\(other.text)\">\(other.text)</a>"
+        func query(_ service: String?) -> String { "q=\(prefix)" + (service.map { "&service=\($0)" } ?? "") }
+        let choices = ([nil] + services.map(\.name.text)).map { (other: String?) -> HTML in
+            let label = other ?? "dm on each platform"
+            return other == service ? "<b>\(label)</b>" : "<a href=\"?\(query(other))\">\(label)</a>"
         }
-        let filter = UserFilter(service: service, prefix: prefix.isEmpty ? nil : prefix)
+        let meant = visit.endpoints.meantServices(service)
+        let listing = UserListing(
+            endpoints: visit.endpoints, caller: visit.caller, services: meant,
+            filter: UserFilter(service: meant.all[0], prefix: prefix.isEmpty ? nil : prefix))
         let found = try await visit.paged(
-            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)", .users(filter), cursor: "users",
-            query: "q=\(prefix)&service=\(service.text)&", table: Self.users)
+            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)", cursor: "users",
+            query: query(service) + "&", table: Self.users, load: listing.page)
         // The exact name may be on a later page, or appear only in other users' lists.
         let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.link($0))</p>" } ?? ""
         return DashboardPage(

@@ -6,7 +6,7 @@ struct WorkOverview {
     let statistics: StatisticsReport
     /// The services that have tasks.
     let services: [ShardStatistics.ServiceCounts]
-    /// The sum over these services. `unmarked` refers to the default service of each platform.
+    /// Those of the question `dm` on all platforms. While it has no tasks, the tasks are those of the other services.
     let counts: ShardCounts
     let now: Timestamp
 
@@ -51,7 +51,7 @@ struct WorkOverview {
         }
     }
 
-    private var marked: Int { counts.pending + counts.bucketed + counts.leased + counts.done + counts.failed }
+    private var marked: Int { counts.marked }
 
     /// One bar of all marked users, from done to waiting, with its legend.
     private var progress: HTML {
@@ -82,7 +82,7 @@ struct WorkOverview {
 
     private var figures: HTML {
         let totals = statistics.statistics.totals
-        let waiting = now.seconds(since: counts.oldestWaiting)
+        let waiting = now.seconds(since: totals.tasks.oldestWaiting)
         return .tiles([
             ("results a second", HTML.rate(statistics.rate.resultsPerSecond)),
             ("leases a second", HTML.rate(statistics.rate.grantsPerSecond)),
@@ -115,4 +115,8 @@ struct WorkOverview {
         case .quarantined: "failed"
         }
     }
+}
+
+extension ShardCounts {
+    var marked: Int { pending + bucketed + leased + done + failed }
 }

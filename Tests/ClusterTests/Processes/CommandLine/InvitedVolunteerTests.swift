@@ -20,7 +20,7 @@ extension RealNodes {
                     line, scratch: cluster.folder,
                     environment: [
                         "XDG_STATE_HOME": "\(cluster.folder)/\(home)", "SSL_CERT_FILE": roots ?? self.roots,
-                        "no_proxy": "*",
+                        "no_proxy": "*", "DMCHECK_BLUESKY_URL": "http://127.0.0.1:9",
                     ])
             }
 
@@ -40,7 +40,7 @@ extension RealNodes {
             /// Runs `dmcheck work LINK` until it has checked a new user.
             func work(_ link: String, checking user: String) async throws {
                 try await operate("users add --user \(user) --mark")
-                let volunteer = try start(["work", link])
+                let volunteer = try start(["work", link, "--checker", "builtin:demo"])
                 do {
                     defer { volunteer.signal(SIGTERM) }
                     try await eventually(within: .seconds(120), "\(user) is checked") {
@@ -48,7 +48,7 @@ extension RealNodes {
                     }
                 }
                 let run = await volunteer.ended()
-                #expect(run.status == 0 && run.errorOutput.contains("made up"), "\(run.errorOutput)")
+                #expect(run.status == 0, "\(run.errorOutput)")
             }
 
             /// Writes a certificate for `localhost` from a new public authority. Returns the options that serve it.
@@ -82,6 +82,8 @@ extension RealNodes {
                 let needsNoQuotes = link.allSatisfy { $0.isLetter || $0.isNumber || ":/#=,.-_".contains($0) }
                 #expect(needsNoQuotes, "\(link)")
                 try await shell.work(link, checking: "first")
+                let unasked = try await shell.start(["work", link, "--service", "dmcheck"]).ended()
+                #expect(unasked.status == 1 && unasked.errorOutput.contains("--checker bluesky cannot serve"))
                 let second = try await shell.start(["work", link], home: "bob").ended()
                 #expect(second.status == 1 && second.errorOutput.contains("invit"), "\(second.errorOutput)")
 

@@ -1,0 +1,57 @@
+import Checks
+import Coordinator
+
+/// The services that a call means: the one that it names, or else those that answer a question, one for each platform.
+struct MeantServices: Sendable {
+    /// Never empty. The first also gets the users of a platform without a service, and calls them unsuitable.
+    let all: [ServiceName]
+    private let byPlatform: [Platform: ServiceName]
+
+    /// - Parameter takingWork: whether to leave out revoked services, which still have their results.
+    init(named name: String?, else question: Question = .dm, in registry: Registry?, takingWork: Bool = false) {
+        let answering = Platform.allCases.compactMap { platform in
+            registry?.service(question.service(on: platform)).flatMap {
+                name == nil && question.isAnswered(by: $0) && !(takingWork && $0.state == .revoked) ? $0 : nil
+            }
+        }
+        byPlatform = answering.reduce(into: [:]) { $0[$1.platform] = $1.name }
+        all = answering.isEmpty ? [name.flatMap { ServiceName($0) } ?? question.service(on: .x)] : answering.map(\.name)
+    }
+
+    func service(on platform: Platform) -> ServiceName { byPlatform[platform] ?? all[0] }
+
+    /// Whether a built-in service answers the question there.
+    func covers(_ platform: Platform) -> Bool { byPlatform[platform] != nil }
+}
+
+extension Endpoints {
+    /// The named service, or else the question `dm` on each platform.
+    func meantServices(_ name: String?) -> MeantServices { MeantServices(named: name, in: environment.registry()) }
+
+    /// Performs the requests at the same time, so that their waits do not add up. The responses are in their order.
+    func perform(all requests: [Request]) async throws -> [Response] {
+        if requests.count == 1 { return [try await perform(requests[0])] }
+        return try await withThrowingTaskGroup(of: (Int, Response).self) { group in
+            for (index, request) in requests.enumerated() { group.addTask { (index, try await perform(request)) } }
+            var responses: [(index: Int, response: Response)] = []
+            for try await response in group { responses.append(response) }
+            return responses.sorted { $0.index < $1.index }.map(\.response)
+        }
+    }
+
+    /// The sum of the services' counts.
+    func counts(of services: MeantServices, for caller: Caller) async throws -> ShardCounts {
+        var sum = ShardCounts()
+        for response in try await perform(all: services.all.map { .counts(caller, $0) }) {
+            guard case .counts(var counts) = response else { throw UnexpectedResponse(response: response) }
+            // These are figures of the whole cluster, which the counts of every service repeat.
+            counts.deleted = max(0, counts.deleted - sum.deleted)
+            counts.possiblyRenamed = max(0, counts.possiblyRenamed - sum.possiblyRenamed)
+            if let counted = sum.discovery?.underWay, let underWay = counts.discovery?.underWay {
+                counts.discovery?.underWay = max(0, underWay - counted)
+            }
+            sum.add(counts)
+        }
+        return sum
+    }
+}

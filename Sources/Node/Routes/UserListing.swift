@@ -1,0 +1,92 @@
+import Checks
+import Coordinator
+
+/// Lists users, each with its state in the service of its own platform. A shard lists for one service at a time.
+struct UserListing {
+    let endpoints: Endpoints
+    let caller: Caller
+    let services: MeantServices
+    /// Its service is replaced by each of ``services``.
+    let filter: UserFilter
+
+    /// Begins the cursors of every service but the first, and is followed by the service's position. A cursor of the
+    /// coordinator begins with its version, which is far lower.
+    private static let laterService: UInt8 = 0xFF
+
+    func page(_ page: PageRequest) async throws -> Listing<UserListItem> {
+        if services.all.count == 1 { return try await list(services.all[0], page) }
+        return try await filter.state == nil && filter.lane == nil ? sideBySide(page) : inTurn(page)
+    }
+
+    private func list(_ service: ServiceName, _ page: PageRequest) async throws -> Listing<UserListItem> {
+        var filter = filter
+        filter.service = service
+        return try await endpoints.list(.users(filter), page, for: caller)
+    }
+
+    /// Without a filter on tasks every service lists the same users. Each row is taken from its own service's page.
+    private func sideBySide(_ page: PageRequest) async throws -> Listing<UserListItem> {
+        var listing = try await list(services.all[0], page)
+        for service in services.all.dropFirst() {
+            let places = listing.items.indices.filter {
+                services.service(on: listing.items[$0].user.screenName.platform) == service
+            }
+            guard !places.isEmpty else { continue }
+            let own = Dictionary(try await list(service, page).items.map { ($0.user.screenName, $0) }) { $1 }
+            for place in places.reversed() {
+                let name = listing.items[place].user.screenName
+                let item = if let listed = own[name] { listed } else { try await lookUp(name, in: service) }
+                if let item { listing.items[place] = item } else { listing.items.remove(at: place) }
+            }
+        }
+        return listing
+    }
+
+    /// For a user that an import or a deletion has moved off the page between two reads; `nil` if it is deleted.
+    private func lookUp(_ name: ScreenName, in service: ServiceName) async throws -> UserListItem? {
+        let response: Response
+        do {
+            response = try await endpoints.perform(.query(caller, .user(name, asOf: nil), of: .user(name)))
+        } catch Refusal.notFound {
+            return nil
+        }
+        guard case .found(.user(let record)) = response else { throw Endpoints.UnexpectedResponse(response: response) }
+        let task = record.tasks.first { $0.service == service }
+        return UserListItem(
+            user: record.user, state: task?.state ?? .unmarked, lane: task?.lane, attempt: task?.attempt ?? 0,
+            failure: task?.failure)
+    }
+
+    /// With a filter on tasks a service lists only users of its platform. The listings follow each other.
+    private func inTurn(_ page: PageRequest) async throws -> Listing<UserListItem> {
+        var (position, cursor) = (0, page.cursor)
+        if let bytes = page.cursor, bytes.count >= 2, bytes[0] == Self.laterService, bytes[1] < services.all.count {
+            (position, cursor) = (Int(bytes[1]), bytes.count == 2 ? nil : Array(bytes.dropFirst(2)))
+        }
+        var items: [UserListItem] = []
+        repeat {
+            let part = try await list(
+                services.all[position], PageRequest(cursor: cursor, limit: page.limit - items.count))
+            items += part.items
+            cursor = part.next
+            guard cursor == nil else { break }
+            guard let next = try await firstWithUsers(after: position) else { return Listing(items: items, next: nil) }
+            position = next
+        } while items.count < page.limit
+        return Listing(
+            items: items, next: (position == 0 ? [] : [Self.laterService, UInt8(position)]) + (cursor ?? []))
+    }
+
+    /// The next service whose counts say that it may list somebody. That saves a scan of all users.
+    private func firstWithUsers(after position: Int) async throws -> Int? {
+        for next in services.all.indices.dropFirst(position + 1) {
+            let response = try await endpoints.perform(.queryOfAll(caller, .counts(services.all[next])))
+            guard case .foundInAll(let parts) = response else { throw Endpoints.UnexpectedResponse(response: response) }
+            for case .counts(let counts) in parts {
+                let states = filter.state.map { [$0] } ?? TaskState.allCases.filter { $0 != .unmarked }
+                if states.contains(where: { counts.byState[$0.rawValue] != 0 }) { return next }
+            }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,29 @@
+import CheckClient
+import Foundation
+import Node
+
+/// What a node tells the person who has started it on a terminal.
+package enum Welcome {
+    /// - Parameters:
+    ///   - http: where the node listens.
+    ///   - hasToken: whether its folder has an operator's token. Only the founding node's has.
+    package static func text(
+        for configuration: NodeConfiguration, at http: HostPort, hasToken: Bool, environment: [String: String]
+    ) -> String {
+        let folder = configuration.dataFolder
+        let isDefault = folder == DataOption.defaultFolder && environment["DMCHECK_DATA"] == nil
+        let data = isDefault ? "" : " --data \(folder.shellWord)"
+        let page = ClusterLocation.url(ofListener: http.description, isPlain: configuration.insecureHTTP)
+        var lines = ["", "The node runs until Ctrl-C. Its page is \(page)/"]
+        if !configuration.insecureHTTP, configuration.publicCertificate == nil {
+            lines.append("A browser warns about its certificate, unless it trusts \(folder)/certs/ca.pem.")
+        }
+        let adding = "dmcheck dataset add FILE" + (hasToken ? data : "\(data) --token-file TOKEN_FILE")
+        return
+            (lines + [
+                "Next, in another terminal\(folder.hasPrefix("/") ? "" : ", from this folder"):",
+                "  add a spreadsheet of accounts:  \(adding)",
+                "  check its Bluesky accounts:     dmcheck work\(data)", "",
+            ]).joined(separator: "\n")
+    }
+}
