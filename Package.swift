@@ -137,7 +137,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "LocalCluster", "Node", "Tables",
+                "CheckClient", "Checks", "LocalCluster", "Node", "Tables",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),
@@ -221,6 +221,8 @@ let package = Package(
         .testTarget(
             name: "ChecksTests", dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore"],
             swiftSettings: strict),
+        .testTarget(
+            name: "TablesTests", dependencies: ["Checks", "CZlib", "SeededRandom", "Tables"], swiftSettings: strict),
         .testTarget(name: "HashRingTests", dependencies: ["HashRing"], swiftSettings: strict),
         .testTarget(
             name: "ConsensusTests", dependencies: ["Consensus"], resources: [.copy("Scenarios")],
@@ -229,7 +231,7 @@ let package = Package(
             name: "NodeTests",
             dependencies: [
                 "API", "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "Node", "SeededRandom",
-                "ShardStore",
+                "ShardStore", "Tables",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -256,7 +258,7 @@ let package = Package(
         .target(
             name: "FuzzedDecoders",
             dependencies: [
-                "API", "Checks", "Coding", "Coordinator", "Cryptography", "Membership", "Node", "Wire",
+                "API", "Checks", "Coding", "Coordinator", "Cryptography", "Membership", "Node", "Tables", "Wire",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),

@@ -2,12 +2,37 @@ package struct AddUsers: APIOperation {
     package static let endpoint = Endpoint<ImportOutcome>(
         Self(), .POST, "/v1/users", "Add users, and mark them if asked", access: .operator, body: .usersOrStream,
         answers: .json(200, "Counts, and the first rows that were not stored"), problems: [.notFound, .conflict])
-    @Query(.valid(.serviceName), note: "dmcheck if not given") package var service: String? = nil
+    @Query(.valid(.serviceName), note: "for a stream: mark its users for this") package var service: String? = nil
+    @Query(.length(1...100), note: "for a stream, instead of service: dm, followings or followers, with commas")
+    package var ask: String? = nil
     @Query(.valid(.priority), note: "for a stream: mark its users with this") package var priority: String? = nil
+    @Query(.length(1...1000), note: "for a stream: the heading of the column of accounts, or its number from 1")
+    package var column: String? = nil
+    @Query(.length(1...100), note: "for a workbook: the name of the sheet; the first if not given")
+    package var sheet: String? = nil
     @Query(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false
     @Field(.rows, note: "at most 18000; a row that is wrong is an invalid row")
     package var users: [UserReference] = []
-    package var mark: Mark?
+    package var mark: ImportMark?
+}
+
+/// What added users are marked for: a service, or questions on each user's own platform. With neither, it is `dm`.
+package struct ImportMark: Model {
+    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
+    package var ask: String? = nil
+    @Field(.valid(.priority)) package var priority: String? = nil
+
+    package static let schemaName: String = "Mark"
+    package init() {}
+
+    /// `nil` if nothing is given, since a stream is then not marked.
+    package init?(service: String?, ask: String? = nil, priority: String?) {
+        guard service != nil || ask != nil || priority != nil else { return nil }
+        (self.service, self.ask, self.priority) = (service, ask, priority)
+    }
+
+    package init?(_ mark: Mark?) { self.init(service: mark?.service, priority: mark?.priority) }
 }
 
 extension Call {
@@ -18,12 +43,14 @@ extension Call {
     public static func addUsers(
         _ users: [UserReference], mark: Mark? = nil, replaceAccountIDs: Bool = false
     ) -> Self where Answer == ImportOutcome {
-        Self(AddUsers(replaceAccountIDs: replaceAccountIDs, users: users, mark: mark))
+        Self(AddUsers(replaceAccountIDs: replaceAccountIDs, users: users, mark: ImportMark(mark)))
     }
 
     /// The head of an import, whose body is a stream.
-    package static func importUsers(mark: Mark?, replaceAccountIDs: Bool) -> Self where Answer == ImportOutcome {
-        Self(AddUsers(service: mark?.service, priority: mark?.priority, replaceAccountIDs: replaceAccountIDs))
+    package static func importUsers(mark: ImportMark?, replaceAccountIDs: Bool) -> Self where Answer == ImportOutcome {
+        Self(
+            AddUsers(
+                service: mark?.service, ask: mark?.ask, priority: mark?.priority, replaceAccountIDs: replaceAccountIDs))
     }
 }
 
@@ -91,6 +118,8 @@ public struct ImportOutcome: Model {
     public var invalidCount = 0
     /// The first 100 rejected rows.
     public var invalid: [InvalidRow] = []
+    /// For a file: the heading of the column that the accounts were read from.
+    public var accountColumn: String? = nil
 
     package static let schemaName = "Addition"
     package static let schemaNote =

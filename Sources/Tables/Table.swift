@@ -164,10 +164,11 @@ struct Record {
 
     subscript(column: Int) -> String { column < cells.count ? cells[column].text : "" }
 
-    /// The text that names the cell's account. A link counts if the cell shows only a label, such as `Profile`.
+    /// The text that names the cell's account. A link counts if the cell shows only a label, such as `profile`.
+    /// Otherwise the text does, because a link stays when its cell is edited.
     func account(at column: Int) -> String {
         let text = self[column]
         guard !links.isEmpty, let link = links[column] else { return text }
-        return CellShape(text).certainty == 0 || Heading(text).isExact ? link : text
+        return CellShape(text).certainty == 0 || text.utf8.allSatisfy(\.isLetter) ? link : text
     }
 }

@@ -62,7 +62,7 @@ struct HostileBody {
     /// The maximum size of a call's body in bytes; `nil` for a call without one.
     static func limit(of position: Int) -> Int? {
         switch FuzzedDecoder.routes.routes[position].body {
-        case .none: nil
+        case .none, .file: nil
         case .json(_, let limit, _), .jsonOrRows(_, let limit): limit
         }
     }
@@ -82,7 +82,7 @@ struct HostileBody {
         let room = bytes - 512
         let schema: JSONSchema
         switch route.body {
-        case .none: return []
+        case .none, .file: return []
         case .json(let expected, _, _), .jsonOrRows(let expected, _): schema = expected
         }
         return wholes.map { HostileBody(name: $0.name, text: $0.of(room)) } + values(of: schema, bytes: room)

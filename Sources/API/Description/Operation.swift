@@ -64,8 +64,10 @@ package enum BodyKind: Sendable {
     /// A report. A field of the wrong type gives `422` here, not `400`.
     case results
     case users
-    /// Users as JSON, or as a stream of any length in CSV or NDJSON.
+    /// Users as JSON, or as a file of any length.
     case usersOrStream
+    /// A file of any type and length, which the route reads as it arrives.
+    case file
 }
 
 /// A successful answer, for the OpenAPI document.

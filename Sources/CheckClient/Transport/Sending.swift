@@ -198,8 +198,14 @@ extension ClusterClient {
     public func importUsers<Pieces: AsyncSequence & Sendable>(
         _ pieces: Pieces, format: StreamFormat, mark: Mark?, replaceAccountIDs: Bool = false
     ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
+        try await importUsers(
+            pieces, format: format, .importUsers(mark: ImportMark(mark), replaceAccountIDs: replaceAccountIDs))
+    }
+
+    package func importUsers<Pieces: AsyncSequence & Sendable>(
+        _ pieces: Pieces, format: StreamFormat, _ call: Call<ImportOutcome>
+    ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
         let node = try await readyNode()
-        let call = Call.importUsers(mark: mark, replaceAccountIDs: replaceAccountIDs)
         var request = request(call, at: node, body: nil)
         request.headers.add(name: "content-type", value: format.contentType)
         request.body = .stream(pieces.map { ByteBuffer(bytes: $0) }, length: .unknown)

@@ -27,6 +27,14 @@ struct DataFolder: Sendable {
     /// The folder for incoming and outgoing snapshots.
     var transfers: String { path + "/transfers" }
 
+    /// Makes the folder for the temporary files of calls, deletes what a killed process left in it, and returns it.
+    func emptyScratch() throws(StartError) -> String {
+        let scratch = transfers + "/scratch"
+        try PrivateFile.makeFolder(scratch)
+        for name in PrivateFile.names(in: scratch) { PrivateFile.remove("\(scratch)/\(name)") }
+        return scratch
+    }
+
     /// The path of an outgoing snapshot.
     func outgoing(_ transfer: TransferID) -> String { "\(transfers)/out-\(transfer.rawValue).db" }
 

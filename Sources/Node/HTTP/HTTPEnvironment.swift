@@ -45,6 +45,8 @@ package struct HTTPEnvironment: Sendable {
     let inviteLinks = InviteLinks()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
     var backups: BackupProvider?
+    /// An existing private folder for temporary files. A node empties its own when it starts.
+    package var scratchFolder: String = "/tmp"
 
     package init(
         performer: any RequestPerforming, settings: @escaping @Sendable () -> ClusterSettings,

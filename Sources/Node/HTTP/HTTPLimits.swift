@@ -68,9 +68,6 @@ package struct HTTPLimits: Sendable {
     /// Rows per stored batch of a stream. It is half the limit of a JSON body, so that reading one batch while storing
     /// another needs no more memory than such a body.
     package static let importBatch = 9_000
-    /// Bytes of an import decoded at a time. A row has at least two bytes. So these rows, a partial batch and
-    /// ``ImportLimits/recordLines`` buffered lines stay within ``usersPerRequest``.
-    static let importPiece = 8192
     /// Rows of an export read at a time; the maximum page size of a listing.
     package static let exportPage = 1000
     /// Nodes that a GraphML export remembers as declared: 32 MiB for names of X.

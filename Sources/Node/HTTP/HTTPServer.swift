@@ -183,10 +183,10 @@ extension RouteTable {
     /// Whether a request's body is a stream of rows, which may take as long as it needs.
     func isStream(_ head: RequestHead) -> Bool {
         let type = MediaType(head.contentType)
-        guard type == .ndjson || type == .csv, let target = try? RequestTarget(head.target),
-            case .route(let position, _) = match(head.method, target.segments),
-            case .jsonOrRows = routes[position].body
+        // Most calls are JSON, and only a `PUT` takes that as a file.
+        guard type != .json || head.method == .PUT, let target = try? RequestTarget(head.target),
+            case .route(let position, _) = match(head.method, target.segments)
         else { return false }
-        return true
+        return routes[position].body.isStream(type)
     }
 }

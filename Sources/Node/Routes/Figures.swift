@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import Synchronization
+import Tables
 
 /// The cluster's statistics, limits and metrics.
 extension Endpoints {
@@ -79,7 +80,18 @@ extension Endpoints {
                 "a million names in pages of 100; a part may fill the body of a report"
             ),
             ("smallBody", HTTPLimits.smallBody, "bytes", "a few fields"),
-            ("importLine", ImportLimits.lineBytes, "bytes", "a row is 80 bytes"),
+            ("importLine", TableLimits.lineBytes, "bytes", "a row is 80 bytes"),
+            ("fileCell", TableLimits.cellBytes, "bytes", "the longest cell of Excel"),
+            ("fileRow", TableLimits.rowBytes, "bytes", "a row of a dataset fits one entry of the log"),
+            ("fileHeadings", TableLimits.headingBytes, "bytes", "all headings fit one entry of the log"),
+            ("fileColumns", TableLimits.columns, "columns", "a wide survey has some hundred"),
+            ("fileRows", TableLimits.rows, "rows", "ten full sheets; a list of users has no limit"),
+            ("filePage", TableLimits.pageBytes, "bytes", "one JSON value; a page of 1,000 users has 1 MiB"),
+            ("fileUnpacked", TableLimits.unpackedBytes, "bytes", "gzip, or a sheet; a million rows have 200 MiB"),
+            (
+                "fileUnpackedRatio", TableLimits.unpackedRatio, "times",
+                "of the packed size, past 64 MiB; tables have 30"
+            ),
             ("jsonDepth", JSONLimits.depth, "levels", "bodies need 4; bounds a parser's stack"),
             ("head", HTTPLimits.headBytes, "bytes", "request line and fields"),
             ("connections", HTTPLimits().connections, "connections", "16 KiB each: 64 MiB"),

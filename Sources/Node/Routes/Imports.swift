@@ -1,19 +1,21 @@
 import API
 import Checks
 import Coordinator
-import NIOCore
+import Tables
 
-/// Adding users, as JSON or as a stream of any length.
+/// Adding users, as JSON or as a file of any length.
 extension Endpoints {
     var imports: [Route] { [Route(AddUsers.self, handler: add)] }
 
     private func add(_ operation: AddUsers, _ call: Call) async throws -> ImportOutcome {
         if let stream = call.rows { return try await addStream(stream, operation, call) }
-        guard operation.service == nil, operation.priority == nil else {
+        let parameters = [
+            ("service", operation.service), ("priority", operation.priority), ("ask", operation.ask),
+            ("column", operation.column), ("sheet", operation.sheet),
+        ]
+        if let name = parameters.first(where: { $0.1 != nil })?.0 {
             throw MalformedCall(
-                .invalidRequest(
-                    "The parameters service and priority are for streams. In a JSON body, use mark.",
-                    field: operation.service == nil ? "priority" : "service"))
+                .invalidRequest("The parameter \(name) is for streams. To mark a JSON body, use mark.", field: name))
         }
         guard let users = call.json?["users"], users.count <= HTTPLimits.usersPerRequest else {
             throw MalformedCall(
@@ -23,60 +25,89 @@ extension Endpoints {
         var batch = ImportBatch()
         for (index, row) in users.elements.enumerated() { batch.judge(row, line: index + 1) }
         var tally = ImportOutcome()
-        let marking = operation.mark.map { Marking(service: $0.service, priority: $0.priority) }
-        tally.add(batch, try await store(batch, operation, call, marking))
+        tally.add(batch, try await store(batch, operation, call, operation.mark))
         return tally
     }
 
-    /// Reads a stream in batches: while one is stored the next is read, and no more than that is read ahead.
+    /// Reads a file in batches: while one is stored the next is read, and no more than that is read ahead.
     private func addStream(_ stream: RowStream, _ operation: AddUsers, _ call: Call) async throws -> ImportOutcome {
+        var options = ReadingOptions(
+            purpose: .users, column: operation.column, sheet: operation.sheet, scratchFolder: environment.scratchFolder)
+        options.isNDJSON = stream.isNDJSON
+        let mark = ImportMark(service: operation.service, ask: operation.ask, priority: operation.priority)
+        var tally = ImportOutcome()
         var isPartlyStored = false
+        /// The batch that is being stored.
+        var storing: Task<(ImportBatch, UserTally), any Error>?
+        func settle() async throws {
+            if let (batch, stored) = try await storing.take()?.value { tally.add(batch, stored) }
+        }
         do {
             _ = try await perform(.authenticate(call.caller, as: .operator))
-            let isMarked = operation.service != nil || operation.priority != nil
-            let marking = isMarked ? Marking(service: operation.service, priority: operation.priority) : nil
-            return try await withThrowingTaskGroup(of: (ImportBatch, UserTally).self) { storing in
-                var decoder = ImportDecoder(stream.format)
-                var tally = ImportOutcome()
-                var batch = ImportBatch()
-                for try await chunk in stream.chunks {
-                    var chunk = chunk
-                    // A chunk can be large. Decode it in pieces to keep each batch within the request limit.
-                    while let piece = chunk.readBytes(length: min(chunk.readableBytes, HTTPLimits.importPiece)),
-                        !piece.isEmpty
-                    {
-                        try decoder.push(piece, into: &batch)
-                        guard batch.rows.count + batch.invalid.count >= HTTPLimits.importBatch else { continue }
-                        while let (stored, counts) = try await storing.next() { tally.add(stored, counts) }
-                        storing.addTask { [batch] in (batch, try await store(batch, operation, call, marking)) }
-                        batch = ImportBatch()
-                        isPartlyStored = true
-                    }
-                }
-                while let (stored, counts) = try await storing.next() { tally.add(stored, counts) }
-                try decoder.finish(into: &batch)
-                tally.add(batch, try await store(batch, operation, call, marking))
-                return tally
+            // A wrong question is refused before the file is read.
+            _ = try parts(of: [], service: mark?.service, ask: mark?.ask)
+            var batch = ImportBatch()
+            let layout = try await TableReader.read(stream.bytes, options) { _, rows in
+                for row in rows { batch.add(row) }
+                guard batch.count >= HTTPLimits.importBatch else { return }
+                try await settle()
+                storing = Task { [batch] in (batch, try await store(batch, operation, call, mark)) }
+                batch = ImportBatch()
+                isPartlyStored = true
             }
-        } catch let error as ImportError {
-            throw Problem.invalidFields("The list cannot be read: \(error.reason).", field: "screenName").closing()
-        } catch let refusal as Refusal {
-            var problem = Problem(refusal, trace: call.trace.traceID).closing()
-            if isPartlyStored, problem.outcome != nil { problem.outcome = .unknown }
-            throw problem
+            try await settle()
+            tally.add(batch, try await store(batch, operation, call, mark))
+            tally.accountColumn = layout.headings[layout.accountColumn]
+            return tally
+        } catch {
+            // The count in the answer includes the batch that was under way.
+            try? await settle()
+            var problem: Problem
+            switch error {
+            case let error as TableError: problem = Problem(error)
+            case let error as MalformedCall: problem = error.problem
+            case let refusal as Refusal: problem = Problem(refusal, trace: call.trace.traceID)
+            default: throw error
+            }
+            if isPartlyStored {
+                if problem.outcome != nil { problem.outcome = .unknown }
+                problem.detail +=
+                    " At least \(tally.added + tally.existing) users were stored. It is safe to send the whole file again."
+            }
+            throw problem.closing()
         }
     }
 
     /// Stores a batch. An empty one is sent too, to check the caller's permission and that the service exists.
-    private func store(_ batch: ImportBatch, _ operation: AddUsers, _ call: Call, _ marking: Marking?) async throws
+    private func store(_ batch: ImportBatch, _ operation: AddUsers, _ call: Call, _ mark: ImportMark?) async throws
         -> UserTally
     {
-        let response = try await perform(
-            .addUsers(
-                call.caller, batch.rows.map(\.user), mark: marking,
-                replacingAccounts: operation.replaceAccountIDs))
-        guard case .added(let counts) = response else { throw UnexpectedResponse(response: response) }
-        return counts
+        func send(_ users: [Checks.UserReference], _ service: ServiceName?) async throws -> UserTally {
+            let marking = service.map { Marking(service: $0.text, priority: mark?.priority) }
+            let response = try await perform(
+                .addUsers(call.caller, users, mark: marking, replacingAccounts: operation.replaceAccountIDs))
+            guard case .added(let counts) = response else { throw UnexpectedResponse(response: response) }
+            return counts
+        }
+        let users = batch.rows.map(\.user)
+        guard let mark else { return try await send(users, nil) }
+        var sum = UserTally()
+        var counted: Set<Platform> = []
+        for part in try parts(of: users.map(\.screenName), service: mark.service, ask: mark.ask) {
+            let platforms = Set(part.users?.map(\.platform) ?? [])
+            let positions = users.indices.filter { platforms.contains(users[$0].screenName.platform) }
+            let stored = try await send(positions.map { users[$0] }, part.service)
+            sum.marked += stored.marked
+            // A second question finds the users that the first one added.
+            guard counted.isDisjoint(with: platforms) else { continue }
+            counted.formUnion(platforms)
+            sum.added += stored.added
+            sum.existing += stored.existing
+            sum.unsuitable += stored.unsuitable
+            sum.accountMismatches += stored.accountMismatches.filter(positions.indices.contains).map { positions[$0] }
+            sum.blocked += stored.blocked.filter(positions.indices.contains).map { positions[$0] }
+        }
+        return sum
     }
 }
 
@@ -87,10 +118,10 @@ extension ImportOutcome {
         existing += stored.existing
         marked += stored.marked
         unsuitableCount = (unsuitableCount ?? 0) + stored.unsuitable
-        func rows(_ positions: [Int], _ reason: Node.InvalidRow.Reason) -> [Node.InvalidRow] {
+        func rows(_ positions: [Int], _ reason: Tables.InvalidRow.Reason) -> [Tables.InvalidRow] {
             positions.filter(batch.rows.indices.contains).map { position in
                 let row = batch.rows[position]
-                return Node.InvalidRow(line: row.line, value: row.user.screenName.folded, reason: reason)
+                return Tables.InvalidRow(line: row.line, value: row.user.screenName.folded, reason: reason)
             }
         }
         let refused = rows(stored.accountMismatches, .accountMismatch) + rows(stored.blocked, .blocked)
@@ -101,5 +132,4 @@ extension ImportOutcome {
             .init(line: $0.line, value: $0.value, reason: $0.reason.rawValue)
         }
     }
-
 }

@@ -66,7 +66,7 @@ extension Endpoints {
     }
 
     /// Divides users among the services that a call means. `nil` stands for all users, here and in the parts.
-    private func parts(of users: [ScreenName]?, service: String?, ask: String?) throws(MalformedCall)
+    func parts(of users: [ScreenName]?, service: String?, ask: String?) throws(MalformedCall)
         -> [(service: ServiceName, users: [ScreenName]?)]
     {
         guard ask == nil || service == nil else {

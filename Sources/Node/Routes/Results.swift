@@ -2,6 +2,7 @@ import API
 import Checks
 import Coding
 import Coordinator
+import Tables
 
 /// Reporting results.
 extension Endpoints {
@@ -116,7 +117,7 @@ private struct ReportRows {
     }
 
     private mutating func reject(_ screenName: String?, _ reason: RowRejection, field: String? = nil) {
-        let shown = ImportLimits.shown(screenName ?? "")
+        let shown = InvalidRow.shown(screenName ?? "")
         rejectedHere.append(Rejected(index: count, screenName: shown, reason: reason.rawValue, field: field))
     }
 

@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Tables
 
 /// Known answers, and what sampling has found.
 extension Endpoints {
@@ -78,7 +79,7 @@ private struct KnownImport {
         else { return batch.refuse(line, row.text, .malformedRow) }
         guard let verdict = Checks.Verdict(name: word), verdict != .unknown, schema.verdicts.contains(verdict)
         else { return batch.refuse(line, word.utf8, .invalidVerdict) }
-        if let platform = ImportedField.screenName(name)?.platform, !platforms.contains(platform) {
+        if let platform = ScreenName(typed: name)?.platform, !platforms.contains(platform) {
             return batch.refuse(line, name.utf8, .unsuitable)
         }
         if let account, account.kind != .string { return batch.refuse(line, row.text, .malformedRow) }

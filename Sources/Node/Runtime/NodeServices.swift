@@ -75,6 +75,7 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.forwardedCalls = network.calls
         environment.bluesky = configuration.bluesky
         BackupProvider.discardLeftovers(in: folder)
+        environment.scratchFolder = try folder.emptyScratch()
         environment.backups = BackupProvider(
             host: host, appliers: appliers, folder: folder, network: network, clock: clock)
         return NodeServices(

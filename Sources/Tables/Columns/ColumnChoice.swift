@@ -9,6 +9,7 @@ struct ColumnChoice {
         var shape: ColumnShape
 
         var meaning: Heading.Meaning { heading.meaning }
+        var isCertain: Bool { shape.isCertain && !heading.isForeign }
         var isAddresses: Bool { meaning == .address || shape[.address] * 2 > shape.filled }
     }
 
@@ -67,10 +68,11 @@ struct ColumnChoice {
             try refuseOtherPlatform(than: best)
             return best
         }
-        let certain = columns.filter(\.shape.isCertain)
-        if let only = try one(of: certain) {
+        if let only = try one(of: columns.filter(\.isCertain)) {
             try refuseOtherPlatform(than: only)
-            return only
+            // `name` holds accounts after all if the addresses beside it say the same.
+            let names = columns.first { $0.meaning == .name && !$0.shape.isProse && isRepeated(only, in: $0) }
+            return names ?? only
         }
         if let weak = try byWeakEvidence() { return weak }
         let filled = columns.filter { $0.shape.filled > 0 }
@@ -118,7 +120,7 @@ struct ColumnChoice {
         let isSettled =
             Heading.accounts.contains(best.heading.folded)
             && (best.heading.platform != nil || best.shape[.plain, .word] * 2 <= best.shape.filled)
-        let certain = columns.filter { $0.index != best.index && $0.shape.isCertain && $0.meaning != .address }
+        let certain = columns.filter { $0.index != best.index && $0.isCertain && $0.meaning != .address }
         return isSettled ? best : try one(of: [best] + certain)
     }
 
@@ -134,11 +136,16 @@ struct ColumnChoice {
             $0.meaning == .name && (rows.isEmpty || $0.shape.isMostlyNames && !$0.shape.isProse)
         }
         if let only = try one(of: names) { return only }
+        // The first rows may have no account yet.
+        let unfilled = columns.filter { $0.meaning == .account && $0.heading.platform != nil && $0.shape.filled == 0 }
+        if unfilled.count == 1, !columns.contains(where: holdsIDs) { return unfilled[0] }
         let filled = columns.filter { $0.shape.filled > 0 }
-        if filled.count == 1, let only = filled.first, !only.heading.isAboutSites, only.meaning != .name {
+        if filled.count == 1, let only = filled.first, !only.heading.isAboutSites, !only.heading.isForeign,
+            only.meaning != .name
+        {
             // A plain list. It may have names of digits.
             if !hasHeader { return only.shape.names > 0 ? only : nil }
-            if only.meaning == .address { return only.shape[.plain] > 0 ? only : nil }
+
             return only.shape.isMostlyNames && !only.shape.isProse ? only : nil
         }
         guard !hasHeader else { return nil }
@@ -165,14 +172,17 @@ struct ColumnChoice {
                 ($0.shape.names, $0.isAddresses ? 0 : 1) < ($1.shape.names, $1.isAddresses ? 0 : 1)
             })
         else { return nil }
-        for other in rivals where other.index != best.index {
-            let isSame = rows.allSatisfy { row in
-                let name = ScreenName(typed: row.account(at: other.index))
-                return name == nil || name == ScreenName(typed: row.account(at: best.index))
-            }
-            guard isSame else { throw twoColumns(best, other) }
-        }
+        if let other = rivals.first(where: { !isRepeated($0, in: best) }) { throw twoColumns(best, other) }
         return best
+    }
+
+    /// Whether every account of a column stands in the same row of another one.
+    private func isRepeated(_ column: Column, in other: Column) -> Bool {
+        column.index == other.index
+            || rows.allSatisfy { row in
+                let name = ScreenName(typed: row.account(at: column.index))
+                return name == nil || name == ScreenName(typed: row.account(at: other.index))
+            }
     }
 
     /// Columns for two platforms side by side are two columns, however well each is headed.

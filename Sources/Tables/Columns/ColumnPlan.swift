@@ -47,13 +47,9 @@ struct ColumnPlan {
             let cells = sample.filter { !$0[bare].isEmpty }.map { $0.cells[bare] }
             let areTexts = cells.allSatisfy { $0.kind == .text }
             let areLong = cells.contains { $0.text.utf8.count > Self.rowNumberDigits }
-            let isCounting = cells.count > 1 && zip(cells, 1...).allSatisfy { Int($0.text) == $1 }
-            let hasName = keys.contains("name")
-            if areTexts && (isPage || areLong || hasName && !isCounting)
-                || areLong && (hasName || keys[names] == "screen_name")
-            {
-                ids = bare
-            }
+            let isCounting = [0, 1].contains { first in zip(cells, first...).allSatisfy { Int($0.text) == $1 } }
+            let isVersion1 = areLong && (keys.contains("name") || keys[names] == "screen_name")
+            if areTexts ? isPage || !isCounting : isVersion1 { ids = bare }
         }
     }
 

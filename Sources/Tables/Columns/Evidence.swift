@@ -99,7 +99,7 @@ struct ColumnShape {
     /// Whether the cells alone show that the column holds accounts.
     var isCertain: Bool { self[.marked, .address] > 0 && self[.marked, .address, .certainID] * 3 >= filled }
     /// Whether the cells look like the names of people or things: `Ann`, `Bob Smith`.
-    var isProse: Bool { self[.word, .other] * 2 > filled && self[.word, .other] > self[.other] || names * 2 < filled }
+    var isProse: Bool { self[.word, .other] * 2 > filled || names * 2 < filled }
     var isCertainIDs: Bool { names == 0 && self[.certainID] * 2 > filled }
     var isNumbers: Bool { names == 0 && self[.digits, .number] * 2 > filled }
 }
@@ -132,6 +132,8 @@ struct Heading {
     private(set) var meaning: Meaning = .none
     /// The platform that the heading names, if it names exactly one.
     private(set) var platform: Platform?
+    /// Whether it names another network, whose accounts are written `@name` too.
+    private(set) var isForeign: Bool = false
 
     /// Headings of names, best first. If a table has several, the first one wins.
     static let screenNames: [String] = [
@@ -151,6 +153,8 @@ struct Heading {
         let words = parts ?? Self.words(in: bytes)
         let platforms = Set(words.compactMap { Self.platforms[$0] })
         platform = platforms.count == 1 ? platforms.first : nil
+        isForeign = platforms.isEmpty && Self.foreign.contains { folded.contains($0) }
+        guard !isForeign else { return }
         if Self.screenNames.contains(folded) {
             meaning = .screenName
         } else if let parts {
@@ -167,7 +171,7 @@ struct Heading {
     /// Whether every word is known to belong in a heading of accounts or ids.
     var isExact: Bool { meaning != .none && meaning != .mention && meaning != .phrase }
     /// Whether the heading is a usual one for something else, or for a list as a whole.
-    var isCommon: Bool { Self.common.contains(folded) || isAboutSites }
+    var isCommon: Bool { Self.common.contains(folded) || isAboutSites || Self.foreign.contains(folded) }
     /// Whether domain names under this heading are no handles.
     var isAboutSites: Bool { Self.sites.contains(folded) }
 
@@ -202,6 +206,10 @@ struct Heading {
     private static let longest: Int = 256
     private static let platforms: [Substring: Platform] = [
         "twitter": .x, "x": .x, "bluesky": .bluesky, "bsky": .bluesky,
+    ]
+    private static let foreign: [String] = [
+        "discord", "facebook", "github", "instagram", "linkedin", "mastodon", "telegram", "threads", "tiktok",
+        "youtube",
     ]
     private static let nouns: [String] = ["handle", "username", "screenname"]
     private static let accountWords: Set<Substring> = [

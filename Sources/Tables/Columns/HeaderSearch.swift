@@ -75,6 +75,12 @@ struct HeaderSearch {
             guard heading.meaning > best?.meaning ?? .none, !isValue(at: position, column, heading) else { continue }
             best = Candidate(position: position, column: column, meaning: heading.meaning)
         }
+        // `Twitter accounts` above a wider table is a title, unless accounts stand below it.
+        if let best, isAlone, width > 1, best.column == 0, best.meaning != .screenName,
+            ColumnShape(records[(position + 1)...], column: 0).isProse
+        {
+            return nil
+        }
         return hasAccount && (position > 0 || best?.meaning != .screenName) ? nil : best
     }
 
@@ -100,7 +106,9 @@ struct HeaderSearch {
         let (record, below) = (records[position], records[header.position])
         if record.filled < below.filled || isComment(record) { return true }
         let shape = CellShape(record[header.column])
-        if below.followsGap, header.position <= 2 || shape.certainty == 0 { return !shape.isCertain }
+        if below.followsGap, header.position <= 2 && record.filled > 1 || shape.certainty == 0 {
+            return !shape.isCertain
+        }
         guard shape.certainty < 2 else { return false }
         if below.filled > 1 { return header.meaning == .screenName || shape.certainty == 0 && isPair(record, below) }
         return shape.certainty == 0 && (shape != .word || position == 0 && header.position == 1 || record.filled > 1)
@@ -110,7 +118,8 @@ struct HeaderSearch {
     /// Whether a row is a title with a comma or a note such as `Exported,2026-03-01`, above two headings.
     private func isPair(_ record: Record, _ header: Record) -> Bool {
         let headings = header.cells.map { Heading($0.text) }
-        return record.filled == 2 && headings.count { $0.isExact || $0.isCommon } == 2
+        let isSentence = [record, header].map { $0[1].hasPrefix(" ") } == [true, false]
+        return record.filled == 2 && (isSentence || headings.count { $0.isExact || $0.isCommon } == 2)
     }
 
     /// Whether the first candidate is only a title that has the words of a heading, such as `Twitter accounts`.
@@ -194,8 +203,8 @@ struct HeaderSearch {
             // A valid name is a heading only if it is the one cell of its kind.
             guard rest.names > 1 || width > 1 && rest.names > 0, rest[.word] == 0 else { return false }
             if shape == .word { return !hasNumber && (rest[.plain] == 0 || column == chosen && width > 1) }
-            return text.utf8.allSatisfy(\.isLetter) && rest[.plain, .domain] == 0 && !hasNumber
-                && (width > 1 || below.allSatisfy { $0[column].contains("@") || $0[column].contains("/") })
+            guard text.utf8.allSatisfy(\.isLetter), rest[.plain] == 0, rest.isCertain, !hasNumber else { return false }
+            return width > 1 || below.allSatisfy { $0[column].contains("@") || $0[column].contains("/") }
         }
     }
 }

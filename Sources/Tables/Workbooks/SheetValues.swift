@@ -111,16 +111,23 @@ enum SheetText {
         return String(decoding: plain, as: UTF8.self)
     }
 
-    /// Escapes what the library would lose or misread. It takes a text between `<r>` and `</r>` for XML.
+    /// Escapes what the library would lose or misread.
     static func escaped(_ text: String) -> String {
-        guard text.utf8.contains(where: { $0 == UInt8(ascii: "_") || $0 == UInt8(ascii: "<") || $0 == 0 || $0 == 0xEF })
-        else { return text }
+        // The library writes a text between `<r>` and `</r>` as XML. So such a text is given as the XML for itself.
+        if text.utf8.starts(with: "<r>".utf8), text.utf8.reversed().starts(with: "</r>".utf8.reversed()) {
+            var xml: [UInt8] = []
+            xml.append(xml: withUnitsEscaped(text))
+            return #"<r><t xml:space="preserve">\#(String(decoding: xml, as: UTF8.self))</t></r>"#
+        }
+        return text.utf8.contains { $0 == UInt8(ascii: "_") || $0 == 0 || $0 == 0xEF } ? withUnitsEscaped(text) : text
+    }
+
+    private static func withUnitsEscaped(_ text: String) -> String {
         let bytes = Array(text.utf8)
-        let isMarkup = bytes.starts(with: "<r>".utf8) && bytes.suffix(4).elementsEqual("</r>".utf8)
         var result = ""
         var index = 0
         for scalar in text.unicodeScalars {
-            if !scalar.isAllowedInXML || unit(in: bytes, at: index) != nil || index == 0 && isMarkup {
+            if !scalar.isAllowedInXML || unit(in: bytes, at: index) != nil {
                 result += "_x\(String(0x10000 + scalar.value, radix: 16, uppercase: true).suffix(4))_"
             } else {
                 result.unicodeScalars.append(scalar)

@@ -18,8 +18,10 @@ final class WorkbookWriter {
         let file = try ScratchFile.create(in: scratchFolder)
         var options = lxw_workbook_options()
         options.constant_memory = 1
-        let workbook = scratchFolder.withCString { folder in
-            options.tmpdir = .init(mutating: folder)
+        var tmpdir = Array(scratchFolder.utf8CString)
+        let workbook = tmpdir.withUnsafeMutableBufferPointer { folder in
+            // Whether this pointer is mutable differs between versions of the library.
+            options.tmpdir = .init(folder.baseAddress)
             return workbook_new_opt(file.path, &options)
         }
         guard let workbook, let sheet = workbook_add_worksheet(workbook, "Answers") else {

@@ -100,7 +100,7 @@ extension Unicode.Scalar {
 
 extension [UInt8] {
     /// Appends text for an element or an attribute. Characters that XML forbids become spaces.
-    fileprivate mutating func append(xml text: String) {
+    mutating func append(xml text: String) {
         for scalar in text.unicodeScalars {
             switch scalar {
             case "&": self += "&amp;".utf8

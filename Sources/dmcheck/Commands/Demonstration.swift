@@ -72,7 +72,9 @@ struct Demonstration {
             _ = try await client.send(.setService(service, change))
         }
         Terminal.printError("loading \(options.file)")
-        let imported = try await client.importUsers(file: options.file).value
+        var upload = UserUpload(client)
+        try await upload.add(UserFile(path: options.file))
+        let imported = upload.outcome
         try imported.requireUsers()
         // A list may also hold users of the other platform, which are not marked.
         let marked = try await client.send(.mark(.unmarked, service: service)).marked

@@ -50,6 +50,53 @@ struct ImportTests {
         }
     }
 
+    @Test("a file whose column is unclear stores nothing, and the caller can name the column")
+    func column() async throws {
+        try await TestNode.run { node in
+            let text = "Name\tTwitter\tBluesky\nAnn\told_gate\tann.example\n"
+            let unclear = try await add(text, as: "text/tab-separated-values", to: node)
+            #expect(unclear["status"].int == 422)
+            #expect(unclear["detail"].string?.contains(#"2 "Twitter", 3 "Bluesky""#) == true)
+            let chosen = try await add(text, as: "text/tab-separated-values", "?column=2", to: node)
+            #expect(chosen["added"].int == 1)
+            #expect(chosen["accountColumn"].string == "Twitter")
+            let page = try await add(#"{"data":[{"id":"12","username":"jack"}]}"#, as: "application/json", to: node)
+            #expect(page["added"].int == 1)
+            #expect(try await node.user("jack")["accountID"].string == "12")
+        }
+    }
+
+    @Test("without a service, each user is marked on its own platform, once for each question")
+    func questions() async throws {
+        try await TestNode.run { node in
+            let mixed = try await add("a.example\nold_gate\nb.example", as: "text/csv", "?priority=normal", to: node)
+            #expect(["added", "marked", "unsuitableCount"].map { mixed[$0].int } == [3, 3, 0])
+            let named = try await add("c.example\nlone_pine", as: "text/csv", "?service=dmcheck", to: node)
+            #expect(["added", "marked", "unsuitableCount"].map { named[$0].int } == [2, 1, 1])
+            let body: JSON = ["users": [["screenName": "wet_stone"]], "mark": ["ask": "dm,followings"]]
+            let asked = try await node.api.operate(.POST, "/v1/users", body).json
+            #expect(["added", "existing", "marked"].map { asked[$0].int } == [1, 0, 2])
+            #expect(try await add("a", as: "text/csv", "?ask=likes", to: node)["field"].string == "ask")
+        }
+    }
+
+    @Test("an import that is cut off says how much was stored")
+    func cutOff() async throws {
+        try await TestNode.run { node in
+            let text = "[" + (0..<10_500).map { "\"n\($0)\"," }.joined()
+            let answer = try await add(text, as: "application/octet-stream", to: node)
+            #expect(answer["detail"].string?.contains("At least 10000 users were stored. It is safe") == true)
+            #expect(try await node.counts()["unmarked"].int == 10_000)
+        }
+    }
+
+    private func add(_ text: String, as type: String, _ query: String = "", to node: TestNode) async throws -> JSON {
+        try await node.api.raw(
+            .POST, "/v1/users" + query, token: node.api.operatorToken, body: ByteBuffer(string: text),
+            headers: [("content-type", type)]
+        ).json
+    }
+
     @Test("an export holds every user once, in both formats")
     func export() async throws {
         try await TestNode.run { node in

@@ -53,7 +53,7 @@ extension FuzzedDecoder {
             guard let query = try? QueryValues(target.query, for: route.query) else { return }
             var value: JSONValue?
             switch route.body {
-            case .none: break
+            case .none, .file: break
             case .json(let schema, _, _), .jsonOrRows(let schema, _):
                 guard let root = try? JSONDocument(parsing: Array(bytes.dropFirst(line.count + 1))).root,
                     (try? schema.check(root)) != nil

@@ -97,7 +97,7 @@ struct RestoreTests {
                 async let one = node.snapshot(of: 1)
                 async let other = node.snapshot(of: 1)
                 _ = try await (one, other)
-                #expect(try FileManager.default.contentsOfDirectory(atPath: transfers).isEmpty)
+                #expect(try FileManager.default.contentsOfDirectory(atPath: transfers) == ["scratch"])
             }
         }
     }

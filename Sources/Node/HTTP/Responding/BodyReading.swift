@@ -2,6 +2,7 @@ import Checks
 import NIOCore
 import NIOHTTP1
 import Synchronization
+import Tables
 
 /// The result of reading a body. A problem is returned, not thrown, because the caller must be authenticated first.
 enum ReadBody {
@@ -14,7 +15,7 @@ enum ReadBody {
 extension Route.Body {
     var limit: Int {
         switch self {
-        case .none: HTTPLimits.smallBody
+        case .none, .file: HTTPLimits.smallBody
         case .json(_, let limit, _), .jsonOrRows(_, let limit): limit
         }
     }
@@ -22,8 +23,12 @@ extension Route.Body {
     private var tooLarge: Problem { .tooLarge("The body of this call may have \(limit) bytes.").closing() }
 
     /// Whether a body of that type is read by the route itself, row by row.
-    private func isStream(_ type: MediaType) -> Bool {
-        if case .jsonOrRows = self { type == .ndjson || type == .csv } else { false }
+    func isStream(_ type: MediaType) -> Bool {
+        switch self {
+        case .none, .json: false
+        case .jsonOrRows: type == .ndjson || type == .table
+        case .file: true
+        }
     }
 
     /// The problem to answer if the head announces an unsupported encoding or too large a body.
@@ -52,7 +57,7 @@ extension Route.Body {
     /// - Parameter hold: reserves memory for the given total of bytes.
     func read(_ request: IncomingRequest, hold: (Int) throws(Problem) -> Void) async throws -> ReadBody {
         let type = MediaType(request.head.contentType)
-        if isStream(type) { return .rows(RowStream(format: type == .csv ? .csv : .ndjson, chunks: request.body)) }
+        if isStream(type) { return .rows(RowStream(isNDJSON: type == .ndjson, chunks: request.body)) }
         var bytes: [UInt8] = []
         if isRead(of: request.head) {
             bytes.reserveCapacity(request.head.contentLength ?? 0)
@@ -62,12 +67,22 @@ extension Route.Body {
                 chunk.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }
             }
         }
+        if case .jsonOrRows = self, type == .json, Self.isList(bytes) {
+            return .rows(RowStream(isNDJSON: false, chunks: RequestBody(first: ByteBuffer(bytes: bytes), rest: nil)))
+        }
         return .bytes(bytes)
+    }
+
+    /// Whether JSON is a file of users, and not the object of a call: an array of rows, or a page of the X API.
+    private static func isList(_ bytes: [UInt8]) -> Bool {
+        let start = bytes.prefix(TableLimits.lineBytes).lazy.filter { $0 > UInt8(ascii: " ") }
+        return ["[{", "[\"", "{\"data\":"].contains { start.starts(with: $0.utf8) }
     }
 
     func parse(_ bytes: [UInt8], _ type: MediaType) throws(MalformedCall) -> JSONValue? {
         let schema: JSONSchema
         switch self {
+        case .file: return nil
         case .none:
             if bytes.isEmpty { return nil }
             // A route without a body accepts only an empty object.
@@ -95,14 +110,17 @@ extension Route.Body {
     var mediaTypes: [String] {
         switch self {
         case .none, .json: ["application/json"]
-        case .jsonOrRows: ["application/json", "application/x-ndjson", "text/csv"]
+        case .jsonOrRows: ["application/json", "application/x-ndjson"] + MediaType.tables
+        case .file: ["*/*"]
         }
     }
 }
 
 /// The request content types that the server distinguishes.
 enum MediaType: Equatable, Sendable {
-    case json, ndjson, csv
+    case json, ndjson
+    /// A file whose format is detected from its bytes.
+    case table
     /// None was sent.
     case absent
     case other
@@ -128,10 +146,16 @@ enum MediaType: Equatable, Sendable {
             switch parts[0].lowercased() {
             case "application/json": Self.isUTF8(parts.dropFirst()) ? .json : .other
             case "application/x-ndjson": .ndjson
-            case "text/csv": .csv
+            case let type where Self.tables.contains(type): .table
             default: .other
             }
     }
+
+    /// Not `text/plain`: a call's JSON that is sent as that must be refused, or its `mark` would be ignored.
+    static let tables: [String] = [
+        "text/csv", "text/tab-separated-values", TableFormat.xlsx.contentType, "application/gzip",
+        "application/x-gzip", "application/octet-stream",
+    ]
 
     private static let longestField = 256
 

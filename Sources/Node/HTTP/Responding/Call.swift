@@ -1,6 +1,7 @@
 import Checks
 import Coordinator
 import Logging
+import NIOCore
 import Synchronization
 
 /// A validated request, as passed to its route.
@@ -70,10 +71,12 @@ package struct HTTPPeer: Sendable {
 
 /// A request body that is read row by row as it arrives.
 package struct RowStream: Sendable {
-    package enum Format: Sendable { case ndjson, csv }
-
-    package var format: Format
+    /// Whether the sender named that format. Any other is detected from the bytes.
+    package var isNDJSON: Bool
     package var chunks: RequestBody
+
+    /// The body in pieces. It can be read once.
+    package var bytes: AsyncMapSequence<RequestBody, [UInt8]> { chunks.map { Array(buffer: $0) } }
 }
 
 /// The task-local state of a call with `consistency=stale`. All its coordinator requests become stale reads, and their

@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import NIOCore
+import Tables
 
 /// An error as a client sees it: RFC 9457, with the fields of the Interface article (Conventions).
 package struct Problem: Error, Equatable, Sendable {
@@ -127,6 +128,19 @@ extension Problem {
             switch error.kind {
             case .wrongType: .invalidRequest(detail, field: field)
             case .invalid: .invalidFields(detail, field: field)
+            }
+    }
+
+    /// A file that cannot be read or written: `413` past a limit, `503` for a fault of this node, otherwise `422`.
+    package init(_ error: TableError) {
+        let detail = "The file cannot be used: \(error)."
+        self =
+            if error.isLocal {
+                .unavailable(detail)
+            } else if error.isTooLarge {
+                .tooLarge(detail)
+            } else {
+                .invalidFields(detail, field: error.field)
             }
     }
 

@@ -89,6 +89,9 @@ extension Route {
     private var requestBody: Object? {
         switch body {
         case .none: return nil
+        case .file:
+            let content = Object(body.mediaTypes) { ($0, ["schema": Object.string]) }
+            return ["required": true, "content": content]
         case .json(let schema, _, _), .jsonOrRows(let schema, _):
             let content = Object(body.mediaTypes) {
                 ($0, ["schema": $0 == "application/json" ? schema.described : .string])

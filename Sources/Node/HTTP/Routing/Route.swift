@@ -13,6 +13,8 @@ package struct Route: Sendable {
         case json(JSONSchema, limit: Int, wrongType: ProblemKind = .invalidRequest)
         /// JSON, or a stream of rows that the route reads itself.
         case jsonOrRows(JSONSchema, limit: Int)
+        /// A file of any type and length that the route reads itself.
+        case file
     }
 
     package var method: HTTPMethod
@@ -106,6 +108,7 @@ extension Route.Body {
         case .results: self = .json(schema, limit: HTTPLimits.resultsBody, wrongType: .invalidFields)
         case .users: self = .json(schema, limit: HTTPLimits.usersBody)
         case .usersOrStream: self = .jsonOrRows(schema, limit: HTTPLimits.usersBody)
+        case .file: self = .file
         }
     }
 }

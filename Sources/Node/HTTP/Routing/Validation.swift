@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Tables
 
 // Turns the declared fields of an operation into the checks of its query and its body.
 

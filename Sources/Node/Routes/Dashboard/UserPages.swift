@@ -1,5 +1,6 @@
 import Checks
 import Coordinator
+import Tables
 
 /// The search for users, and the page of one user.
 struct UserPages {
@@ -8,7 +9,7 @@ struct UserPages {
     func search() async throws -> DashboardPage {
         // A form sends a space as a plus sign.
         let text = (visit.call.query["q"] ?? "").split { $0 == "+" || $0 == " " }.joined(separator: " ")
-        let name = ImportedField.screenName(text)
+        let name = ScreenName(typed: text)
         let prefix = name?.folded ?? text.trimmingPrefix("@").lowercased()
         guard prefix.isEmpty || ScreenName.isPrefix(prefix) else {
             return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)

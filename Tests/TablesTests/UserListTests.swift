@@ -1,10 +1,10 @@
 import Checks
-import Node
 import SeededRandom
+import Tables
 import Testing
 
 @Suite("Lists of users are read in common formats without losing a row")
-struct ImportDecoderTests {
+struct UserListTests {
     private static let clean = "screenName,accountID\nlone_pine,1\nwet_stone,2\n"
 
     /// The same two users, as programs save them.
@@ -44,7 +44,7 @@ struct ImportDecoderTests {
 
     @Test(
         "separator, encoding, line ends, headings and spreadsheet artefacts are detected",
-        arguments: ImportDecoderTests.files)
+        arguments: UserListTests.files)
     func dialects(name: String, file: [UInt8]) throws {
         for size in [1, 2, 3, 7, 1000] {
             let batch = try Self.decode(.csv, file, chunk: size)
@@ -69,15 +69,14 @@ struct ImportDecoderTests {
     @Test("a file that is not a list of users is refused, and the error names its type")
     func unreadable() {
         let files: [(String, [UInt8])] = [
-            ("empty", []), ("empty", Self.utf8("\n \n,,\n")), ("city,year", Self.utf8("city,year\nParis,2024")),
-            ("two columns", Self.utf8("screenName,screenname\na,b")), ("spreadsheet", [0x50, 0x4B, 3, 4, 20, 0]),
-            ("gzip", [0x1F, 0x8B, 8, 0]), ("UTF-32", [0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0]),
-            ("JSON", Self.utf8("{\"screenName\":\"a\"}")), ("HTML", Self.utf8("<table><tr><td>a</td></tr></table>")),
+            ("empty", []), ("empty", Self.utf8("\n \n,,\n")), ("2 \"year\"", Self.utf8("city,year\nParis,2024")),
+            ("two columns", Self.utf8("screenName,screenname\na,b")), ("UTF-32", [0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0]),
+            ("HTML", Self.utf8("<table><tr><td>a</td></tr></table>")),
             ("not text", [0x61, 0, 0, 0x61, 0, 0, 1, 2, 0, 0, 3, 0]),
         ]
         for (reason, file) in files {
-            let error = #expect(throws: ImportError.self) { try Self.decode(.csv, file) }
-            #expect(error?.reason.contains(reason) == true, "\(reason): \(String(describing: error))")
+            let error = #expect(throws: TableError.self) { try Self.decode(.csv, file) }
+            #expect(error?.description.contains(reason) == true, "\(reason): \(String(describing: error))")
         }
     }
 
@@ -241,20 +240,9 @@ struct ImportDecoderTests {
             ])
     }
 
-    @Test(
-        "the error for a row shows that row and nothing after it",
-        arguments: [#"{"a":"}]\"}"}"#, "[[1],{}]", "{}", #"["\#(String(repeating: "x", count: 100))"]"#])
-    func shown(row: String) throws {
-        let rows = try JSONDocument(parsing: Array("[\(row),{\"screenName\":\"next\"}]".utf8)).root
-        var batch = ImportBatch()
-        for (index, row) in rows.elements.enumerated() { batch.judge(row, line: index + 1) }
-        #expect(batch.invalid.map(\.value) == [String(row.prefix(64))])
-        #expect(batch.rows.count == 1)
-    }
-
     @Test("a line beyond the limit is one invalid row, and reading goes on after it")
     func longLines() throws {
-        let long = String(repeating: "x", count: ImportLimits.lineBytes * 3)
+        let long = String(repeating: "x", count: TableLimits.lineBytes * 3)
         for size in [1000, 1_000_000] {
             let ndjson = try Self.decode(
                 .ndjson, Self.utf8("{\"screenName\":\"a\"}\n\(long)\n{\"screenName\":\"b\"}"), chunk: size)
@@ -278,7 +266,7 @@ struct ImportDecoderTests {
         for _ in 0..<300 {
             let noise = (0..<300).map { _ in alphabet[Int.random(in: alphabet.indices, using: &random)] }
             let text = Self.utf8("bio,screenName\n") + noise + Self.utf8("\n\nx,last\n")
-            for format in [RowStream.Format.csv, .ndjson] {
+            for format in [Format.csv, .ndjson] {
                 let batch = try Self.decode(format, text, chunk: 1_000_000)
                 let lines = batch.rows.map(\.line) + batch.invalid.map(\.line)
                 #expect(Set(lines).count == lines.count, "seed \(seed)")
@@ -289,16 +277,32 @@ struct ImportDecoderTests {
         }
     }
 
-    private static func decode(
-        _ format: RowStream.Format, _ bytes: [UInt8], chunk: Int = 1000
-    ) throws(ImportError) -> ImportBatch {
-        var decoder = ImportDecoder(format)
-        var batch = ImportBatch()
-        for start in stride(from: 0, to: bytes.count, by: chunk) {
-            try decoder.push(Array(bytes[start..<min(start + chunk, bytes.count)]), into: &batch)
+    private enum Format { case csv, ndjson }
+
+    private struct ImportBatch: Equatable {
+        struct Row: Equatable {
+            var line: Int
+            var user: UserReference
         }
-        try decoder.finish(into: &batch)
-        return batch
+
+        var rows: [Row] = []
+        var invalid: [InvalidRow] = []
+    }
+
+    private static func decode(_ format: Format, _ bytes: [UInt8], chunk: Int = 1000) throws -> ImportBatch {
+        var options = ReadingOptions(purpose: .users, scratchFolder: "")
+        options.isNDJSON = format == .ndjson
+        var table = try TextTable(options)
+        var all: [TableRow] = []
+        for start in stride(from: 0, to: bytes.count, by: chunk) {
+            try table.push(bytes[start...].prefix(chunk))
+            while let rows = try table.nextRows() { all += rows }
+        }
+        try table.end()
+        while let rows = try table.nextRows() { all += rows }
+        return ImportBatch(
+            rows: all.compactMap { row in row.user.map { .init(line: row.line, user: $0) } },
+            invalid: all.compactMap(\.invalid))
     }
 
     private static func rows(_ batch: ImportBatch) -> [String] {

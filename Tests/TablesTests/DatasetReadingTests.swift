@@ -1,0 +1,94 @@
+import Checks
+import Tables
+import Testing
+
+@Suite("A dataset keeps every row and every cell")
+struct DatasetReadingTests {
+    @Test("invalid rows stay, and extra cells get headings")
+    func rows() async throws {
+        let table = try await Table(
+            "My list\n\nName,handle\nAnn,old_gate,x\nBob\n,\nName,handle\nSmith, Jo,wet_stone\n2,Sum")
+        #expect(table.layout == TableLayout(headings: ["Name", "handle", "column3"], accountColumn: 1))
+        #expect(table.accounts == "old_gate - - - -")
+        #expect(table.rows.map(\.line) == [4, 5, 7, 8, 9])
+        #expect(table.texts.first == ["Ann", "old_gate", "x"])
+    }
+
+    @Test("without a header, the chosen column is called account")
+    func headless() async throws {
+        #expect(try await Table("1,@old_gate,Oslo").layout.headings == ["column1", "account", "column3"])
+    }
+
+    @Test("an id that cannot be used is ignored")
+    func ids() async throws {
+        let text = "handle,user_id\na,1.13403E+18\nb,1134030472427835000\nc,did:plc:a\nd,1134030472427835393"
+        #expect(try await Table(text).accounts == "a b c d:1134030472427835393")
+    }
+
+    @Test("cells keep their line ends and blanks, and Windows-1252 is decoded")
+    func cells() async throws {
+        let bytes = Array("handle,bio\r\na,\"x\r\ny\rz\"\r\nb, \"Red\" Smith\r\nc,K".utf8) + [0xF6, 0x80]
+        #expect(try await Table(bytes).texts.map(\.last) == ["x\r\ny\rz", " \"Red\" Smith", "Kö€"])
+    }
+
+    @Test("JSON keeps its types, and a new key is a new column")
+    func json() async throws {
+        let table = try await Table(
+            #"{"handle":"a","n":1.50,"x":null}"# + "\n{oops\n"
+                + #"{"t":[1, {"b": NaN}],"handle":"b","n":"\ud83d\ude00\ud83d"}"#)
+        #expect(table.layout.headings == ["handle", "n", "x", "t"])
+        #expect(
+            table.rows.map(\.cells) == [
+                [Cell("a"), Cell("1.50", kind: .number), Cell("", kind: .json)], [Cell("{oops")],
+                [Cell("b"), Cell("😀\u{FFFD}"), Cell(""), Cell(#"[1,{"b":null}]"#, kind: .json)],
+            ])
+    }
+
+    @Test("an earlier answer table gives its ids and verdicts, and keeps only the owner's columns")
+    func earlier() async throws {
+        let table = try await Table(
+            """
+            name,followers,verdict,accountID,currentName,dmcheck_verdict,checkedAt,changedAt,previousVerdict,flags,note
+            a.example,12,mine,did:plc:a,b.bsky.social,dm,2026-01-02,2026-01-01,non_dm,renamed,later
+            """)
+        #expect(table.layout.headings == ["name", "followers", "verdict", "note"])
+        #expect(table.texts == [["a.example", "12", "mine", "later"]])
+        #expect(table.accounts == "a.example:did:plc:a")
+        #expect(
+            table.rows.first?.earlier
+                == EarlierAnswer(
+                    verdict: "dm", checkedAt: "2026-01-02", changedAt: "2026-01-01", previousVerdict: "non_dm"))
+    }
+
+    @Test("rows come in batches, in order")
+    func batches() async throws {
+        let table = try await Table("handle\n" + (1...4500).map { "a\($0)\n" }.joined())
+        #expect(table.batches.map(\.count) == [2000, 2000, 500])
+        #expect(table.rows.map(\.line) == Array(2...4501))
+    }
+
+    @Test("a file past a limit is refused as too large", arguments: 0..<5)
+    func limits(index: Int) async {
+        let cell = String(repeating: "x ", count: 50_000)
+        let texts = [
+            "handle,bio\na,\(cell)\(cell)", "handle,a,b\na,\(cell),\(cell)", "handle,\(cell)\na,b",
+            "handle,bio\na,\"" + String(repeating: "\(cell)\n", count: 5) + "\"",
+            "handle" + String(repeating: ",a", count: TableLimits.columns),
+        ]
+        let error = await #expect(throws: TableError.self) { try await Table(texts[index]) }
+        #expect(error?.isTooLarge == true)
+    }
+
+    @Test("gzip may have several members; a file that is cut off or a bomb gives no row")
+    func gzip() async throws {
+        let file = Packing.gzip(Array("handle\nold_gate\n".utf8)) + Packing.gzip(Array("wet_stone".utf8))
+        #expect(try await Table(file).accounts == "old_gate wet_stone")
+        let cut = await #expect(throws: TableError.self) { try await Table(Array(file.dropLast(3))) }
+        #expect(cut?.description.contains("cut off") == true)
+        let member = Packing.gzip([UInt8](repeating: 10, count: 1 << 20))
+        let bomb = await #expect(throws: TableError.self) {
+            try await Table(file + repeatElement(member, count: 100).joined())
+        }
+        #expect(bomb?.isTooLarge == true)
+    }
+}

@@ -1,0 +1,76 @@
+import Tables
+import Testing
+
+@Suite("Text stays text in every file that is written")
+struct WritingTests {
+    private static func file(_ format: TableFormat, _ headings: [String], _ rows: [[Cell]]) async throws -> [UInt8] {
+        let writer = try TableWriter(format, headings: headings, scratchFolder: Table.scratch)
+        var bytes = try writer.add(rows)
+        try await writer.finish { bytes += $0 }
+        return bytes
+    }
+
+    @Test("an answer table reads back as the owner's cells", arguments: TableFormat.allCases)
+    func roundTrip(format: TableFormat) async throws {
+        let notes = [
+            "=1+1", "'=1", "-", "-5", "'-5", "@a b", "@ann", "\tx", "\rx", " a ", "a,b;c\td", "\"", "x\r\nbob,y", "007",
+            "_x0041_", "<r>&</r>", "\u{0}\u{1}\u{FFFF}", "Köln 😀", "1134030472427835393", "\\",
+        ]
+        let own = notes.enumerated().map { [Cell("name_\($0)"), Cell($1)] }
+        let headings = ["handle", "=note", "accountID", "currentName", "verdict", "checkedAt", "flags"]
+        let table = try await Table(
+            try await Self.file(format, headings, own.map { $0 + [Cell("7"), Cell("b"), Cell("dm")] }))
+        #expect(table.layout.headings == ["handle", "=note"])
+        #expect(table.rows.map(\.cells) == own)
+        #expect(table.rows.allSatisfy { $0.earlier?.verdict == "dm" })
+    }
+
+    @Test("CSV marks what a spreadsheet would run")
+    func formulas() async throws {
+        let cells = ["=1", "+a", "-", "@a b", "-1.5", "@ann", "a\"b"].map { Cell($0) }
+        let text = String(decoding: try await Self.file(.csv, ["=a"], [cells, []]), as: UTF8.self)
+        #expect(text == "'=a\n'=1,'+a,'-,'@a b,-1.5,@ann,\"a\"\"b\"\n\n")
+    }
+
+    @Test("a workbook keeps numbers and dates, but never rounds an id")
+    func types() async throws {
+        let cells = [
+            Cell("a"), Cell("-1.5", kind: .number), Cell("1900-02-01", kind: .date), Cell("07:05:00", kind: .date),
+            Cell("2026-03-01T12:30:05.250", kind: .date), Cell("FALSE", kind: .flag),
+        ]
+        let file = try await Self.file(.xlsx, ["handle"], [cells + [Cell("1134030472427835393", kind: .number)]])
+        #expect(try await Table(file).rows.first?.cells == cells + [Cell("1134030472427835393")])
+        await #expect(throws: TableError.self) {
+            try await Self.file(.xlsx, ["handle"], [[Cell(String(repeating: "x", count: 32_768))]])
+        }
+    }
+
+    @Test("the keys of NDJSON are unique")
+    func keys() {
+        let keys = TableWriter.keys(for: ["a", "", "a", "a_2"])
+        #expect(keys == ["a", "column2", "a_3", "a_2"])
+        let object = TableWriter.jsonObject(
+            keys: keys, cells: [Cell("1", kind: .number), Cell("", kind: .json), Cell("\"\n")])
+        #expect(String(decoding: object, as: UTF8.self) == #"{"a":1,"column2":null,"a_3":"\"\n","a_2":""}"#)
+    }
+
+    @Test("a graph has unique attributes, and no character that XML forbids")
+    func graph() {
+        func text(_ format: GraphFormat) -> String {
+            let writer = GraphWriter(
+                format, attributes: [.init("id"), .init("A\"", isFlag: true), .init("a\""), .init("")])
+            var bytes = writer.header
+            writer.node("a", values: ["<\u{1}&", "true", ""], into: &bytes)
+            writer.edge(from: "a", to: "b", into: &bytes)
+            return String(decoding: bytes + writer.footer, as: UTF8.self)
+        }
+        let parts = [
+            #"name="id_2""#, #"name="A&quot;" attr.type="boolean""#, #"name="a&quot;_2""#, #"name="column4""#,
+            #"<node id="a"><data key="a0">&lt; &amp;</data><data key="a1">true</data></node>"#,
+            #"<edge source="a" target="b"/>"#, #"edgedefault="directed""#,
+        ]
+        for part in parts { #expect(text(.graphml).contains(part), "\(part)") }
+        #expect(text(.csv) == "Source,Target\na,b\n")
+        #expect(text(.ndjson) == #"{"source":"a","target":"b"}"# + "\n")
+    }
+}
