@@ -1,5 +1,5 @@
 # Alerts. Severity `page` needs attention now, and `ticket` today. Each node reports its own view of the cluster, and
-# the worst value counts. `runbook` names a section of the Runbooks page.
+# the worst value counts. `runbook` names a section of the manual's Runbooks.md.
 groups:
   - name: dmcheck-cluster
     rules:
@@ -107,6 +107,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} answers {{ $value }} calls a second of {{ $labels.route }} with an error"
+          runbook: a-node-is-slow-or-fails-calls
 
       - alert: DmcheckSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(dmcheck_http_request_seconds_bucket{route="/v1/leases/{lease}/results"}[5m]))) > 1
@@ -115,6 +116,7 @@ groups:
           severity: ticket
         annotations:
           summary: "storing results takes {{ $value }} s at {{ $labels.instance }} (99th percentile)"
+          runbook: a-node-is-slow-or-fails-calls
 
   - name: dmcheck-work
     rules:
@@ -143,3 +145,4 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} has raised an alarm; its log says which (level warning or error)"
+          runbook: a-node-is-slow-or-fails-calls

@@ -4,7 +4,7 @@
 /// durations since any fixed origin.
 ///
 /// "Raft" in these comments is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014).
-/// "Thesis" is Ongaro, "Consensus: Bridging Theory and Practice" (2014). The Consensus article lists the differences.
+/// "Thesis" is Ongaro, "Consensus: Bridging Theory and Practice" (2014). The Protocols page lists the differences.
 package struct RaftGroup: Sendable {
     /// This replica's id.
     package let id: ReplicaID

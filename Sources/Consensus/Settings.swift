@@ -22,7 +22,9 @@ package struct Settings: Hashable, Sendable {
     /// Maximum committed entries per ``Ready``.
     package var committedEntries: Int
 
-    /// The defaults suit replicas in one region. The Consensus article explains them.
+    /// The defaults suit replicas in one region. An fsync or a pause can take hundreds of milliseconds, so the election
+    /// timeout is a second, or six heartbeats. An append holds two of the largest commands. What is in flight takes
+    /// 30 ms at 1 Gbit/s, more than a round trip. What is unapplied is about one second of a busy shard.
     package init(
         electionTimeout: Duration = .milliseconds(1000),
         heartbeatInterval: Duration = .milliseconds(150),

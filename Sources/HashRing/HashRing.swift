@@ -8,7 +8,7 @@
 /// - A zone holds as few replicas of a shard as possible: one, if there are enough zones.
 /// - No node holds or leads more than ⌈1.1 × its fair share⌉ shards.
 ///
-/// The article on the ring describes how many replicas a change of members moves.
+/// The Performance page describes how many replicas a change of members moves.
 package struct HashRing: Hashable, Sendable {
     /// A node that may hold shards.
     package struct Member: Hashable, Sendable, Codable {

@@ -1,6 +1,6 @@
 import CSQLite
 
-/// A connection to one SQLite database: a thin wrapper around the C interface (decision 0004).
+/// A connection to one SQLite database: a thin wrapper around the C interface (see the Decisions page).
 ///
 /// Use it from one thread at a time.
 package final class Connection {

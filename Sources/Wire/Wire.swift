@@ -2,7 +2,7 @@ import Membership
 
 // The bytes of the messages of `Membership` and `Consensus`. Those modules know nothing about encoding.
 //
-// - `GossipEncoding`, `RaftEncoding`: fixed layouts, in which each value has exactly one encoding (decision 0016).
+// - `GossipEncoding`, `RaftEncoding`: fixed layouts, in which each value has exactly one encoding (see Decisions).
 // - `DatagramSeal`, `Keyring`, `ReplayFilter`: encryption and replay protection of datagrams.
 
 /// Limits on data read from the network. The limits of a decoded value belong to the module that defines it.

@@ -103,11 +103,11 @@ struct ExecCheckerTests {
         return status?.split(separator: ")").last?.hasPrefix(" Z") ?? true
     }
 
-    /// The programs in the article for volunteers.
+    /// The programs on the page for volunteers.
     private static let examples: [String] = {
-        let article = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../Sources/dmcheck/Documentation.docc/Volunteering.md").standardized
-        let text = (try? String(contentsOf: article, encoding: .utf8)) ?? ""
+        let page = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../../Sources/dmcheck/Manual/Volunteering.md").standardized
+        let text = (try? String(contentsOf: page, encoding: .utf8)) ?? ""
         return text.components(separatedBy: "```python\n").dropFirst().compactMap {
             $0.components(separatedBy: "```\n").first
         }
@@ -119,7 +119,7 @@ struct ExecCheckerTests {
 
     @Test("the documented examples in Python work unchanged", .enabled(if: hasPython))
     func documentedExamples() async throws {
-        #expect(Self.examples.count == 2)
+        #expect(Self.examples.count == 1)
         for example in Self.examples {
             let path = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).py"
             defer { try? FileManager.default.removeItem(atPath: path) }

@@ -3,7 +3,7 @@ import HashRing
 /// The lists of a shard's users: their tables, and the entry points for the rest of the shard.
 ///
 /// ``ListKind`` writes lists, ``RelationReader`` reads them, ``Discovery`` follows them and ``Erasure`` takes names
-/// out of them. See <doc:Relations>.
+/// out of them. See the Architecture page.
 final class Graph {
     static let tables =
         ListsTable.tables + RelationsTable.tables + GraphJobs.table + DeletedNames.table + DiscoveryLedger.tables

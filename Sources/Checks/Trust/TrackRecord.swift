@@ -3,8 +3,8 @@ import Coding
 /// The evidence about one client in one service, and the rules that turn it into trust or quarantine.
 ///
 /// The test is a cumulative sum (CUSUM): the *excess* is the largest number of disagreements beyond those that
-/// `minimumAgreement` allows, over all periods that end now. So a long honest past does not hide recent lies. The Trust
-/// article has the error rates.
+/// `minimumAgreement` allows, over all periods that end now. So a long honest past does not hide recent lies. The
+/// Performance page has the error rates.
 struct TrackRecord: PackedRecord {
     /// The comparisons of one lease. The first period also holds all older leases.
     private struct Period: PackedRecord {

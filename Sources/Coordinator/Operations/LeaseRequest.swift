@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-/// A client's request for leases (see the LeaseExchange article).
+/// A client's request for leases (see the Protocols page).
 ///
 /// The home shard commits the reservation first. Then the slots are granted in parallel, each at the shard that it
 /// names. A slot moves to another shard only after the previous one has committed a permanent refusal of the lease id.

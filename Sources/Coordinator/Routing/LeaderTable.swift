@@ -56,7 +56,7 @@ package struct LeaderTable: Sendable {
 }
 
 /// A node's id as text. Forwarding uses it instead of `NodeID`, because the optimiser miscompiles async functions that
-/// hold a 128-bit integer across an `await` (decision 0017).
+/// hold a 128-bit integer across an `await` (see the Contributing page).
 package typealias NodeName = String
 
 extension LeaderTable {

@@ -3,7 +3,7 @@ import Coordinator
 import Cryptography
 import Foundation
 
-/// The cluster's certificate authority, with a P-256 key (see the Architecture article). It is created when the cluster
+/// The cluster's certificate authority, with a P-256 key (see the Operating page). It is created when the cluster
 /// is founded and replaced whenever a node is removed. Clients trust it; nodes authenticate each other by their member
 /// keys instead.
 package struct CertificateAuthority: Sendable {

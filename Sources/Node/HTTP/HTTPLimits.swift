@@ -2,7 +2,7 @@ import NIOCore
 
 /// Limits of the HTTP server. Timeouts are variables so that tests can shorten them.
 package struct HTTPLimits: Sendable {
-    /// Timeout for a request head, from the connection's start or the request's first byte (see the Interface article).
+    /// Timeout for a request head, from the connection's start or the request's first byte (see the Performance page).
     package var head: TimeAmount = .seconds(10)
     /// Timeout for a body, from the end of the head. For a stream, the longest pause while the node is ready to read.
     package var body: TimeAmount = .seconds(30)
@@ -59,7 +59,7 @@ package struct HTTPLimits: Sendable {
     /// 18,000 users of at most 414 bytes (the longest handle and DID), and some white space.
     package static let usersBody = 8 * 1024 * 1024
 
-    /// Maximum rows of `POST /v1/users`, and names of `POST /v1/marks` and `/rechecks` (see the Interface article).
+    /// Maximum rows of `POST /v1/users`, and names of `POST /v1/marks` and `/rechecks` (see `dmcheck limits`).
     package static let usersPerRequest = 18_000
     /// Rows of one report: no bucket is larger in practice, and more would not fit the body.
     static let rowsPerReport = 18_000

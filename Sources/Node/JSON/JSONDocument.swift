@@ -4,9 +4,9 @@ import Foundation
 
 /// A parsed JSON text (RFC 8259): its bytes and a flat list of its values in document order.
 ///
-/// Foundation's decoder is unsuitable for untrusted input. It accepts duplicate keys, may round integers above 2^53,
-/// has no configurable depth limit and loses the path of an error. Here a value is a 16-byte node that points into the
-/// text. Parsing allocates one array, and strings are built on demand.
+/// Foundation's decoder is unsuitable for untrusted input. It accepts duplicate keys, has no configurable depth limit
+/// and loses the path of an error. Here a value is a 16-byte node that points into the text.
+/// Parsing allocates one array, and strings are built on demand.
 package final class JSONDocument: Sendable {
     let bytes: [UInt8]
     let nodes: [JSONNode]

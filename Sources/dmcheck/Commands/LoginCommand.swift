@@ -15,7 +15,13 @@ struct XLoginCommand: AsyncParsableCommand {
             First create an app of the type "Native App" in X's developer console, with the callback address \
             http://127.0.0.1:7489/callback. The token can only read, and the cluster never sees it. "dmcheck work" \
             refreshes it.
+
+            \(policy)
             """)
+
+    private static let policy: String =
+        "X's developer policy forbids several apps for one use case, working around rate limits, and passing more than "
+        + "ids to third parties: volunteers who pool their keys risk their developer accounts."
 
     @Option(name: .customLong("client-id"), help: ArgumentHelp("The OAuth 2.0 client id of your app.", valueName: "id"))
     var clientID: String
@@ -41,6 +47,7 @@ struct XLoginCommand: AsyncParsableCommand {
         guard FileManager.default.isWritableFile(atPath: folder) else {
             throw CommandFailure("cannot write to the folder \(folder); give another --checker-token-file")
         }
+        Terminal.printError("dmcheck: \(Self.policy)")
         let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
         let api = try PlatformConnection(base: addresses.x, proxies: addresses.proxies)
         let login = XLogin(clientID: clientID, site: addresses.xSite)

@@ -7,7 +7,7 @@ package struct ClusterReport: Sendable {
     private let members: [Cluster.Member]
     private let health: [String: String]
 
-    /// The clock offset above which a node gives up leadership (see the Architecture article).
+    /// The clock offset above which a node gives up leadership (see the Protocols page).
     private static let safeClockOffsetSeconds = 0.5
 
     package init(_ cluster: Cluster) {

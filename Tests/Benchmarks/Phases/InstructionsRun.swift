@@ -39,6 +39,7 @@ struct InstructionsRun {
             return [
                 Figure(
                     "instructionsPerUser", instructions / Double(outcome.users), "",
+                    goal: .atMost(Limits.instructionsPerUser),
                     "instructions of the node for each of \(outcome.users) checked users")
             ]
         }

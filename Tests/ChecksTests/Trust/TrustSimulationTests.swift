@@ -132,7 +132,7 @@ private struct TrustSimulation {
     }
 }
 
-/// `DMCHECK_TRUST_SIMULATION=full` runs 1,000 clients and a million users, and prints the table of the Trust article.
+/// `DMCHECK_TRUST_SIMULATION=full` runs 1,000 clients and a million users, and prints the figures of the Performance page.
 @Suite("Sampling against liars and faulty checkers", .serialized)
 struct TrustSimulationTests {
     private static let isFull = ProcessInfo.processInfo.environment["DMCHECK_TRUST_SIMULATION"] == "full"

@@ -3,7 +3,7 @@ import PlantedFaults
 
 /// A simulated run that reports violations if a fault is planted, and none without it.
 struct Detector {
-    /// Its name in the table of `Reliability.md`.
+    /// Its name in the table of `Tests/PlantedFaults.md`.
     let name: String
     /// The search tries the seeds from 1 to this one.
     let lastSeed: UInt64

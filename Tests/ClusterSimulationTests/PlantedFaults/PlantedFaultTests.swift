@@ -33,11 +33,11 @@ struct PlantedFaultTests {
     @Test("the table in the documentation lists each with the run that finds it")
     func documented() throws {
         let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../../Sources/dmcheck/Documentation.docc/Reliability.md").standardized
+            .appending(path: "../../PlantedFaults.md").standardized
         let rows = try String(contentsOf: page, encoding: .utf8).split(separator: "\n")
         for fault in PlantedFault.allCases {
             let row = rows.first { $0.hasPrefix("| `\(fault)` |") }
-            #expect(row?.contains("| `\(fault.detector.name)` |") == true, "the row of \(fault) in Reliability.md")
+            #expect(row?.contains("| `\(fault.detector.name)` |") == true, "the row of \(fault) in PlantedFaults.md")
         }
     }
 }

@@ -3,7 +3,7 @@ import Coordinator
 import NIOCore
 import Tables
 
-/// An error as a client sees it: RFC 9457, with the fields of the Interface article (Conventions).
+/// An error as a client sees it: RFC 9457, with the fields of the API page (Errors).
 package struct Problem: Error, Equatable, Sendable {
 
     package var slug: ProblemKind

@@ -49,7 +49,7 @@ struct ClusterOverview {
         return abs(member.clockOffsetMilliseconds) > tolerableOffset ? HTML.pill(text, "bad") : "\(text)"
     }
 
-    /// The clock offset in milliseconds above which a node gives up leadership (see the Architecture article).
+    /// The clock offset in milliseconds above which a node gives up leadership (see the Protocols page).
     private static let tolerableOffset = 500
 
     /// One cell per shard, with its leader and a tooltip with details, followed by the list of moves.
