@@ -1,0 +1,61 @@
+"""A stand-in for Bluesky's public API on loopback: python3 bluesky.py ACCOUNTS PORT
+
+ACCOUNTS is a JSON list of {handle, did, setting, follows}, read again for every request. The setting is a value of
+allowIncoming, or "unset", or "takenDown". Any other account does not exist.
+"""
+
+import json
+import sys
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qs, urlsplit
+
+# Short pages, so that short lists need a cursor too.
+PAGE = 2
+
+
+def answer(method, query, accounts):
+    def find(actor):
+        return next((one for one in accounts if actor.lower() in (one["handle"], one["did"])), None)
+
+    def followers(account):
+        return [one for one in accounts if account["handle"] in one["follows"]]
+
+    def profile(account):
+        shown = {"did": account["did"], "handle": account["handle"]}
+        if account["setting"] != "unset":
+            shown["associated"] = {"chat": {"allowIncoming": account["setting"]}}
+        return shown | {"followsCount": len(account["follows"]), "followersCount": len(followers(account))}
+
+    if method == "actor.getProfiles":
+        found = filter(None, map(find, query["actors"]))
+        return 200, {"profiles": [profile(one) for one in found if one["setting"] != "takenDown"]}
+    account = find(query["actor"][0])
+    if account is None:
+        return 400, {"error": "InvalidRequest", "message": "Profile not found"}
+    if account["setting"] == "takenDown":
+        return 400, {"error": "AccountTakedown", "message": "Account has been suspended"}
+    if method == "actor.getProfile":
+        return 200, profile(account)
+    key = {"graph.getFollows": "follows", "graph.getFollowers": "followers"}[method]
+    listed = [find(name) for name in account["follows"]] if key == "follows" else followers(account)
+    start = int(query.get("cursor", ["0"])[0])
+    page = {"subject": profile(account), key: [profile(one) for one in listed[start : start + PAGE]]}
+    if start + PAGE < len(listed):
+        page["cursor"] = str(start + PAGE)
+    return 200, page
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        url = urlsplit(self.path)
+        with open(sys.argv[1], encoding="utf-8") as file:
+            status, body = answer(url.path.removeprefix("/xrpc/app.bsky."), parse_qs(url.query), json.load(file))
+        data = json.dumps(body).encode()
+        self.send_response(status)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(data)))
+        self.end_headers()
+        self.wfile.write(data)
+
+
+ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Handler).serve_forever()
