@@ -1,5 +1,6 @@
 import Checks
 import ClusterSimulation
+import Coding
 import Coordinator
 import HashRing
 import Testing
@@ -71,6 +72,38 @@ struct RaisingTests {
         try node.run(for: .seconds(10))
         let after = try lastConfiguration()
         #expect(before.stateVersion == 0 && after.stateVersion == StateVersion.newest && after.version > before.version)
+    }
+
+    @Test("state version 5 adds the services for Bluesky's lists, and leaves an operator's own as it is")
+    func listsOfBluesky() throws {
+        var registry = try registry(programs: [5], inForce: 4)
+        let (followers, followings) = (
+            Question.followers.service(on: .bluesky), Question.followings.service(on: .bluesky)
+        )
+        let own = ServiceChange(schema: .users, platform: .bluesky, settings: [.init(name: .bucketSize, value: 9)])
+        try apply(.putService(followers, own), to: &registry)
+        try apply(.raiseStateVersion(5), to: &registry)
+        #expect([followers, followings].map { registry.service($0)?.settings.bucketSize } == [9, 4])
+        #expect(registry.service(followings).map(Question.followings.isAnswered) == true)
+    }
+
+    @Test("a direction is refused until every program can store it, and then reaches the shards")
+    func direction() throws {
+        var design = ClusterDesign()
+        design.stateVersion = 4
+        let script = Script()
+        let node = try LoneNode(seed: 1, shards: 1, store: script, design: design)
+        try node.runUntilReady()
+        let fans = try #require(ServiceName("fans"))
+        let change = ServiceChange(schema: .users, settings: [], direction: .followers)
+        let request = Request.changeRegistry(.node, .putService(fans, change))
+        #expect(try node.answer(to: request)?.refusal != nil)
+        node.upgrade()
+        try node.run(for: .seconds(10))
+        #expect(try node.answer(to: request)?.refusal == nil)
+        let all = script.commands.compactMap { if case .configure(let domain) = $0.command { domain } else { nil } }
+        let stored = try DomainConfiguration(encoded: try #require(all.last).encoded())
+        #expect(stored.services.first { $0.name == fans }?.direction == .followers)
     }
 
     @Test("a node whose program is too old is not admitted")

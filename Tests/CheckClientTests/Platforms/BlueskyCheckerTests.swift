@@ -11,6 +11,7 @@ struct BlueskyCheckerTests {
             "banned.example", "left.example", "gone.example")
         #expect(run.verdicts == [.dm, .nonDM, .nonDM, .nonDM, .suspended, .nonexistent, .nonexistent])
         #expect(run.results.first == CheckResult(screenName: "All.example", accountID: "did:plc:all", verdict: .dm))
+        #expect(run.results.map(\.flags) == [[], [], ["followingOnly"], ["followingOnly"], [], [], []])
         #expect(await bluesky.requests == 4)
     }
 
