@@ -16,18 +16,23 @@ struct ColumnChoice {
     private let columns: [Column]
     private let rows: ArraySlice<Record>
     private let hasHeader: Bool
+    private let origin: ColumnPlan.Origin
     private let purpose: ReadingOptions.Purpose
 
     /// - Parameters:
     ///   - headings: `nil` for a file without a header.
     ///   - indices: the columns that compete.
-    init(headings: [String]?, indices: [Int], rows: ArraySlice<Record>, purpose: ReadingOptions.Purpose) {
+    init(
+        headings: [String]?, indices: [Int], rows: ArraySlice<Record>, origin: ColumnPlan.Origin,
+        purpose: ReadingOptions.Purpose
+    ) {
         columns = indices.map { index in
             let text = headings?[index] ?? ""
             return Column(index: index, text: text, heading: Heading(text), shape: ColumnShape(rows, column: index))
         }
         self.rows = rows
         hasHeader = headings != nil
+        self.origin = origin
         self.purpose = purpose
     }
 
@@ -92,6 +97,8 @@ struct ColumnChoice {
         switch column.meaning {
         case .screenName: return shape.names + shape[.digits] > 0
         case .account:
+            // Many rows may say that there is no account.
+            if column.heading.platform != nil, shape[.marked, .address, .domain] > 0 { return true }
             // People's names also stand under `User` and `Account`.
             return shape.names > 0 && shape.names * 3 >= shape.filled - shape[.certainID]
                 && (column.heading.platform != nil && !column.heading.folded.hasSuffix("name") || !shape.isProse)
@@ -140,13 +147,15 @@ struct ColumnChoice {
         let unfilled = columns.filter { $0.meaning == .account && $0.heading.platform != nil && $0.shape.filled == 0 }
         if unfilled.count == 1, !columns.contains(where: holdsIDs) { return unfilled[0] }
         let filled = columns.filter { $0.shape.filled > 0 }
-        if filled.count == 1, let only = filled.first, !only.heading.isAboutSites, !only.heading.isForeign,
+        if filled.count == 1, let only = filled.first, !only.heading.isAboutOthers, !only.heading.isForeign,
             only.meaning != .name
         {
             // A plain list. It may have names of digits.
             if !hasHeader { return only.shape.names > 0 ? only : nil }
 
-            return only.shape.isMostlyNames && !only.shape.isProse ? only : nil
+            // Any word can be a name. That is enough below a title, but not in a table or under a key.
+            let isList = origin != .objects && columns.count { !$0.text.isEmpty } <= 1
+            return only.shape.isMostlyNames && !only.shape.isProse && (isList || only.shape[.domain] > 0) ? only : nil
         }
         guard !hasHeader else { return nil }
         let possible = filled.filter(\.shape.isMostlyNames)

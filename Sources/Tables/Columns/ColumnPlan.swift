@@ -63,7 +63,7 @@ struct ColumnPlan {
         guard count <= TableLimits.columns else { throw .tooManyColumns(line: line) }
         let added = header.flatMap { AddedColumns($0, rows: rows) }
         let own = (0..<count).filter { added?.all.contains($0) != true }
-        let choice = ColumnChoice(headings: header, indices: own, rows: rows, purpose: options.purpose)
+        let choice = ColumnChoice(headings: header, indices: own, rows: rows, origin: origin, purpose: options.purpose)
         self.origin = origin
         self.header = header
         self.count = count

@@ -85,7 +85,7 @@ struct ColumnShape {
     private(set) var filled: Int = 0
 
     init(_ records: ArraySlice<Record>, column: Int) {
-        for record in records where column < record.cells.count && record.cells[column].kind != .json {
+        for record in records where column < record.cells.count {
             let shape = CellShape(record.account(at: column))
             counts[shape, default: 0] += 1
             if shape != .empty { filled += 1 }
@@ -159,6 +159,11 @@ struct Heading {
             meaning = .screenName
         } else if let parts {
             meaning = Self.meaning(ofKnown: parts)
+        } else if let remark = bytes.firstIndex(of: UInt8(ascii: "(")),
+            Heading(String(decoding: bytes[..<remark], as: UTF8.self)).meaning >= .account
+        {
+            // `Handle (without @)`
+            meaning = .account
         } else if Self.nouns.contains(where: { folded.hasSuffix($0) })
             || !platforms.isEmpty && words.contains(where: { Self.accountWords.contains($0) })
         {
@@ -171,9 +176,9 @@ struct Heading {
     /// Whether every word is known to belong in a heading of accounts or ids.
     var isExact: Bool { meaning != .none && meaning != .mention && meaning != .phrase }
     /// Whether the heading is a usual one for something else, or for a list as a whole.
-    var isCommon: Bool { Self.common.contains(folded) || isAboutSites || Self.foreign.contains(folded) }
-    /// Whether domain names under this heading are no handles.
-    var isAboutSites: Bool { Self.sites.contains(folded) }
+    var isCommon: Bool { Self.lists.contains(folded) || isAboutOthers || Self.foreign.contains(folded) }
+    /// Whether words and domain names under this heading are no accounts.
+    var isAboutOthers: Bool { Self.others.contains(folded) }
 
     private static func meaning(ofKnown parts: [Substring]) -> Meaning {
         if parts == ["id"] || parts == ["id", "str"] { return .bareID }
@@ -223,14 +228,15 @@ struct Heading {
     private static let vocabulary: [Substring] =
         (Array(platforms.keys) + accountWords + addressWords + idWords + ["name", "names", "str", "social", "media"])
         .sorted { ($1.count, $0) < ($0.count, $1) }
-    private static let sites: Set<String> = [
-        "website", "websites", "site", "sites", "web", "homepage", "domain", "domains", "host", "hostname", "blog",
-        "email", "emails", "mail", "file", "files", "filename",
+    private static let lists: Set<String> = [
+        "person", "people", "member", "members", "list", "followers", "following", "author", "authors", "contact",
+        "contacts", "source", "target",
     ]
-    private static let common: Set<String> = [
-        "firstname", "lastname", "fullname", "displayname", "surname", "person", "people", "member", "members", "list",
-        "party", "city", "country", "region", "organisation", "organization", "company", "title", "role", "category",
-        "type", "group", "date", "year", "age", "note", "notes", "comment", "comments", "description", "bio",
-        "followers", "following", "platform", "author", "authors", "contact", "contacts", "source", "target", "verdict",
+    private static let others: Set<String> = [
+        "website", "websites", "site", "sites", "web", "homepage", "domain", "domains", "host", "hostname", "blog",
+        "email", "emails", "mail", "file", "files", "filename", "firstname", "lastname", "fullname", "displayname",
+        "surname", "party", "city", "country", "region", "organisation", "organization", "company", "title", "role",
+        "category", "type", "group", "date", "year", "age", "note", "notes", "comment", "comments", "description",
+        "bio", "platform", "verdict",
     ]
 }
