@@ -88,6 +88,15 @@ package enum Limits {
     /// Slots that one reservation may open. Well above the default cap, for services that allow more.
     static let slotsPerReserve = 100
 
+    // MARK: Datasets
+
+    /// Datasets of a cluster, with the uploads under way. Every shard keeps the counts of each in memory.
+    package static let datasets: Int = 1000
+    /// How long an upload may be silent before its rows are erased, in seconds. Its node speaks up every minute.
+    package static let uploadSeconds: Int = 900
+    /// Bytes of rows at which one step or one answer ends.
+    static let datasetBytesPerStep: Int = 256 * 1024
+
     // MARK: Lists
 
     /// Related users in one log entry; a page of X's API. Longer parts are cut into several entries.

@@ -5,6 +5,8 @@ package enum Limits {
     package static let usersPerRequest = 18_000
     /// Users that one command touches (the Architecture page: no entry touches more than about 500 rows).
     static let rowsPerCommand = 500
+    /// Bytes of a dataset's rows in one command, unless one row is larger. A log entry may have 256 KiB.
+    static let bytesPerCommand: Int = 128 * 1024
     /// Commands of one fan-out that are under way in one shard: keeps the log busy and the memory small.
     static let commandsPerShard = 2
     /// Pending requests on this node. Each has a few hundred bytes of state.

@@ -4,27 +4,36 @@ package struct Migrations: Sendable {
     private let applicationID: Int32
     /// The step at index `n` migrates from version `n`. A released step never changes.
     private let steps: [String]
-    /// A last step that waits for ``runDeferredStep(on:)``, so that the previous program can still open the file.
+    /// Last steps that wait for ``runDeferredSteps(_:on:)``, so that the previous program can still open the file.
     ///
-    /// It may only create tables and indexes. Until it runs, its tables exist as temporary tables: statements can be
-    /// prepared and find nothing. Its indexes of older tables are created at once, which the previous program accepts.
-    private let deferredStep: String?
+    /// They may only create tables and indexes. Until a step runs, its tables exist as temporary tables: statements can
+    /// be prepared and find nothing. Its indexes of older tables are created at once, which the previous program accepts.
+    private let deferredSteps: [String]
 
-    package init(applicationID: Int32, steps: [String], deferredStep: String? = nil) {
+    package init(applicationID: Int32, steps: [String], deferredSteps: [String] = []) {
         self.applicationID = applicationID
         self.steps = steps
-        self.deferredStep = deferredStep?.replacing(" INDEX ", with: " INDEX IF NOT EXISTS ")
+        self.deferredSteps = deferredSteps.map { $0.replacing(" INDEX ", with: " INDEX IF NOT EXISTS ") }
     }
 
-    /// Replaces the temporary tables with real ones in the open transaction. Does nothing the second time.
-    package func runDeferredStep(on connection: Connection) throws(StoreError) {
-        guard let deferredStep, try connection.number("PRAGMA user_version") == steps.count else { return }
+    /// Gives the first `count` deferred steps real tables in the open transaction. Does nothing the second time.
+    package func runDeferredSteps(_ count: Int, on connection: Connection) throws(StoreError) {
+        guard count > 0 else { return }
+        let done: Int = Int(try connection.number("PRAGMA user_version")) - steps.count
+        guard done < count else { return }
         let anyTable = "SELECT name FROM sqlite_temp_schema WHERE type = 'table'"
         while case let table = try connection.text(anyTable), !table.isEmpty {
             try connection.execute("DROP TABLE temp.\(table)")
         }
-        try connection.execute(deferredStep)
-        try connection.execute("PRAGMA user_version = \(steps.count + 1)")
+        for step in deferredSteps[done..<count] { try connection.execute(step) }
+        try createTemporaryTables(after: count, on: connection)
+        try connection.execute("PRAGMA user_version = \(steps.count + count)")
+    }
+
+    private func createTemporaryTables(after done: Int, on connection: Connection) throws(StoreError) {
+        for step in deferredSteps.dropFirst(done) {
+            try connection.execute(step.replacing("CREATE TABLE", with: "CREATE TEMP TABLE"))
+        }
     }
 
     /// Runs the missing steps and then `claim`, in one transaction. `claim` checks that this is the expected file. O(1)
@@ -43,7 +52,7 @@ package struct Migrations: Sendable {
         } else if found != applicationID {
             throw .foreign(file: connection.file, detail: "it is not a file of this kind")
         }
-        let newest = steps.count + (deferredStep == nil ? 0 : 1)
+        let newest = steps.count + deferredSteps.count
         guard version <= newest else { throw .tooNew(file: connection.file, version: version) }
         guard version < newest || claim != nil else { return }
         try connection.execute("BEGIN IMMEDIATE")
@@ -53,9 +62,7 @@ package struct Migrations: Sendable {
                 try connection.execute("PRAGMA application_id = \(applicationID)")
                 try connection.execute("PRAGMA user_version = \(steps.count)")
             }
-            if let deferredStep, version < newest {
-                try connection.execute(deferredStep.replacing("CREATE TABLE", with: "CREATE TEMP TABLE"))
-            }
+            try createTemporaryTables(after: max(0, version - steps.count), on: connection)
             try claim?(connection)
         } catch {
             // Report the original error. If the rollback fails, closing the connection ends the transaction.

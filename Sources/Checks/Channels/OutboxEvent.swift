@@ -9,6 +9,8 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     /// Concerns lists, and goes to the task store.
     case graph(GraphEvent)
 
+    /// From the catalog to all shards: the rows of this dataset are to be erased.
+    case datasetDropped(DatasetID)
     case revert(RevertEvent)
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
@@ -27,12 +29,13 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
 
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
-        case trustChanged = 71, revert = 80
+        case trustChanged = 71, revert = 80, datasetDropped = 90
     }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .graph(let event): writer.put(Tag.graph, event)
+        case .datasetDropped(let id): writer.put(Tag.datasetDropped, id)
         case .revert(let event): writer.put(Tag.revert, event)
         case .leaseDead(let client, let slot, let lease, let at): writer.put(Tag.leaseDead, client, slot, lease, at)
         case .leaseEnded(let client, let slot, let lease, let ending, let users, let at):
@@ -49,6 +52,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .graph: self = try .graph(reader.take())
+        case .datasetDropped: self = try .datasetDropped(reader.take())
         case .revert: self = try .revert(reader.take())
         case .leaseDead:
             self = try .leaseDead(client: reader.take(), slot: reader.take(), lease: reader.take(), at: reader.take())
@@ -73,10 +77,12 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
 }
 
 extension OutboxEvent {
-    fileprivate var needsVersion3: Bool {
+    /// Whether the state version that the event needs has reached the shard.
+    fileprivate func isUnderstood(in context: ShardContext) -> Bool {
         switch self {
-        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: false
-        case .graph, .compared, .trustChanged, .revert: true
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults: true
+        case .graph, .compared, .trustChanged, .revert: context.hasVersion3
+        case .datasetDropped: context.hasDatasets
         }
     }
 }
@@ -85,7 +91,7 @@ extension ShardMachine {
     /// Applies incoming events once each. Events up to the watermark are skipped. Events after a gap are ignored, and
     /// the source sends them again. So are events that need a state version which has not reached this shard yet.
     func take(_ events: [OutboxEvent], from source: ShardID, first: UInt64) throws -> Outcome {
-        if context.hasVersion3 || !events.contains(where: \.needsVersion3),
+        if events.allSatisfy({ $0.isUnderstood(in: context) }),
             let covered = channels.covered(source, first: first, count: events.count)
         {
             for event in events.dropFirst(covered) { try take(event, from: source) }
@@ -101,6 +107,7 @@ extension ShardMachine {
             try users.trust.set(status, of: client)
             try home.take(event)
         case .graph(let event): try users.graph.take(event, from: source, in: users)
+        case .datasetDropped(let id): try users.datasets.drop(id)
         case .revert(.order(let order)): try revertJobs.start(order)
         case .revert(.distrust(let work)): try revertJobs.distrust(work)
         case .revert(.progress(let order, let counts, let isDone)):

@@ -95,6 +95,7 @@ package indirect enum Command: Hashable, Sendable {
     case recheckOlder(than: Timestamp, Marking)
     case deleteUser(ScreenName)
     case graph(GraphCommand)
+    case dataset(DatasetCommand)
     /// Grants a bucket under `lease`, idempotent by the id; refuses ids that were fenced, cancelled or answered `none`.
     case grant(GrantOrder)
     /// Refuses `lease` permanently unless it was granted. Never ends a granted lease.
@@ -126,6 +127,7 @@ extension Command {
         case .addKnown(_, let service), .graph(.discover(let service)):
             Needs(version: StateVersion.relationsAndTrust, service: service)
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
+        case .dataset: Needs(version: StateVersion.datasets)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
             .fault, .touch, .beginUnregister, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources,
             .grant, .fence, .cancel, .renew, .giveBack, .lapse, .release:
@@ -146,7 +148,7 @@ extension Command {
         case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
-            .release, .keepSources, .revert, .undoRevert, .graph:
+            .release, .keepSources, .revert, .undoRevert, .graph, .dataset:
             nil
         }
     }
@@ -167,10 +169,12 @@ extension ShardMachine {
             try users.jobStep()
             try users.graph.step(in: users)
             try revertJobs.step()
+            try users.datasets.step(in: users)
             return .jobStep(more: hasJobs)
         case .purge:
             try users.purge()
             try home.purge()
+            try users.datasets.purge()
             return .done
         case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
         case .outboxDelivered(let target, let through):
@@ -185,6 +189,7 @@ extension ShardMachine {
         case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
         case .deleteUser(let name): return try users.delete(name)
         case .graph(let command): return try users.graph.apply(command, in: users)
+        case .dataset(let command): return try users.apply(command)
         case .grant(let order): return try users.grant(order)
         case .fence(let lease, let client): return try users.fence(lease, client: client)
         case .cancel(let lease, let client): return try users.cancel(lease, client: client)
@@ -240,7 +245,7 @@ private struct CommandField: Numbered {
         case slotCancelled = 28, finishUnregister = 29, quarantine = 30, reinstate = 31, keepSources = 32
         case addUsers = 40, mark = 41, markUnmarked = 42, recheck = 43, recheckOlder = 44, deleteUser = 45
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
-        case graph = 60, addKnown = 70, revert = 80, undoRevert = 81
+        case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90
     }
 
     func write(to writer: inout ByteWriter) {
@@ -290,6 +295,7 @@ private struct CommandField: Numbered {
         case .recheckOlder(let moment, let marking): writer.message(Tag.recheckOlder, moment, marking)
         case .deleteUser(let name): writer.message(Tag.deleteUser, name)
         case .graph(let command): writer.value(Tag.graph, command)
+        case .dataset(let command): writer.value(Tag.dataset, command)
         case .grant(let order): writer.value(Tag.grant, order)
         case .fence(let lease, let client): writer.message(Tag.fence, lease, client)
         case .cancel(let lease, let client): writer.message(Tag.cancel, lease, client)
@@ -347,6 +353,7 @@ private struct CommandField: Numbered {
         case .recheckOlder: command = try .recheckOlder(than: payload.field(1), payload.field(2))
         case .deleteUser: command = try .deleteUser(payload.field(1))
         case .graph: command = try .graph(payload.value())
+        case .dataset: command = try .dataset(payload.value())
         case .grant: command = try .grant(payload.value())
         case .fence: command = try .fence(payload.field(1), client: payload.field(2))
         case .cancel: command = try .cancel(payload.field(1), client: payload.field(2))

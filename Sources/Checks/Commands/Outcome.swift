@@ -25,6 +25,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
     case rechecked(RecheckTally)
     /// A name was deleted that the lists of any shard may contain.
     case nameDeleted(NameState)
+    case dataset(DatasetStep)
     /// The job's number in this shard.
     case jobStarted(UInt64)
     case granted(LeaseRecord)
@@ -40,6 +41,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case done = 1, refused = 2, digest = 3, jobStep = 4, inbox = 5, registered = 20, reserved = 21, asked = 22
         case ending = 23, added = 40, marked = 41, rechecked = 42, jobStarted = 43, granted = 44
         case nothingToGrant = 45, fenced = 46, reported = 47, renewed = 48, nameDeleted = 60, revert = 80
+        case dataset = 90
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -58,6 +60,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .marked(let tally): writer.value(Tag.marked, tally)
         case .rechecked(let tally): writer.value(Tag.rechecked, tally)
         case .nameDeleted(let state): writer.value(Tag.nameDeleted, state)
+        case .dataset(let step): writer.value(Tag.dataset, step)
         case .jobStarted(let number): writer.value(Tag.jobStarted, number)
         case .granted(let lease): writer.value(Tag.granted, lease)
         case .nothingToGrant: writer.message(Tag.nothingToGrant)
@@ -84,6 +87,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .marked: self = try .marked(payload.value())
         case .rechecked: self = try .rechecked(payload.value())
         case .nameDeleted: self = try .nameDeleted(payload.value())
+        case .dataset: self = try .dataset(payload.value())
         case .jobStarted: self = try .jobStarted(payload.value())
         case .granted: self = try .granted(payload.value())
         case .nothingToGrant: self = .nothingToGrant
@@ -117,6 +121,9 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
     case wrongSchema
     case unknownClient
     case unknownRevert
+    case unknownDataset
+    case datasetExists
+    case tooManyDatasets
     /// The shard has not yet adopted the state version that the command needs.
     case notConfigured
     case renewalTooEarly
@@ -134,7 +141,8 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
         case quarantined = 6, throttled = 7, serviceNotInCapability = 8, unknownService = 9, revokedService = 10
         case unknownUser = 11, unknownClient = 12, renewalTooEarly = 13, idempotencyMismatch = 14
         case confirmSlots = 15, notFinished = 16, registeredAgain = 17, givenBack = 18, possiblyListed = 60
-        case wrongSchema = 61, unknownRevert = 80, notConfigured = 81
+        case wrongSchema = 61, unknownRevert = 80, notConfigured = 81, unknownDataset = 90, datasetExists = 91
+        case tooManyDatasets = 92
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -160,6 +168,9 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
         case .possiblyListed: writer.put(Tag.possiblyListed)
         case .wrongSchema: writer.put(Tag.wrongSchema)
         case .unknownRevert: writer.put(Tag.unknownRevert)
+        case .unknownDataset: writer.put(Tag.unknownDataset)
+        case .datasetExists: writer.put(Tag.datasetExists)
+        case .tooManyDatasets: writer.put(Tag.tooManyDatasets)
         case .notConfigured: writer.put(Tag.notConfigured)
         }
     }
@@ -187,6 +198,9 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
         case .possiblyListed: self = .possiblyListed
         case .wrongSchema: self = .wrongSchema
         case .unknownRevert: self = .unknownRevert
+        case .unknownDataset: self = .unknownDataset
+        case .datasetExists: self = .datasetExists
+        case .tooManyDatasets: self = .tooManyDatasets
         case .notConfigured: self = .notConfigured
         }
     }

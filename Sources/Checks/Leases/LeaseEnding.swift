@@ -140,6 +140,7 @@ extension TaskStore {
         var waiting = 0
         for position in positions ?? bucket.outcomes.indices where bucket[position].isWaiting {
             bucket[position] = .failed(bucket[position].isMismatched ? .accountMismatch : failure)
+            datasets.noteChange(ofTask: bucket.first.advanced(by: position))
             waiting += 1
         }
         queues.count(service(of: bucket.first)) {

@@ -88,7 +88,7 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        if hasVersion3 { try ShardSchema.migrations.runDeferredStep(on: connection) }
+        try ShardSchema.migrations.runDeferredSteps(hasDatasets ? 2 : hasVersion3 ? 1 : 0, on: connection)
         try store("configuration", newer)
     }
 
@@ -101,6 +101,9 @@ final class ShardContext {
 
     /// Whether state version 3 is in force. It arrives at the same log entry on every replica.
     var hasVersion3: Bool { configuration.shardCount > 0 }
+
+    /// Whether state version 5 is in force.
+    var hasDatasets: Bool { configuration.stateVersion >= StateVersion.datasets }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

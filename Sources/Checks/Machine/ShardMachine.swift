@@ -47,7 +47,7 @@ package final class ShardMachine {
     }
 
     /// Whether a durable job waits.
-    var hasJobs: Bool { users.jobs.count > 0 || users.graph.hasWork || revertJobs.hasWork }
+    var hasJobs: Bool { users.jobs.count > 0 || users.graph.hasWork || revertJobs.hasWork || users.datasets.hasWork }
 
     /// Replaces the standard rules.
     package func follow(_ rules: any ShardRules) { context.rules = rules }
@@ -74,6 +74,7 @@ package final class ShardMachine {
                     let outcome = try context.rules.apply(CommandEnvelope(encoded: bytes), to: self)
                     try users.graph.finishEntry(in: users)
                     try users.formDue()
+                    try users.datasets.finishEntry(in: users)
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))
                     leases += users.takeLeaseChanges()
                 }
@@ -123,7 +124,8 @@ package final class ShardMachine {
     package func summary() throws -> ShardSummary {
         ShardSummary(
             applied: appliedIndex, time: context.now, ready: users.readiness, jobs: hasJobs,
-            nextPurge: [try users.nextPurge(), try home.nextPurge()].compactMap { $0 }.min())
+            nextPurge: [try users.nextPurge(), try home.nextPurge(), users.datasets.catalog.nextExpiry]
+                .compactMap { $0 }.min())
     }
 
     /// Answers from the applied state, including changes not yet committed to the file. The state stays the same.

@@ -104,6 +104,7 @@ extension ShardMachine {
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
     /// - They also carry deletions and discovered users. ``Graph`` repeats those.
+    /// - A dataset that some shards do not hold whole is dropped.
     /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
         for home in machines.keys.sorted() {
@@ -122,6 +123,7 @@ extension ShardMachine {
             }
         }
         if losesEvents { try Graph.reconcile(machines.sorted { $0.key < $1.key }.map(\.value.users)) }
+        try Datasets.reconcile(machines.sorted { $0.key < $1.key }.map(\.value.users))
         let orders = try machines.keys.sorted().flatMap { try machines[$0]?.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {
             guard let machine = machines[shard] else { continue }

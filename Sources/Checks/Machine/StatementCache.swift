@@ -54,6 +54,18 @@ final class StatementCache {
         return rows
     }
 
+    /// Reads rows until `read` returns a value, and returns that value.
+    func scan<End, each Value: StatementParameter>(
+        _ sql: StaticString, _ values: repeat each Value, read: (Statement) throws -> End?
+    ) throws -> End? {
+        let statement: Statement = try bound(sql, repeat each values)
+        defer { statement.reset() }
+        while try statement.next() {
+            if let end = try read(statement) { return end }
+        }
+        return nil
+    }
+
     private func statement(_ sql: StaticString) throws -> Statement {
         if let statement = compiled[sql.utf8Start] { return statement }
         let statement = try connection.prepare(sql.description)

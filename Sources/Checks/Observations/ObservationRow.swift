@@ -3,8 +3,9 @@ import Coding
 /// What a client said about one position of a bucket. It is copied often, so its rare parts take one word each.
 struct ObservationRow: Equatable {
     private struct Rare: Hashable {
-        var ignored: [ClientID]
+        var ignored: [ClientID] = []
         var list: ListSummary?
+        var account: AccountID?
     }
 
     var position: Int
@@ -28,7 +29,7 @@ struct ObservationRow: Equatable {
     /// The voters that were quarantined when it was reported. They do not help it to make a verdict.
     var ignored: [ClientID] {
         get { rare?.ignored ?? [] }
-        set { rare = newValue.isEmpty && list == nil ? nil : Rare(ignored: newValue, list: list) }
+        set { changeRare { $0.ignored = newValue } }
     }
 
     var hasIgnored: Bool { _rare.isPresent && !ignored.isEmpty }
@@ -36,7 +37,19 @@ struct ObservationRow: Equatable {
     /// Set if the verdict is `listed`.
     var list: ListSummary? {
         get { rare?.list }
-        set { rare = ignored.isEmpty && newValue == nil ? nil : Rare(ignored: ignored, list: newValue) }
+        set { changeRare { $0.list = newValue } }
+    }
+
+    /// The id that the client found, if none was stored for the user.
+    var account: AccountID? {
+        get { rare?.account }
+        set { changeRare { $0.account = newValue } }
+    }
+
+    private mutating func changeRare(_ change: (inout Rare) -> Void) {
+        var parts: Rare = rare ?? Rare()
+        change(&parts)
+        rare = parts.ignored.isEmpty && parts.list == nil && parts.account == nil ? nil : parts
     }
 
     var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
@@ -51,7 +64,8 @@ struct ObservationRow: Equatable {
 /// The stored form of a report: one record with about two bytes per user. It is written by hand for speed.
 ///
 /// For each row: the number of positions skipped before it, one or two bytes of bits, and what they announce: the ignored
-/// clients, `checkedAt` as an offset from the report's time, the details. The verdict `listed` adds its ``ListSummary``.
+/// clients, the account id, `checkedAt` as an offset from the report's time, the details. The verdict `listed` adds its
+/// ``ListSummary``.
 extension ObservationRow {
     private enum Head {
         static let verdict: UInt8 = 0x07
@@ -63,6 +77,7 @@ extension ObservationRow {
     }
 
     private enum More {
+        static let hasAccount: UInt8 = 0x08
         static let needsSecond: UInt8 = 0x10
         static let hasIgnored: UInt8 = 0x20
         static let hasFields: UInt8 = 0x40
@@ -101,13 +116,14 @@ extension ObservationRow {
     private func write(to writer: inout ByteWriter, at time: Timestamp) {
         let more =
             More.needsSecond.when(needsSecond) | More.hasIgnored.when(hasIgnored)
-            | More.hasFields.when(details.hasFields)
+            | More.hasFields.when(details.hasFields) | More.hasAccount.when(_rare.isPresent && account != nil)
         var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
         head |= Head.followsChecker.when(followsChecker) | Head.hasTime.when(checkedAt != nil)
         head |= Head.hasNote.when(details.hasNote) | Head.hasMore.when(more != 0)
         writer.byte(head)
         if more != 0 { writer.byte(more) }
         if more.has(More.hasIgnored) { writer.put(ignored) }
+        if more.has(More.hasAccount), let account { writer.put(account) }
         if let checkedAt { writer.put(time.milliseconds &- checkedAt.milliseconds) }
         details.write(to: &writer)
         if verdict == .listed { writer.put(list) }
@@ -120,6 +136,7 @@ extension ObservationRow {
         followsChecker = head.has(Head.followsChecker)
         needsSecond = more.has(More.needsSecond)
         if more.has(More.hasIgnored) { ignored = try reader.take() }
+        if more.has(More.hasAccount) { account = try reader.take(AccountID.self) }
         if head.has(Head.hasTime) {
             checkedAt = try Timestamp(milliseconds: time.milliseconds &- reader.take(Int64.self))
         }

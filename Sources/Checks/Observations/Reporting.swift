@@ -161,6 +161,9 @@ extension TaskStore {
             report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
         }
         var observation = ObservationRow(result, at: position)
+        if let found = result.accountID, report.users.entries[position].user?.accountID == nil, context.hasDatasets {
+            observation.account = found
+        }
         switch try report.kind.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row
@@ -214,6 +217,9 @@ extension TaskStore {
             lease.reported = true
             let rows = report.rowsByPosition
             try observations.add(bucket: lease.first, lease: lease.number, at: now, rows: rows)
+            if datasets.isInUse {
+                for row in rows { datasets.noteChange(ofUser: report.users.entries[row.position].uid) }
+            }
             totals.resultsAccepted += rows.count
             if context.keepsResultHistory { totals.history.record(rows.count, at: now) }
             let finished = report.verdicts.reduce(0, +)

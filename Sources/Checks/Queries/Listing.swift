@@ -129,6 +129,10 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
     package var clients: [ClientID]
     /// The details of the current verdict.
     package var details: ResultDetails
+    /// Empty before state version 5, because older programs cannot read it.
+    package var flags: Set<AnswerFlag> = []
+    /// The result that waits for a second client, if `flags` says that there is one.
+    package var unconfirmedVerdict: Verdict?
 
     package init(
         user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
@@ -146,14 +150,22 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let user = try coder.next(\.user)
         let (isConditional, hasVerdict, hasStart, hasFields): (UInt8, UInt8, UInt8, UInt8) = (0x08, 0x10, 0x20, 0x40)
+        let hasFlags: UInt8 = 0x80
         let head = try coder.next {
             $0.state.position | isConditional.when($0.conditional) | hasVerdict.when($0.verdict != nil)
                 | hasStart.when($0.validFrom != nil) | hasFields.when($0.details.fields != nil)
+                | hasFlags.when(!$0.flags.isEmpty)
         }
-        return try Self(
-            user: user, state: TaskState(position: head & ~(isConditional | hasVerdict | hasStart | hasFields)),
+        var row = try Self(
+            user: user,
+            state: TaskState(position: head & ~(isConditional | hasVerdict | hasStart | hasFields | hasFlags)),
             verdict: coder.next(if: head.has(hasVerdict), \.verdict), conditional: head.has(isConditional),
             validFrom: coder.next(if: head.has(hasStart), \.validFrom), clients: coder.next(\.clients),
             details: ResultDetails(note: nil, fields: coder.next(if: head.has(hasFields), \.details.fields)))
+        if head.has(hasFlags) {
+            row.flags = try Set(coder.next(\.flags.inOrder))
+            row.unconfirmedVerdict = try coder.next(\.unconfirmedVerdict)
+        }
+        return row
     }
 }

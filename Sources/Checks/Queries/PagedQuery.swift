@@ -27,6 +27,7 @@ package struct ListingPlan: Sendable {
         case clients = 1, users, export, activity, events
         case relationsOut = 60, relationsIn, edges
         case reverts = 80, observations
+        case follows = 90, askedAccounts
     }
 
     package enum Scope: Sendable {
@@ -100,6 +101,22 @@ extension PagedQuery<ExportRow> {
         Self(
             .export, in: .allShards, cursor: Int64.self, query: { .export(service, $0) },
             part: { if case .export(let part) = $0 { part } else { nil } })
+    }
+}
+
+extension PagedQuery<FollowPiece> {
+    package static func follows(_ filter: FollowFilter) -> Self {
+        Self(
+            .follows, in: .allShards, cursor: FollowReader.Cursor.self, query: { .dataset(.follows(filter, $0)) },
+            part: { if case .dataset(.follows(let part)) = $0 { part } else { nil } })
+    }
+}
+
+extension PagedQuery<AccountAnswer> {
+    package static func askedAccounts(_ service: ServiceName?, asOf: Timestamp?) -> Self {
+        Self(
+            .askedAccounts, in: .allShards, cursor: Int64.self, query: { .dataset(.asked(service, asOf: asOf, $0)) },
+            part: { if case .dataset(.asked(let part)) = $0 { part } else { nil } })
     }
 }
 

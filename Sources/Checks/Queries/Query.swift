@@ -39,6 +39,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case relations(RelationQuery)
     case counts(ServiceName)
     case export(ServiceName, Page)
+    case dataset(DatasetQuery)
 
     // The whole shard
     case audit(AuditQuery)
@@ -51,7 +52,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case authenticate = 1, mayLease = 2, client = 3, clients = 4, activity = 5, slots = 6, openWork = 7
         case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
-        case statistics = 41, digest = 42, relations = 60, audit = 80
+        case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -93,6 +94,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .relations(let query): writer.value(Tag.relations, query)
         case .counts(let service): writer.value(Tag.counts, service)
         case .export(let service, let page): writer.message(Tag.export, service, page)
+        case .dataset(let query): writer.value(Tag.dataset, query)
         case .audit(let query): writer.value(Tag.audit, query)
         case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
         case .statistics: writer.message(Tag.statistics)
@@ -126,6 +128,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .relations: self = try .relations(payload.value())
         case .counts: self = try .counts(payload.value())
         case .export: self = try .export(payload.field(1), payload.field(2))
+        case .dataset: self = try .dataset(payload.value())
         case .audit: self = try .audit(payload.value())
         case .outbox: self = try .outbox(target: payload.field(1), after: payload.field(2), limit: payload.field(3))
         case .statistics: self = .statistics
@@ -157,6 +160,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case events(Listing<EventRecord>)
     case counts(ShardCounts)
     case export(Listing<ExportRow>)
+    case dataset(DatasetResult)
     case audit(AuditResult)
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
@@ -166,7 +170,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case refused = 1, authenticated = 2, mayLease = 3, client = 4, clients = 5, activity = 6, slots = 7
         case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
-        case audit = 80
+        case audit = 80, dataset = 90
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -189,6 +193,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .events(let listing): writer.value(Tag.events, listing)
         case .counts(let counts): writer.value(Tag.counts, counts)
         case .export(let listing): writer.value(Tag.export, listing)
+        case .dataset(let result): writer.value(Tag.dataset, result)
         case .audit(let result): writer.value(Tag.audit, result)
         case .outbox(let first, let events):
             writer.message(Tag.outbox) {
@@ -221,6 +226,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .events: self = try .events(payload.value())
         case .counts: self = try .counts(payload.value())
         case .export: self = try .export(payload.value())
+        case .dataset: self = try .dataset(payload.value())
         case .audit: self = try .audit(payload.value())
         case .outbox: self = try .outbox(first: payload.field(1), events: payload.repeated(2))
         case .statistics: self = try .statistics(payload.value())
@@ -236,6 +242,7 @@ extension Query {
         case .users(let filter, _): Needs(service: filter.service)
         case .counts(let service), .export(let service, _): Needs(service: service)
         case .user(let name, _), .events(let name, _): .bluesky(if: name.platform == .bluesky)
+        case .dataset(let query): Needs(version: StateVersion.datasets, service: query.service)
         case .audit(.origin(_, let service, _)): Needs(version: StateVersion.relationsAndTrust, service: service)
         case .audit(.revert), .audit(.reverts), .audit(.count), .audit(.observations), .relations:
             Needs(version: StateVersion.relationsAndTrust)
@@ -281,6 +288,7 @@ extension ShardMachine {
         case .relations(let query): return .relations(try RelationReader(query, in: users).page())
         case .counts(let service): return .counts(try users.counts(service))
         case .export(let service, let page): return try users.export(service, page)
+        case .dataset(let query): return try users.answer(query)
         case .outbox(let target, let after, let limit):
             let found = try channels.events(target, after: after, limit: limit)
             return .outbox(first: found.first, events: found.events.fittingOneEntry)

@@ -74,12 +74,18 @@ extension TaskStore {
             guard let reference = user.reference else { continue }
             let state = try item(user, reference, service: service).state
             let current = try history(of: user, service: service).last { $0.validTo == nil }
-            items.append(
-                ExportRow(
-                    user: reference, state: state, verdict: current?.verdict,
-                    conditional: current?.conditional ?? false,
-                    validFrom: current?.validFrom, clients: current?.clients ?? [],
-                    details: current?.details ?? ResultDetails()))
+            var row = ExportRow(
+                user: reference, state: state, verdict: current?.verdict, conditional: current?.conditional ?? false,
+                validFrom: current?.validFrom, clients: current?.clients ?? [],
+                details: current?.details ?? ResultDetails())
+            // A plain verdict of a finished task has no flags, so most users need no second reading.
+            if context.hasDatasets, state != .unmarked,
+                state != .done || row.details.hasFields || row.verdict == .skipped
+            {
+                let findings = try Findings(of: user, for: service, in: self)
+                (row.flags, row.unconfirmedVerdict) = (findings.flags, findings.unconfirmed?.row.verdict)
+            }
+            items.append(row)
         }
         return .export(Listing(items: items, next: next))
     }

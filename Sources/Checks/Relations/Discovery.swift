@@ -22,7 +22,8 @@ struct Discovery {
     /// Queues the owner's current list, or records that it is beyond `maxDepth`. With `again`, also a list that was
     /// followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
-        guard let history = try ListHistory(owner, in: store), let number = history.currentList,
+        guard owner.depth != ListOwner.outsideCrawl, let history = try ListHistory(owner, in: store),
+            let number = history.currentList,
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
             again || list.state == .complete
         else { return }
@@ -248,7 +249,7 @@ struct Discovery {
     }
 
     private func owners(of user: UserRow) throws -> [ListOwner] {
-        graph.isInUse ? try graph.lists.owners(of: user.uid) : []
+        graph.isInUse ? try graph.lists.owners(of: user.uid).filter { $0.depth != ListOwner.outsideCrawl } : []
     }
 }
 

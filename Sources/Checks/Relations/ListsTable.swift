@@ -26,6 +26,9 @@ struct OwnerID: Hashable, Comparable, Sendable, StatementParameter, CodedByProxy
 }
 
 struct ListOwner {
+    /// The depth of a user that only a dataset asks about. It is above every `maxDepth`, so its lists discover nobody.
+    static let outsideCrawl: Int = 2_000_000_000
+
     let id: OwnerID
     /// The length of the shortest known path from a user that an operator marked.
     var depth = 0

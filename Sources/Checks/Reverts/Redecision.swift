@@ -45,6 +45,7 @@ struct Redecision {
     private mutating func decide(_ user: LeasedUser) throws {
         let tasks = try user.tasks.compactMap { $0.service == service ? try store.reloaded($0) : nil }
         let current = CurrentVerdict(tasks, service: service)
+        store.datasets.noteChange(ofUser: user.user.uid)
         store.queues.count(service) { counts in
             if let old = user.current.verdict { counts.byVerdict[Int(old.rawValue)] -= 1 }
             if let new = current.verdict { counts.byVerdict[Int(new.rawValue)] += 1 }

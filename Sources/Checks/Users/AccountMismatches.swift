@@ -94,6 +94,7 @@ extension TaskStore {
             try users.flagRenamed(user.uid)
             totals.possiblyRenamed += 1
         }
+        datasets.noteChange(ofUser: found.uid)
         try mismatches.add(
             AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: now), to: found.uid)
     }
@@ -157,6 +158,7 @@ extension TaskStore {
         }
         try users.setAccount(user.uid, account)
         try forgetNames(of: user)
+        datasets.noteChange(ofUser: user.uid)
         if user.possiblyRenamed { totals.possiblyRenamed -= 1 }
         if user.account != nil {
             try mismatches.correct(user.uid, to: account, at: now)

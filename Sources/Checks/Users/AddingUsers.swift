@@ -268,6 +268,7 @@ extension TaskStore {
             queue.lastArrival = now
         }
         try tasks.append(key, uid: uid, previous: previous)
+        datasets.noteChange(ofUser: uid)
         queue.next += 1
         queue.waiting += 1
         queues[id] = queue

@@ -17,6 +17,7 @@ extension TaskStore {
             if seen.insert(service).inserted { try uncount(user, task.key, service) }
         }
         for task in chain { try erase(task) }
+        try datasets.userDeleted(user.uid)
         try users.empty(user.uid)
         try tombstones.add(name, uid: user.uid, generation: user.generation, at: now)
         try mismatches.erase(user.uid)

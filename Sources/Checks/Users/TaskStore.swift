@@ -14,6 +14,7 @@ final class TaskStore {
     let queues: TaskQueues
     let tasks: TasksTable
     let graph: Graph
+    let datasets: Datasets
     let buckets: BucketsTable
     let leases: LeasesTable
     let refusals: Refusals
@@ -43,6 +44,7 @@ final class TaskStore {
         queues = try TaskQueues(context)
         tasks = try TasksTable(connection)
         graph = try Graph(context, channels: channels, queues: queues, tombstones: tombstones)
+        datasets = try Datasets(context, channels: channels)
         buckets = try BucketsTable(connection)
         leases = try LeasesTable(connection, shard: context.shard)
         refusals = try Refusals(connection)

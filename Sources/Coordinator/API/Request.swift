@@ -66,6 +66,8 @@ package indirect enum Request: Sendable {
     case recheck(Caller, [ScreenName], Marking)
     case recheckOlder(Caller, thanSeconds: Int, Marking)
     case counts(Caller, ServiceName)
+    /// Stores some rows of an upload. Its other steps are single commands (``DatasetCommand``).
+    case datasetRows(Caller, DatasetID, [DatasetRow])
 
     case createInvite(Caller, uses: Int, expiresInSeconds: Int)
     case operators(Caller)

@@ -262,7 +262,7 @@ extension OutboxEvent {
     fileprivate var followsEveryReport: Bool {
         switch self {
         case .leaseEnded, .resultsAccepted: true
-        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults: false
+        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped: false
         }
     }
 }

@@ -143,6 +143,8 @@ extension ClusterFacts {
         case .deleteUser(let caller, let name, let block):
             let first = block ? Command.graph(.block(name, true)) : .deleteUser(name)
             return Plan(caller, UserDeletion(name: name, blocks: block), first.needs)
+        case .datasetRows(let caller, let dataset, let rows):
+            return Plan(caller, DatasetRowsCall(dataset: dataset, rows: rows), Needs(version: StateVersion.datasets))
 
         // Listings
         case .list(let caller, let listing, let page):

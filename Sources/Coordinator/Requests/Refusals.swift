@@ -52,6 +52,11 @@ extension Refusal {
         case .unknownUser, .possiblyListed: self = .notFound("no such user")
         case .unknownClient: self = .notFound("no such client")
         case .unknownRevert: self = .notFound("no such revert")
+        case .unknownDataset: self = .notFound("no such dataset; dmcheck dataset list shows those that exist")
+        case .datasetExists:
+            self = .conflict("a dataset of that name exists; give --replace (replace=true), or another name")
+        case .tooManyDatasets:
+            self = .conflict("there are already \(Checks.Limits.datasets) datasets and uploads; delete one first")
         case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
         case .idempotencyMismatch: self = .idempotencyMismatch
         case .registeredAgain, .notConfigured:

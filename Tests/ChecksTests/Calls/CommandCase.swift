@@ -6,7 +6,7 @@ enum CommandCase: CallCase {
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
     case quarantine, reinstate, keepSources
-    case graph
+    case graph, dataset
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case addKnown
     case lapse, release
@@ -42,6 +42,7 @@ enum CommandCase: CallCase {
         case .recheckOlder: self = .recheckOlder
         case .deleteUser: self = .deleteUser
         case .graph: self = .graph
+        case .dataset: self = .dataset
         case .grant: self = .grant
         case .fence: self = .fence
         case .cancel: self = .cancel
@@ -94,6 +95,7 @@ enum CommandCase: CallCase {
         case .graph:
             [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState), .discover(.followings)]
                 .map(Command.graph)
+        case .dataset: DatasetSample.commands.map { .dataset($0) }
         case .grant:
             Lane.allCases.map {
                 .grant(
@@ -142,7 +144,7 @@ enum CommandCase: CallCase {
 
 enum EventCase: CallCase {
     case compared, trustChanged
-    case graph
+    case graph, datasetDropped
     case revert
     case leaseDead, leaseEnded, resultsAccepted, faults
 
@@ -150,6 +152,7 @@ enum EventCase: CallCase {
         switch value {
         case .revert: self = .revert
         case .graph: self = .graph
+        case .datasetDropped: self = .datasetDropped
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
         case .resultsAccepted: self = .resultsAccepted
@@ -166,6 +169,7 @@ enum EventCase: CallCase {
         case .trustChanged:
             [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
         case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]
+        case .datasetDropped: [.datasetDropped(DatasetSample.id)]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]
         case .leaseEnded:
             [OutboxEvent.Ending.done, .released].map {

@@ -2,7 +2,7 @@ import Checks
 
 enum OutcomeCase: CallCase {
     case done, refused, digest, jobStep, inbox, registered, reserved, asked, ending
-    case nameDeleted
+    case nameDeleted, dataset
     case revert
     case added, marked, rechecked, jobStarted, granted, nothingToGrant, fenced, reported, renewed
 
@@ -21,6 +21,7 @@ enum OutcomeCase: CallCase {
         case .marked: self = .marked
         case .rechecked: self = .rechecked
         case .nameDeleted: self = .nameDeleted
+        case .dataset: self = .dataset
         case .jobStarted: self = .jobStarted
         case .granted: self = .granted
         case .nothingToGrant: self = .nothingToGrant
@@ -34,6 +35,7 @@ enum OutcomeCase: CallCase {
     var samples: [Outcome] {
         switch self {
         case .done: [.done]
+        case .dataset: [.dataset(DatasetStep()), .dataset(DatasetStep(begun: DatasetSample.id, next: 0))]
         case .refused: RefusalCase.allSamples.map { .refused($0) }
         case .digest: [.digest([]), .digest([UInt8](0...255))]
         case .jobStep: [.jobStep(more: false), .jobStep(more: true)]

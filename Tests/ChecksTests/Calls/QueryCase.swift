@@ -3,7 +3,7 @@ import Checks
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
-    case audit, outbox, statistics, digest
+    case dataset, audit, outbox, statistics, digest
 
     init(_ value: Query) {
         switch value {
@@ -28,6 +28,7 @@ enum QueryCase: CallCase {
         case .relations: self = .relations
         case .export: self = .export
         case .outbox: self = .outbox
+        case .dataset: self = .dataset
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -73,6 +74,7 @@ enum QueryCase: CallCase {
             }
         case .export: pages.map { .export(.dmcheck, $0) }
         case .outbox: [.outbox(target: Sample.shard, after: UInt64.max, limit: 100)]
+        case .dataset: DatasetSample.queries.map { .dataset($0) }
         case .audit: RevertSample.queries.map { .audit($0) }
         case .statistics: [.statistics]
         case .digest: [.digest]
@@ -83,7 +85,7 @@ enum QueryCase: CallCase {
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export, relations
-    case audit, outbox, statistics, digest
+    case dataset, audit, outbox, statistics, digest
 
     init(_ value: QueryResult) {
         switch value {
@@ -106,6 +108,7 @@ enum QueryResultCase: CallCase {
         case .relations: self = .relations
         case .export: self = .export
         case .outbox: self = .outbox
+        case .dataset: self = .dataset
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -134,6 +137,7 @@ enum QueryResultCase: CallCase {
         case .relations: Self.listings([Sample.relation]).map { .relations(RelationPage($0, knowsName: true)) }
         case .export: Self.listings(Sample.exportRows).map { .export($0) }
         case .outbox: EventCase.allSamples.map { .outbox(first: .max, events: [$0]) } + [.outbox(first: 0, events: [])]
+        case .dataset: DatasetSample.results.map { .dataset($0) }
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
         case .digest: [.digest([]), .digest([UInt8](0...255))]

@@ -5,6 +5,7 @@ enum RefusalCase: CallCase {
     case unknownRevert, notConfigured
     case serviceNotInCapability, unknownService, revokedService, unknownUser, unknownClient, renewalTooEarly
     case possiblyListed, wrongSchema
+    case unknownDataset, datasetExists, tooManyDatasets
     case idempotencyMismatch, confirmSlots, notFinished, registeredAgain, givenBack
 
     init(_ value: CheckRefusal) {
@@ -24,6 +25,9 @@ enum RefusalCase: CallCase {
         case .wrongSchema: self = .wrongSchema
         case .unknownClient: self = .unknownClient
         case .unknownRevert: self = .unknownRevert
+        case .unknownDataset: self = .unknownDataset
+        case .datasetExists: self = .datasetExists
+        case .tooManyDatasets: self = .tooManyDatasets
         case .notConfigured: self = .notConfigured
         case .renewalTooEarly: self = .renewalTooEarly
         case .idempotencyMismatch: self = .idempotencyMismatch
@@ -51,6 +55,9 @@ enum RefusalCase: CallCase {
         case .wrongSchema: [.wrongSchema]
         case .unknownClient: [.unknownClient]
         case .unknownRevert: [.unknownRevert]
+        case .unknownDataset: [.unknownDataset]
+        case .datasetExists: [.datasetExists]
+        case .tooManyDatasets: [.tooManyDatasets]
         case .notConfigured: [.notConfigured]
         case .renewalTooEarly: [.renewalTooEarly]
         case .idempotencyMismatch: [.idempotencyMismatch]

@@ -1,0 +1,135 @@
+import Coding
+import HashRing
+import ShardStore
+
+/// The name of a dataset. It follows the rule for a service's name.
+package struct DatasetName: Hashable, Sendable, CustomStringConvertible, CodedByProxy {
+    package let text: String
+
+    package init?(_ text: String) {
+        guard ServiceName(text) != nil else { return nil }
+        self.text = text
+    }
+
+    package var description: String { text }
+    package var proxy: String { text }
+    package init?(proxy: String) { self.init(proxy) }
+}
+
+/// One upload of a dataset. A replacement has a new id, and no id is used twice.
+package struct DatasetID: Hashable, Comparable, Sendable, CodedByProxy, StatementParameter {
+    /// The shard that keeps the names and descriptions of all datasets.
+    package static let catalog: ShardID = ShardID(index: 0)
+
+    package let rawValue: Int
+
+    package init(rawValue: Int) { self.rawValue = rawValue }
+
+    package var proxy: Int { rawValue }
+    package init?(proxy: Int) {
+        guard proxy < Int32.max else { return nil }
+        rawValue = proxy
+    }
+
+    package static func < (lhs: DatasetID, rhs: DatasetID) -> Bool { lhs.rawValue < rhs.rawValue }
+    func bind(to statement: Statement, at position: Int32) { statement.bind(position, rawValue) }
+}
+
+/// What the catalog says about a dataset.
+package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
+    package var id: DatasetID
+    package var name: DatasetName
+    package var title: String = ""
+    package var about: String = ""
+    package var questions: [Question] = []
+    /// The owner's headings.
+    package var headings: [String] = []
+    /// The index of the heading above the accounts.
+    package var accountColumn: Int = 0
+    /// Set by the catalog.
+    package var createdAt: Timestamp = Timestamp(milliseconds: 0)
+
+    package init(id: DatasetID, name: DatasetName) {
+        self.id = id
+        self.name = name
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var record = try Self(id: coder.field(1, \.id), name: coder.field(2, \.name))
+        record.title = try coder.field(3, \.title)
+        record.about = try coder.field(4, \.about)
+        record.questions = try coder.rows(5, \.questions)
+        record.headings = try coder.rows(6, \.headings)
+        record.accountColumn = try coder.field(7, \.accountColumn)
+        record.createdAt = try coder.field(8, \.createdAt)
+        return record
+    }
+}
+
+/// One row of a dataset. It lives in its account's shard, so that answers, counts and erasure are local.
+package struct DatasetRow: Hashable, Sendable, PackedRecord {
+    /// The position in the file, from 0.
+    package var number: Int
+    /// `nil` if the row names no account.
+    package var user: UserReference?
+    /// The owner's cells. A shard does not look into them.
+    package var cells: [UInt8]
+
+    package init(number: Int, user: UserReference?, cells: [UInt8]) {
+        self.number = number
+        self.user = user
+        self.cells = cells
+    }
+
+    /// An upper bound of the encoded size.
+    package var size: Int {
+        cells.count + (user?.screenName.ascii.count ?? 0) + (user?.accountID?.ascii.count ?? 0) + 16
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let row = try Self(number: coder.next(\.number), user: coder.next(\.user), cells: coder.next(\.cells))
+        try coder.require(row.number <= UInt32.max, "row number")
+        return row
+    }
+}
+
+/// A row with the answers about its account.
+package struct AnsweredRow: Hashable, Sendable, PackedRecord {
+    package var number: Int
+    package var cells: [UInt8]
+    /// `nil` if the row names no account.
+    package var answer: AccountAnswer?
+
+    package init(number: Int, cells: [UInt8], answer: AccountAnswer?) {
+        self.number = number
+        self.cells = cells
+        self.answer = answer
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(number: coder.next(\.number), cells: coder.next(\.cells), answer: coder.next(\.answer))
+    }
+}
+
+/// The rows of a dataset from some number on, without a gap.
+package struct AnsweredPage: Hashable, Sendable, PackedRecord {
+    package var rows: [AnsweredRow]
+    /// The number of the next row; `nil` at the end.
+    package var next: Int?
+
+    package init(rows: [AnsweredRow], next: Int?) {
+        self.rows = rows
+        self.next = next
+    }
+
+    /// Merges the pages of all shards. It ends where the first of them ends, because later rows may have gaps.
+    package init(merging pages: [AnsweredPage]) {
+        let end: Int? = pages.compactMap(\.next).min()
+        next = end
+        rows = pages.flatMap(\.rows).filter { $0.number < end ?? .max }.sorted { $0.number < $1.number }
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(rows: coder.next(\.rows), next: coder.next(\.next))
+    }
+}

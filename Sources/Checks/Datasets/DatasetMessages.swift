@@ -1,0 +1,237 @@
+import Coding
+
+/// A step of adding, rechecking or deleting a dataset. Every step may be repeated.
+///
+/// An upload is `begin`, any number of `store`, `adopt` until every shard has ended it, and `publish`. So a file that
+/// turns out to be bad adds no user, and a dataset is visible only when it is whole.
+package enum DatasetCommand: Hashable, Sendable, Coded {
+    // For the catalog
+    /// Gives an upload its id.
+    case begin(DatasetName, replacing: Bool)
+    /// Says that the upload goes on. Otherwise it is abandoned after ``Limits/uploadSeconds``.
+    case keep(DatasetID)
+    /// Makes the upload visible under its name.
+    case publish(DatasetRecord, replacing: Bool)
+    /// Gives the upload up, unless it was published.
+    case abandon(DatasetID)
+    case remove(DatasetName)
+
+    // For every shard
+    case store(DatasetID, [DatasetRow])
+    /// Adds the accounts of the next rows, and marks those that have no answer.
+    case adopt(DatasetID, [Question], Lane)
+    /// Checks the accounts again that were last checked before a moment, beginning at a row.
+    case recheck(DatasetID, olderThan: Timestamp, from: Int)
+    /// Erases some rows of a dataset that the catalog has dropped. A job would do it too, but later.
+    case erase(DatasetID)
+
+    private enum Tag: UInt8, CaseTag {
+        case begin = 1, keep = 2, publish = 3, abandon = 4, remove = 5, store = 6, adopt = 7, recheck = 8, erase = 9
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .begin(let name, let replacing): writer.put(Tag.begin, name, replacing)
+        case .keep(let id): writer.put(Tag.keep, id)
+        case .publish(let record, let replacing): writer.put(Tag.publish, Counted(record), replacing)
+        case .abandon(let id): writer.put(Tag.abandon, id)
+        case .remove(let name): writer.put(Tag.remove, name)
+        case .store(let id, let rows): writer.put(Tag.store, id, rows)
+        case .adopt(let id, let questions, let lane): writer.put(Tag.adopt, id, questions, lane)
+        case .recheck(let id, let moment, let row): writer.put(Tag.recheck, id, moment, row)
+        case .erase(let id): writer.put(Tag.erase, id)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .begin: self = try .begin(reader.take(), replacing: reader.take())
+        case .keep: self = try .keep(reader.take())
+        case .publish: self = try .publish(reader.take(Counted<DatasetRecord>.self).value, replacing: reader.take())
+        case .abandon: self = try .abandon(reader.take())
+        case .remove: self = try .remove(reader.take())
+        case .store: self = try .store(reader.take(), reader.take())
+        case .adopt: self = try .adopt(reader.take(), reader.take(), reader.take())
+        case .recheck: self = try .recheck(reader.take(), olderThan: reader.take(), from: reader.take())
+        case .erase: self = try .erase(reader.take())
+        }
+    }
+}
+
+/// The result of a ``DatasetCommand``. Only what applies is set.
+package struct DatasetStep: Hashable, Sendable, PackedRecord {
+    /// The upload that began.
+    package var begun: DatasetID?
+    /// The dataset that was replaced, abandoned or removed. Its rows are to be erased.
+    package var dropped: DatasetID?
+    /// The row at which the command has to go on; `nil` if it has ended.
+    package var next: Int?
+    /// Accounts with a new task, and those whose tasks were all under way.
+    package var requeued: Int = 0
+    package var running: Int = 0
+
+    package init(begun: DatasetID? = nil, dropped: DatasetID? = nil, next: Int? = nil) {
+        self.begun = begun
+        self.dropped = dropped
+        self.next = next
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var step = try Self(begun: coder.next(\.begun), dropped: coder.next(\.dropped), next: coder.next(\.next))
+        step.requeued = try coder.next(\.requeued)
+        step.running = try coder.next(\.running)
+        return step
+    }
+}
+
+/// A question about datasets, or about the graph.
+package enum DatasetQuery: Hashable, Sendable, Coded {
+    // For the catalog
+    case named(DatasetName)
+    /// The datasets whose names come after the text, in order.
+    case all(after: String, limit: Int)
+
+    // For every shard
+    case progress([DatasetID])
+    /// The shard's rows within a range of numbers, as far as one answer holds them.
+    case rows(DatasetID, from: Int, count: Int, asOf: Timestamp?)
+    case follows(FollowFilter, Page)
+    /// The users that are marked for a service, or for any.
+    case asked(ServiceName?, asOf: Timestamp?, Page)
+
+    private enum Tag: UInt8, CaseTag { case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .named(let name): writer.put(Tag.named, name)
+        case .all(let after, let limit): writer.put(Tag.all, after, limit)
+        case .progress(let ids): writer.put(Tag.progress, ids)
+        case .rows(let id, let from, let count, let asOf): writer.put(Tag.rows, id, from, count, asOf)
+        case .follows(let filter, let page): writer.put(Tag.follows, filter, page)
+        case .asked(let service, let asOf, let page): writer.put(Tag.asked, service, asOf, page)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .named: self = try .named(reader.take())
+        case .all: self = try .all(after: reader.take(), limit: reader.take())
+        case .progress: self = try .progress(reader.take())
+        case .rows: self = try .rows(reader.take(), from: reader.take(), count: reader.take(), asOf: reader.take())
+        case .follows: self = try .follows(reader.take(), reader.take())
+        case .asked: self = try .asked(reader.take(), asOf: reader.take(), reader.take())
+        }
+    }
+
+    /// The service that must exist.
+    var service: ServiceName? {
+        switch self {
+        case .follows(let filter, _): filter.service
+        case .asked(let service, _, _): service
+        case .named, .all, .progress, .rows: nil
+        }
+    }
+}
+
+package enum DatasetResult: Hashable, Sendable, Coded {
+    case records([DatasetRecord], hasMore: Bool)
+    /// In the order of the query; `nil` for a dataset that the shard has dropped.
+    case progress([DatasetProgress?])
+    case rows(AnsweredPage)
+    case follows(Listing<FollowPiece>)
+    case asked(Listing<AccountAnswer>)
+
+    private enum Tag: UInt8, CaseTag { case records = 1, progress = 3, rows = 4, follows = 5, asked = 6 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .records(let records, let hasMore): writer.put(Tag.records, records.map(Counted.init), hasMore)
+        case .progress(let progress): writer.put(Tag.progress, progress)
+        case .rows(let page): writer.put(Tag.rows, page)
+        case .follows(let listing): writer.put(Tag.follows, listing)
+        case .asked(let listing): writer.put(Tag.asked, listing)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .records:
+            self = try .records(reader.take([Counted<DatasetRecord>].self).map(\.value), hasMore: reader.take())
+        case .progress: self = try .progress(reader.take())
+        case .rows: self = try .rows(reader.take())
+        case .follows: self = try .follows(reader.take())
+        case .asked: self = try .asked(reader.take())
+        }
+    }
+}
+
+extension TaskStore {
+    func apply(_ command: DatasetCommand) throws -> Outcome {
+        guard context.hasDatasets else { return .refused(.notConfigured) }
+        let catalog: DatasetCatalog = datasets.catalog
+        do {
+            let step: DatasetStep =
+                switch command {
+                case .begin(let name, let replacing): DatasetStep(begun: try catalog.begin(name, replacing: replacing))
+                case .keep(let id): try catalog.keep(id)
+                case .publish(let record, let replacing):
+                    try datasets.dropEverywhere(catalog.publish(record, replacing: replacing))
+                case .abandon(let id): try datasets.dropEverywhere(catalog.abandon(id))
+                case .remove(let name): try datasets.dropEverywhere(catalog.remove(name))
+                case .store(let id, let rows): try datasets.store(rows, in: id)
+                case .adopt(let id, let questions, let lane):
+                    try DatasetMarking(id, in: self).adoptNextRows(asking: questions, lane: lane)
+                case .recheck(let id, let moment, let row):
+                    try DatasetMarking(id, in: self).recheck(olderThan: moment, from: row)
+                case .erase(let id): try datasets.erase(id, in: self)
+                }
+            return .dataset(step)
+        } catch let refusal as CheckRefusal {
+            // Every step refuses before it writes.
+            return .refused(refusal)
+        }
+    }
+
+    func answer(_ query: DatasetQuery) throws -> QueryResult {
+        switch query {
+        case .named(let name):
+            guard let record = try datasets.catalog.record(named: name) else { return .refused(.unknownDataset) }
+            return .dataset(.records([record], hasMore: false))
+        case .all(let after, let limit):
+            let (records, hasMore) = try datasets.catalog.records(after: after, limit: limit)
+            return .dataset(.records(records, hasMore: hasMore))
+        case .progress(let ids): return .dataset(.progress(ids.map { datasets.whole($0)?.progress }))
+        case .rows(let id, let from, let count, let asOf):
+            guard let part = datasets.whole(id) else { return .refused(.unknownDataset) }
+            return .dataset(.rows(try answeredRows(of: part, from: from, count: count, asOf: asOf)))
+        case .follows(let filter, let page):
+            if let id = filter.dataset, datasets.whole(id) == nil { return .refused(.unknownDataset) }
+            return .dataset(.follows(try FollowReader(filter, page, in: self).page()))
+        case .asked(let service, let asOf, let page):
+            return .dataset(.asked(try askedAccounts(service, asOf: asOf, page)))
+        }
+    }
+
+    private func answeredRows(of part: DatasetPart, from first: Int, count: Int, asOf: Timestamp?) throws
+        -> AnsweredPage
+    {
+        let (rows, next) = try datasets.tables.rows(of: part.id, from: first, before: first + max(1, count))
+        let answered: [AnsweredRow] = try rows.map { row in
+            let answer: AccountAnswer? = try row.user.map { try self.answer(toRowOf: $0, part.questions, asOf: asOf) }
+            return AnsweredRow(number: row.number, cells: row.cells, answer: answer)
+        }
+        return AnsweredPage(rows: answered, next: next)
+    }
+
+    private func answer(toRowOf named: UserReference, _ questions: [Question], asOf: Timestamp?) throws -> AccountAnswer
+    {
+        guard let user = try users.find(named.screenName),
+            let answer = try answer(about: user, to: questions, asOf: asOf)
+        else { return AccountAnswer(user: named, flags: [.notChecked]) }
+        // The answer about one account is never given for another account of the same name.
+        if let own = named.accountID, let stored = user.account, !own.isSameAccount(as: stored) {
+            return AccountAnswer(user: named, flags: [.failed])
+        }
+        return answer
+    }
+}

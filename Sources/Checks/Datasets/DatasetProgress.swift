@@ -1,0 +1,101 @@
+import Coding
+
+/// How far one account of a dataset is. Its bits are stored: never move them.
+package struct Standing: Hashable, Sendable, CodedByProxy {
+    private enum Bit {
+        /// The four lowest bits hold the verdict's raw value.
+        static let verdict: Int = 0x0F
+        static let bluesky: Int = 0x10
+        static let failed: Int = 0x20
+        static let undecided: Int = 0x40
+        static let otherAccount: Int = 0x80
+
+        static func waits(for question: Question) -> Int {
+            switch question {
+            case .dm: 0x100
+            case .followings: 0x200
+            case .followers: 0x400
+            }
+        }
+    }
+
+    package let proxy: Int
+
+    package init(proxy: Int) { self.proxy = proxy }
+
+    /// A row has another id than the one that is stored for its name. It can get no answer.
+    static let otherAccount: Standing = Standing(proxy: Bit.failed | Bit.otherAccount)
+
+    init(of user: UserRow, questions: [Question], in store: TaskStore) throws {
+        var bits: Int = user.name?.platform == .bluesky ? Bit.bluesky : 0
+        for question in questions {
+            let findings: Findings = try store.findings(of: user, on: question)
+            switch findings.state {
+            case .unmarked, .pending, .bucketed, .leased:
+                bits |= Bit.waits(for: question)
+                if !findings.undecided.isEmpty || findings.conditional != nil { bits |= Bit.undecided }
+            case .failed: bits |= Bit.failed
+            case .done: break
+            }
+            if question == .dm { bits |= Int(findings.decisions.last?.row.verdict.rawValue ?? 0) }
+        }
+        proxy = bits
+    }
+
+    package var platform: Platform { proxy & Bit.bluesky == 0 ? .x : .bluesky }
+    /// The verdict that counts.
+    package var verdict: Verdict? { Verdict(rawValue: UInt8(proxy & Bit.verdict)) }
+    package func waits(for question: Question) -> Bool { proxy & Bit.waits(for: question) != 0 }
+    package var isWaiting: Bool { Question.allCases.contains(where: waits) }
+    /// Nothing waits, and a question has failed.
+    package var isFailed: Bool { !isWaiting && proxy & Bit.failed != 0 }
+    package var isDone: Bool { !isWaiting && !isFailed }
+    /// A result is there, and waits for another client.
+    package var needsSecondClient: Bool { proxy & Bit.undecided != 0 }
+    package var isOtherAccount: Bool { proxy & Bit.otherAccount != 0 }
+}
+
+/// The counts of a dataset, in one shard or in all. They are kept up to date, so reading them takes constant time.
+package struct DatasetProgress: Hashable, Sendable, PackedRecord {
+    package var rows: Int = 0
+    package var invalid: Int = 0
+    /// Rows that were left out because their accounts are blocked.
+    package var blocked: Int = 0
+    /// The number of distinct accounts with each standing.
+    private var standings: [Standing: Int] = [:]
+
+    package init() {}
+
+    package func accounts(where matches: (Standing) -> Bool = { _ in true }) -> Int {
+        standings.reduce(0) { $0 + (matches($1.key) ? $1.value : 0) }
+    }
+
+    package var byVerdict: [VerdictCount] {
+        Verdict.allCases.map { verdict in VerdictCount(verdict: verdict, count: accounts { $0.verdict == verdict }) }
+            .filter { $0.count > 0 }
+    }
+
+    mutating func count(_ standing: Standing, _ change: Int) {
+        let count: Int = standings[standing, default: 0] + change
+        standings[standing] = count == 0 ? nil : count
+    }
+
+    package mutating func add(_ other: DatasetProgress) {
+        rows += other.rows
+        invalid += other.invalid
+        blocked += other.blocked
+        standings.merge(other.standings, uniquingKeysWith: +)
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var progress = Self()
+        progress.rows = try coder.next(\.rows)
+        progress.invalid = try coder.next(\.invalid)
+        progress.blocked = try coder.next(\.blocked)
+        // Sorted, so that all replicas store the same bytes.
+        for standing in try coder.next({ $0.standings.keys.sorted { $0.proxy < $1.proxy } }) {
+            progress.standings[standing] = try coder.next { $0.standings[standing] ?? 0 }
+        }
+        return progress
+    }
+}

@@ -1,0 +1,163 @@
+import Coding
+import ShardStore
+
+/// One shard's share of a dataset.
+struct DatasetPart: NumberedRecord {
+    /// The raw values are stored: never renumber them.
+    enum State: UInt8, CodedByProxy {
+        /// Rows arrive.
+        case filling = 0
+        /// The accounts of its rows are being added.
+        case adopting = 1
+        case whole = 2
+        /// The catalog has dropped it, and rows are left.
+        case erasing = 3
+        /// Only this record is left, so that late rows are refused.
+        case erased = 4
+    }
+
+    var id: DatasetID
+    var state: State = .filling
+    var questions: [Question] = []
+    /// While it is adopting: the first row whose account is not added yet.
+    var nextRow: Int = 0
+    var progress: DatasetProgress = DatasetProgress()
+
+    var isDropped: Bool { state == .erasing || state == .erased }
+
+    static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            id: coder.field(1, \.id), state: coder.field(2, \.state), questions: coder.rows(3, \.questions),
+            nextRow: coder.field(4, \.nextRow), progress: coder.field(5, \.progress))
+    }
+}
+
+/// One distinct account of one dataset.
+struct DatasetAccount {
+    var uid: Int64
+    var dataset: DatasetID
+    /// Empty, or the id of rows that have the user's name but another id.
+    var otherID: String = ""
+    /// The first row that names it.
+    var firstRow: Int
+    var standing: Standing
+}
+
+/// The rows of all datasets in this shard.
+///
+/// The key of a row is `dataset << 32 | number`. `dataset_members` leads from a user to its rows, for erasure.
+/// `dataset_accounts` has each account once, with the standing under which it is counted.
+struct DatasetTables {
+    static let tables: String = """
+        CREATE TABLE dataset_parts(id INTEGER PRIMARY KEY, erased INTEGER NOT NULL, record BLOB NOT NULL) STRICT;
+        CREATE TABLE dataset_rows(key INTEGER PRIMARY KEY, user BLOB NOT NULL, cells BLOB NOT NULL) STRICT;
+        CREATE TABLE dataset_members(
+            uid INTEGER NOT NULL, key INTEGER NOT NULL, PRIMARY KEY(uid, key)
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE dataset_accounts(
+            uid INTEGER NOT NULL, dataset INTEGER NOT NULL, other TEXT NOT NULL, first INTEGER NOT NULL,
+            standing INTEGER NOT NULL, PRIMARY KEY(uid, dataset, other)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    let sql: StatementCache
+
+    private static let rowsPerDataset: Int = 1 << 32
+
+    private static func key(_ id: DatasetID, _ row: Int) -> Int {
+        id.rawValue * rowsPerDataset + min(row, rowsPerDataset - 1)
+    }
+
+    // MARK: Parts
+
+    func part(_ id: DatasetID) throws -> DatasetPart? {
+        try sql.first("SELECT record FROM dataset_parts WHERE id = ?", id) { try DatasetPart(encoded: $0.blob(0)) }
+    }
+
+    func parts(includingErased: Bool) throws -> [DatasetPart] {
+        try sql.all("SELECT record FROM dataset_parts WHERE erased <= ? ORDER BY id", includingErased ? 1 : 0) {
+            try DatasetPart(encoded: $0.blob(0))
+        }
+    }
+
+    func save(_ part: DatasetPart) throws {
+        try sql.run(
+            "REPLACE INTO dataset_parts VALUES(?, ?, ?)", part.id, part.state == .erased ? 1 : 0, part.encoded())
+    }
+
+    // MARK: Rows
+
+    func insert(_ row: DatasetRow, into id: DatasetID) throws {
+        try sql.run(
+            "INSERT OR IGNORE INTO dataset_rows VALUES(?, ?, ?)", Self.key(id, row.number), row.user.encoded(),
+            row.cells)
+    }
+
+    /// The rows that one step may handle, and the number of the row after them.
+    func rows(of id: DatasetID, from first: Int, before end: Int = .max) throws -> (rows: [DatasetRow], next: Int?) {
+        var rows: [DatasetRow] = []
+        var bytes: Int = 0
+        let next: Int? = try sql.scan(
+            "SELECT key, user, cells FROM dataset_rows WHERE key BETWEEN ? AND ? ORDER BY key", Self.key(id, first),
+            Self.key(id, .max)
+        ) { found in
+            let number: Int = Int(found.int(0)) % Self.rowsPerDataset
+            guard number < end, rows.count < Limits.rowsPerEntry, bytes < Limits.datasetBytesPerStep else {
+                return number
+            }
+            let row = DatasetRow(number: number, user: try UserReference?(encoded: found.blob(1)), cells: found.blob(2))
+            rows.append(row)
+            bytes += row.size
+            return nil
+        }
+        return (rows, next)
+    }
+
+    /// - Parameter uid: the row's user, if it may be noted as a member.
+    func deleteRow(_ number: Int, of id: DatasetID, uid: Int64?) throws {
+        try sql.run("DELETE FROM dataset_rows WHERE key = ?", Self.key(id, number))
+        if let uid { try sql.run("DELETE FROM dataset_members WHERE uid = ? AND key = ?", uid, Self.key(id, number)) }
+    }
+
+    func addMember(_ uid: Int64, row: Int, of id: DatasetID) throws {
+        try sql.run("INSERT OR IGNORE INTO dataset_members VALUES(?, ?)", uid, Self.key(id, row))
+    }
+
+    /// The rows of a user in all datasets.
+    func rows(ofUser uid: Int64) throws -> [(dataset: DatasetID, number: Int)] {
+        try sql.all("SELECT key FROM dataset_members WHERE uid = ? ORDER BY key", uid) {
+            let (id, number) = Int($0.int(0)).quotientAndRemainder(dividingBy: Self.rowsPerDataset)
+            return (DatasetID(rawValue: id), number)
+        }
+    }
+
+    // MARK: Accounts
+
+    /// A user's entries in all datasets.
+    func accounts(of uid: Int64) throws -> [DatasetAccount] {
+        try sql.all("SELECT dataset, other, first, standing FROM dataset_accounts WHERE uid = ? ORDER BY 1, 2", uid) {
+            DatasetAccount(
+                uid: uid, dataset: DatasetID(rawValue: Int($0.int(0))), otherID: $0.text(1), firstRow: Int($0.int(2)),
+                standing: Standing(proxy: Int($0.int(3))))
+        }
+    }
+
+    /// The first row of a user in a dataset, leaving aside rows with another id.
+    func firstRow(of uid: Int64, in id: DatasetID, otherID: String = "") throws -> Int? {
+        try sql.first(
+            "SELECT first FROM dataset_accounts WHERE uid = ? AND dataset = ? AND other = ?", uid, id, otherID
+        ) { Int($0.int(0)) }
+    }
+
+    func contains(_ uid: Int64, in id: DatasetID) throws -> Bool { try firstRow(of: uid, in: id) != nil }
+
+    func save(_ account: DatasetAccount) throws {
+        try sql.run(
+            "REPLACE INTO dataset_accounts VALUES(?, ?, ?, ?, ?)", account.uid, account.dataset, account.otherID,
+            account.firstRow, account.standing.proxy)
+    }
+
+    func deleteAccounts(of uid: Int64, in id: DatasetID) throws {
+        try sql.run("DELETE FROM dataset_accounts WHERE uid = ? AND dataset = ?", uid, id)
+    }
+}

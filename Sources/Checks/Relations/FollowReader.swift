@@ -1,0 +1,118 @@
+import Coding
+
+/// Which lists make a graph of who follows whom.
+package struct FollowFilter: Hashable, Sendable, PackedRecord {
+    /// Only the lists of this dataset's accounts.
+    package var dataset: DatasetID?
+    /// `nil`: all services that have a direction.
+    package var service: ServiceName?
+    /// `nil`: now.
+    package var asOf: Timestamp?
+
+    package init(dataset: DatasetID? = nil, service: ServiceName? = nil, asOf: Timestamp? = nil) {
+        self.dataset = dataset
+        self.service = service
+        self.asOf = asOf
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(dataset: coder.next(\.dataset), service: coder.next(\.service), asOf: coder.next(\.asOf))
+    }
+}
+
+/// Some names of the list that counts for an account. An empty list is one piece without names.
+package struct FollowPiece: Hashable, Sendable, PackedRecord {
+    package var owner: ScreenName
+    /// `followings` or `followers`.
+    package var direction: Question
+    /// When the list was reported.
+    package var at: Timestamp
+    package var names: [ScreenName]
+
+    package init(owner: ScreenName, direction: Question, at: Timestamp, names: [ScreenName]) {
+        self.owner = owner
+        self.direction = direction
+        self.at = at
+        self.names = names
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            owner: coder.next(\.owner), direction: coder.next(\.direction), at: coder.next(\.at),
+            names: coder.next(\.names))
+    }
+}
+
+/// Reads one page of the lists that count. The work is bounded, so a page can be short.
+struct FollowReader {
+    struct Cursor: PackedRecord {
+        var owner = OwnerID(rawValue: 0)
+        /// The list that is being read, or 0. It is read to its end, even if a newer one arrives meanwhile.
+        var list: Int = 0
+        var at = Timestamp(milliseconds: 0)
+        var chunk: Int = 0
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                owner: OwnerID(rawValue: Int64(coder.next { Int($0.owner.rawValue) })), list: coder.next(\.list),
+                at: coder.next(\.at), chunk: coder.next(\.chunk))
+        }
+    }
+
+    private let store: TaskStore
+    private let filter: FollowFilter
+    private let limit: Int
+    private var cursor: Cursor
+    private var pieces: [FollowPiece] = []
+    private var rowsRead: Int = 0
+
+    init(_ filter: FollowFilter, _ page: Page, in store: TaskStore) {
+        self.store = store
+        self.filter = filter
+        limit = max(1, page.limit)
+        cursor = page.cursor(Cursor.self) ?? Cursor()
+    }
+
+    consuming func page() throws -> Listing<FollowPiece> {
+        while let owner = try store.graph.lists.firstOwner(from: cursor.owner) {
+            if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
+            guard mayReadMore, try read(owner) else { return Listing(items: pieces, next: cursor.encoded()) }
+            cursor = Cursor(owner: owner.id.next)
+        }
+        return Listing(items: pieces, next: nil)
+    }
+
+    private var mayReadMore: Bool { rowsRead < Limits.relationsPerScan && pieces.count < limit }
+
+    /// Returns whether it came to the end of the owner's list.
+    private mutating func read(_ owner: ListOwner) throws -> Bool {
+        rowsRead += 1
+        guard owner.lists > 0, let service = store.graph.service(of: owner.id), let direction = service.direction,
+            filter.service.map({ $0 == service.name }) ?? true,
+            try filter.dataset.map({ try store.datasets.tables.contains(owner.id.uid, in: $0) }) ?? true,
+            let user = try store.users.find(uid: owner.id.uid), let name = user.name
+        else { return true }
+        if cursor.list == 0 {
+            rowsRead += owner.lists * Limits.rowsPerListHistory
+            let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: store)
+            guard let latest = findings.decisions.last(where: { $0.row.list != nil }), let list = latest.row.list
+            else { return true }
+            (cursor.list, cursor.at) = (list.number, latest.at)
+            pieces.append(FollowPiece(owner: name, direction: direction, at: latest.at, names: []))
+        }
+        while let chunk = try store.graph.relations.chunk(of: owner.id, from: cursor.chunk) {
+            guard mayReadMore else { return false }
+            let names: [ScreenName] = try chunk.names.compactMap(\.self).filter {
+                try store.graph.listNumbers(with: $0, in: chunk, of: owner)?.contains(cursor.list) == true
+            }
+            if pieces.last?.owner == name, pieces.last?.direction == direction, pieces.last?.at == cursor.at {
+                pieces[pieces.count - 1].names += names
+            } else {
+                pieces.append(FollowPiece(owner: name, direction: direction, at: cursor.at, names: names))
+            }
+            rowsRead += chunk.names.count
+            cursor.chunk = chunk.number + 1
+        }
+        return true
+    }
+}

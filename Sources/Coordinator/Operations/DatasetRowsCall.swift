@@ -1,0 +1,62 @@
+import Checks
+import DequeModule
+import HashRing
+
+/// Stores rows of a dataset, each in its account's shard. It splits them into commands that fit a log entry, and keeps
+/// a few in flight for each shard.
+struct DatasetRowsCall: Operation {
+    let dataset: DatasetID
+    private var rows: [DatasetRow]
+    /// The commands of each shard that are not sent yet.
+    private var unsent: [ShardID: Deque<[DatasetRow]>] = [:]
+    private var outstanding: Int = 0
+
+    init(dataset: DatasetID, rows: [DatasetRow]) {
+        self.dataset = dataset
+        self.rows = rows
+    }
+
+    var delivery: DeliveryOutcome { .unknown }
+    var endsIfAbandoned: Bool { true }
+
+    mutating func begin(in node: inout NodeContext) {
+        let byShard = rows.grouped { row in
+            row.user.map { node.shard(of: $0.screenName) } ?? node.shards[row.number % node.shards.count]
+        }
+        for (shard, rows) in byShard { unsent[shard] = Self.commands(of: rows) }
+        rows = []
+        for shard in unsent.keys.sorted() {
+            for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
+        }
+        if outstanding == 0 { node.finish(.done) }
+    }
+
+    mutating func resume(at shard: ShardID, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        guard case .dataset = try reply.ifLost(.unknown).outcome() else { throw .unexpectedReply }
+        outstanding -= 1
+        sendNext(to: shard, in: &node)
+        if outstanding == 0 { node.finish(.done) }
+    }
+
+    private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
+        guard let rows = unsent[shard]?.popFirst() else { return }
+        outstanding += 1
+        node.admit(.dataset(.store(dataset, rows)), to: shard, then(shard))
+    }
+
+    private static func commands(of rows: [DatasetRow]) -> Deque<[DatasetRow]> {
+        var commands: Deque<[DatasetRow]> = []
+        var current: [DatasetRow] = []
+        var bytes: Int = 0
+        for row in rows {
+            if current.count == Limits.rowsPerCommand || !current.isEmpty && bytes + row.size > Limits.bytesPerCommand {
+                commands.append(current)
+                (current, bytes) = ([], 0)
+            }
+            current.append(row)
+            bytes += row.size
+        }
+        commands.append(current)
+        return commands
+    }
+}

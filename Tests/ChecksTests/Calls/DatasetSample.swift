@@ -1,0 +1,46 @@
+import Checks
+
+/// Values of every kind that datasets send between nodes.
+enum DatasetSample {
+    static let id = DatasetID(rawValue: 77)
+
+    private static var records: [DatasetRecord] {
+        ["a", "members-2026"].compactMap { DatasetName($0) }.map { name in
+            var record = DatasetRecord(id: id, name: name)
+            (record.title, record.about, record.questions) = ("Tïtle", "", Question.allCases)
+            (record.headings, record.accountColumn, record.createdAt) = (["", "handle", ""], 1, Sample.moment)
+            return record
+        }
+    }
+
+    static var commands: [DatasetCommand] {
+        let rows = [
+            DatasetRow(number: 0, user: nil, cells: []), DatasetRow(number: 9, user: Sample.users[0], cells: [1, 2]),
+        ]
+        return records.flatMap { [.begin($0.name, replacing: true), .publish($0, replacing: false), .remove($0.name)] }
+            + [.keep(id), .abandon(id), .store(id, rows), .adopt(id, [.dm, .followers], .urgent), .erase(id)]
+            + [.recheck(id, olderThan: Timestamp(milliseconds: .max), from: 5)]
+    }
+
+    static var queries: [DatasetQuery] {
+        records.map { .named($0.name) } + [
+            .all(after: "", limit: 3), .progress([id, id]), .rows(id, from: 4, count: 100, asOf: Sample.moment),
+            .follows(FollowFilter(dataset: id, service: .followers), Sample.pages[1]),
+            .asked(nil, asOf: Sample.moment, Sample.pages[0]),
+        ]
+    }
+
+    static var results: [DatasetResult] {
+        var answer = AccountAnswer(user: Sample.users[0], flags: Set(AnswerFlag.allCases))
+        (answer.verdict, answer.since, answer.previousVerdict) = (.dm, Sample.moment, .nonDM)
+        (answer.followings, answer.checkedAt) = (0, Sample.moment)
+        var progress = DatasetProgress()
+        (progress.rows, progress.invalid, progress.blocked) = (3, 2, 1)
+        let piece = FollowPiece(owner: Sample.longName, direction: .followers, at: Sample.moment, names: [name("a")])
+        return [
+            .records(records, hasMore: true), .progress([nil, progress]),
+            .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),
+            .follows(Listing(items: [piece], next: [1])), .asked(Listing(items: [answer], next: nil)),
+        ]
+    }
+}
