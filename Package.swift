@@ -137,7 +137,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "Checks", "LocalCluster", "Node", "Tables",
+                "CheckClient", "Checks", "Cryptography", "LocalCluster", "Node", "Tables",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),

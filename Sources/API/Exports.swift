@@ -2,24 +2,25 @@ import Foundation
 
 package struct Export: APIOperation {
     package static let endpoint = Endpoint<Done>(
-        Self(), .GET, "/v1/export", "Every user or every relation, streamed", access: .operator,
+        Self(), .GET, "/v1/export", "Every user, who follows whom, or every relation, streamed", access: .operator,
         answers: .text(
             "application/x-ndjson",
-            "A line for each user, or {from, to, service, validFrom, validTo} for each relation",
+            "A line for each user, {source, target} for each follow, or {from, to, service, validFrom, validTo} for each "
+                + "relation",
             lines: Detailed<ExportedUser>.shape), .text("text/csv", "With a header"),
-        .text("application/graphml+xml", "Relations as a directed graph"), problems: [.notFound, .conflict])
-    @Query(.valid(.serviceName), note: "if not given: dmcheck for users, all for relations")
+        .text("application/graphml+xml", "Follows or relations as a directed graph"), problems: [.notFound, .conflict])
+    @Query(.valid(.serviceName), note: "if not given: dm on each platform for users, else all")
     package var service: String? = nil
     @Query(.oneOf(ExportFormat.allCases.map(\.rawValue)), note: "ndjson if not given") package var format: String? = nil
-    @Query(.oneOf(ExportContent.allCases.map(\.rawValue)), note: "users, unless the format is graphml")
+    @Query(.oneOf(ExportSubject.allCases.map(\.rawValue)), note: "if not given: follows for graphml, else users")
     package var what: String? = nil
-    @Query(.valid(.time), note: "relations valid then; all, also closed ones, if not given")
+    @Query(.valid(.time), note: "if not given: the follows of now, and all relations, also closed ones")
     package var asOf: String? = nil
 }
 
 extension Call {
     /// The head of an export, whose answer is a stream.
-    package static func export(_ what: ExportContent?, service: String?, format: ExportFormat, asOf: String?) -> Self
+    package static func export(_ what: ExportSubject?, service: String?, format: ExportFormat, asOf: String?) -> Self
     where Answer == Done { Self(Export(service: service, format: format.rawValue, what: what?.rawValue, asOf: asOf)) }
 }
 
@@ -29,7 +30,7 @@ public enum ExportFormat: String, Hashable, Sendable, CaseIterable {
     case ndjson
     /// Comma-separated values with a header.
     case csv
-    /// A graph for Gephi or networkx; for relations only.
+    /// A graph for Gephi or networkx; for follows and relations only.
     case graphml
 }
 
@@ -41,6 +42,22 @@ public enum ExportContent: String, Hashable, Sendable, CaseIterable {
     case relations
 }
 
+/// What the API can export. ``ExportContent`` cannot get a new case, because programs switch over it.
+package enum ExportSubject: String, Hashable, Sendable, CaseIterable {
+    case users
+    /// The history of each list, from its owner to the names in it.
+    case relations
+    /// Who follows whom, with one edge for each pair.
+    case follows
+
+    package init(_ content: ExportContent) {
+        switch content {
+        case .users: self = .users
+        case .relations: self = .relations
+        }
+    }
+}
+
 /// A line of an export.
 package struct ExportedUser: Model {
     package var screenName = ""
@@ -50,6 +67,9 @@ package struct ExportedUser: Model {
     package var conditional = false
     @Nullable package var validFrom: Date? = nil
     package var clients: [String] = []
+    /// Words, separated by spaces.
+    @Always package var flags: String? = nil
+    @Nullable(.valid(.verdict)) package var unconfirmedVerdict: String? = nil
 
     package init() {}
 }

@@ -16,6 +16,13 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
 
     static let empty: TableError = TableError("it is empty; give a file with one account in each row")
 
+    /// A dataset needs at least one account.
+    package static func noAccount(in layout: TableLayout) -> TableError {
+        let column: String = quoted(layout.headings.dropFirst(layout.accountColumn).first ?? "")
+        return TableError(
+            "no row has a valid account in the column \(column); correct it, or choose another with --column")
+    }
+
     static func tooLarge(_ description: String) -> TableError { TableError(description, isTooLarge: true) }
 
     static func local(_ description: String) -> TableError {

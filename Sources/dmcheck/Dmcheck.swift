@@ -22,7 +22,8 @@ struct Dmcheck: AsyncParsableCommand {
             """,
         version: ProgramVersion.text,
         subcommands: [
-            StartCommand.self, WorkCommand.self, JoinTokenCommand.self, NodeCommand.self, ShardCommand.self,
+            CheckCommand.self, DatasetCommand.self, StartCommand.self, WorkCommand.self, JoinTokenCommand.self,
+            NodeCommand.self, ShardCommand.self,
             UsersCommand.self, ClientCommand.self, ServiceCommand.self, InviteCommand.self, SettingsCommand.self,
             CountsCommand.self, LimitsCommand.self, StatsCommand.self, ExportCommand.self, BackupCommand.self,
             RestoreCommand.self, OperatorCommand.self, LoginCommand.self, LocalCommand.self,

@@ -205,15 +205,22 @@ extension ClusterClient {
     package func importUsers<Pieces: AsyncSequence & Sendable>(
         _ pieces: Pieces, format: StreamFormat, _ call: Call<ImportOutcome>
     ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
+        try await upload(pieces, as: format.contentType, to: call)
+    }
+
+    /// Makes a call whose body is a stream.
+    package func upload<Pieces: AsyncSequence & Sendable, Answer>(
+        _ pieces: Pieces, as contentType: String = "application/octet-stream", to call: Call<Answer>
+    ) async throws(ClientError) -> Verbatim<Answer> where Pieces.Element == [UInt8] {
         let node = try await readyNode()
         var request = request(call, at: node, body: nil)
-        request.headers.add(name: "content-type", value: format.contentType)
+        request.headers.add(name: "content-type", value: contentType)
         request.body = .stream(pieces.map { ByteBuffer(bytes: $0) }, length: .unknown)
         do {
             let response = try await route(to: node).http
                 .execute(request, timeout: .seconds(Int64(Limits.streamSeconds)))
             let bytes = try await response.collected()
-            return try Self.read(Verbatim<ImportOutcome>.self, response, bytes).answer
+            return try Self.read(Verbatim<Answer>.self, response, bytes).answer
         } catch let failed as AttemptError {
             throw failed.error
         } catch {
@@ -221,14 +228,20 @@ extension ClusterClient {
         }
     }
 
-    /// Streams a service's users or relations, in bounded memory.
+    /// Streams users or relations, in bounded memory. GraphML without `what` is who follows whom.
     ///
     /// - Parameter asOf: Only the relations that were valid at this time (RFC 3339).
     /// - Throws: ``ClientError`` before the first piece. The sequence throws if the stream breaks off.
     public func export(
         _ what: ExportContent? = nil, service: String? = nil, format: ExportFormat, asOf: String? = nil
     ) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error> & Sendable {
-        let call = Call.export(what, service: service, format: format, asOf: asOf)
+        try await stream(.export(what.map(ExportSubject.init), service: service, format: format, asOf: asOf))
+    }
+
+    /// Makes a call whose answer is a stream.
+    package func stream(_ call: Call<Done>) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error>
+        & Sendable
+    {
         let response = try await download(call, seconds: Limits.streamSeconds) { $0 }
         return response.body.map { Array(buffer: $0) }
     }

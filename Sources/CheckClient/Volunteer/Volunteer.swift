@@ -22,6 +22,8 @@ package struct VolunteerConfiguration: Sendable {
     package var limitPerDay: Int?
     /// Which list ``service`` asks for; `nil`: the cluster or its name tells.
     package var direction: ListDirection?
+    /// What it registers with; `nil`: the rate limit of its platform.
+    package var capability: Capability?
 
     package init(
         workers: Int = 1, speed: Double = 1, service: String? = nil, keyPrefix: String, seed: UInt64,

@@ -21,7 +21,8 @@ package struct VolunteerRun: Sendable {
         self.profile = profile
         registration = Registration(
             screenName: profile.screenName, secret: profile.secret,
-            capability: configuration.platform?.capability ?? .volunteer(speed: configuration.speed),
+            capability: configuration.capability ?? configuration.platform?.capability
+                ?? .volunteer(speed: configuration.speed),
             invite: invite ?? profile.invite)
         self.checker = checker
         self.configuration = configuration

@@ -23,18 +23,14 @@ package struct Endpoints: Sendable {
     package func table() -> RouteTable {
         let topics = [
             clients, leases, results, imports, users, marks, services, settings, reverts, operators, cluster, figures,
-            exports, backups, health, dashboard, publicPages, trust,
+            exports, backups, health, dashboard, publicPages, trust, datasets,
         ]
         let routes = Array(topics.joined())
         return RouteTable(routes + [OpenAPIDocument.route(describing: routes)])
     }
 
     func perform(_ request: Request) async throws -> Response {
-        guard let stale = StaleRead.current else { return try await environment.performer.perform(request).get() }
-        let response = try await environment.performer.perform(.stale(request)).get()
-        guard case .stale(let read, let seconds) = response else { throw UnexpectedResponse(response: response) }
-        stale.note(seconds)
-        return read
+        try await environment.perform(request, stale: StaleRead.current)
     }
 
     func list<Item>(_ query: PagedQuery<Item>, _ page: PageRequest, for caller: Caller) async throws -> Listing<Item> {
@@ -58,6 +54,19 @@ package struct Endpoints: Sendable {
     struct UnexpectedResponse: Error, CustomStringConvertible {
         let response: Response
         var description: String { "unexpected response: \(response)" }
+    }
+}
+
+extension HTTPEnvironment {
+    /// - Parameter stale: the state of a call that accepts stale data.
+    func perform(_ request: Request, stale: StaleRead?) async throws -> Response {
+        guard let stale else { return try await performer.perform(request).get() }
+        let response = try await performer.perform(.stale(request)).get()
+        guard case .stale(let read, let seconds) = response else {
+            throw Endpoints.UnexpectedResponse(response: response)
+        }
+        stale.note(seconds)
+        return read
     }
 }
 

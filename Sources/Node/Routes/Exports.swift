@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Tables
 
 /// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
 extension Endpoints {
@@ -8,51 +9,104 @@ extension Endpoints {
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
         let format = operation.format.flatMap(ExportFormat.init) ?? .ndjson
-        let content = operation.what.flatMap(ExportContent.init) ?? (format == .graphml ? .relations : .users)
-        switch (content, format) {
+        let subject = operation.what.flatMap(ExportSubject.init) ?? (format == .graphml ? .follows : .users)
+        switch (subject, format) {
         case (.users, .ndjson):
             return try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
         case (.users, .csv): return try await exportUsers(operation, call, as: CSVExport.users)
         case (.users, .graphml):
-            throw MalformedCall(.invalidRequest("graphml is a format for relations.", field: "format"))
+            throw MalformedCall(.invalidRequest("graphml is a format for follows and relations.", field: "format"))
         case (.relations, .ndjson):
             return try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
         case (.relations, .csv): return try await exportRelations(operation, call, as: CSVExport.relations)
         case (.relations, .graphml): return try await exportRelations(operation, call, as: GraphML())
+        case (.follows, .ndjson): return try await exportFollows(operation, call, as: .ndjson)
+        case (.follows, .csv): return try await exportFollows(operation, call, as: .csv)
+        case (.follows, .graphml): return try await exportFollows(operation, call, as: .graphml)
         }
     }
 
+    /// Without a service, it goes through the users of one platform after the other, each with its service for `dm`.
     private func exportUsers(_ operation: Export, _ call: Call, as format: some FileFormat<ExportRow>) async throws
         -> Answer
     {
         guard operation.asOf == nil else {
-            throw MalformedCall(.invalidRequest("asOf belongs to an export of relations.", field: "asOf"))
+            throw MalformedCall(.invalidRequest("asOf belongs to an export of follows or relations.", field: "asOf"))
         }
-        return try await stream(format) { page in
-            try await list(.export(ServiceName(field: operation.service)), page, for: call.caller)
+        if let service = operation.service.flatMap({ ServiceName($0) }) {
+            return try await stream(format, [{ try await list(.export(service), $0, for: call.caller) }])
         }
+        let readers: [PageReader<ExportRow>] = try await platformsWithUsers(for: call.caller).map { platform, service in
+            { page in
+                var listing: Listing<ExportRow> = try await list(.export(service), page, for: call.caller)
+                listing.items.removeAll { $0.user.screenName.platform != platform }
+                return listing
+            }
+        }
+        return try await stream(format, readers)
+    }
+
+    /// The platforms that have users, each with its service for `dm`. X is left out only if it has none and Bluesky has.
+    private func platformsWithUsers(for caller: Caller) async throws -> [(Platform, ServiceName)] {
+        func hasUsers(_ service: ServiceName) async throws -> Bool {
+            let response: Response = try await perform(.counts(caller, service))
+            guard case .counts(let counts) = response else { throw UnexpectedResponse(response: response) }
+            return counts.unmarked + counts.pending + counts.bucketed + counts.leased + counts.done + counts.failed > 0
+        }
+        // An operator may have given the name to a service for X before Bluesky had one.
+        guard try await registry(for: caller).service(.dmcheckBluesky)?.platform == .bluesky else {
+            return Platform.allCases.map { ($0, .dmcheck) }
+        }
+        guard try await hasUsers(.dmcheckBluesky) else { return [(.x, .dmcheck)] }
+        return (try await hasUsers(.dmcheck) ? [(.x, .dmcheck)] : []) + [(.bluesky, .dmcheckBluesky)]
+    }
+
+    private func exportFollows(_ operation: Export, _ call: Call, as format: GraphFormat) async throws -> Answer {
+        let named: ServiceName? = operation.service.flatMap { ServiceName($0) }
+        // This also finds out, before the stream begins, whether the service exists and the cluster can answer.
+        _ = try await list(.follows(FollowFilter(service: named)), PageRequest(limit: 1), for: call.caller)
+        for service in try await registry(for: call.caller).services where named == nil || named == service.name {
+            guard service.direction == nil else { continue }
+            guard service.schema == .users else {
+                if named == nil { continue }
+                throw Refusal.conflict("the service \(service.name) reads no lists; leave the service out")
+            }
+            let relations = try await relations(
+                .exportRelations(call.caller, RelationFilter(service: service.name), PageRequest(limit: 1)))
+            guard named == nil, relations.items.isEmpty else {
+                throw Refusal.conflict(
+                    "it is not known whether the lists of \(service.name) are followings or followers; run \"dmcheck service "
+                        + "set \(service.name) direction=followings\" (or followers), or export --what relations")
+            }
+        }
+        let graph = FollowGraph(service: named, asOf: Timestamp(field: operation.asOf), with: access(call))
+        return .stream(format.contentType) { try await graph.write(format, to: $0) }
     }
 
     private func exportRelations(_ operation: Export, _ call: Call, as format: some FileFormat<Checks.Relation>)
         async throws -> Answer
     {
         let filter = RelationFilter(service: operation.service, time: operation.asOf)
-        return try await stream(format) { try await relations(.exportRelations(call.caller, filter, $0)) }
+        return try await stream(format, [{ try await relations(.exportRelations(call.caller, filter, $0)) }])
     }
 
-    private func stream<Format: FileFormat>(
-        _ format: Format, read: @escaping @Sendable (PageRequest) async throws -> Listing<Format.Item>
-    ) async throws -> Answer {
+    private typealias PageReader<Item: Hashable & Sendable> = @Sendable (PageRequest) async throws -> Listing<Item>
+
+    /// Writes all pages of one listing after the other. There is at least one listing.
+    private func stream<Format: FileFormat>(_ format: Format, _ listings: [PageReader<Format.Item>]) async throws
+        -> Answer
+    {
         // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
         let stale = StaleRead.current
-        let first = try await read(PageRequest(limit: HTTPLimits.exportPage))
+        let first = try await listings[0](PageRequest(limit: HTTPLimits.exportPage))
         return .stream(format.contentType) { write in
-            var (format, page) = (format, first)
+            var (format, page, listings) = (format, first, listings[...])
             if let header = format.header { try await write(Array(header.utf8)) }
             while true {
                 try await write(format.encode(page.items))
-                guard let next = page.next else { break }
-                page = try await StaleRead.$current.withValue(stale) {
+                if page.next == nil { listings.removeFirst() }
+                guard let read = listings.first else { break }
+                page = try await StaleRead.$current.withValue(stale) { [next = page.next] in
                     try await read(PageRequest(cursor: next, limit: HTTPLimits.exportPage))
                 }
             }
@@ -98,12 +152,14 @@ private struct CSVExport<Item: Hashable & Sendable>: FileFormat {
 }
 
 extension CSVExport<ExportRow> {
-    static let users = CSVExport(header: "screenName,accountID,state,verdict,conditional,validFrom,clients\r\n") {
+    static let users = CSVExport(
+        header: "screenName,accountID,state,verdict,conditional,validFrom,clients,flags,unconfirmedVerdict\r\n"
+    ) {
         row in
         [
             row.user.screenName.folded, row.user.accountID?.text ?? "", row.state.rawValue, row.verdict?.name ?? "",
             row.conditional ? "true" : "false", row.validFrom?.text ?? "",
-            row.clients.map(\.description).joined(separator: " "),
+            row.clients.map(\.description).joined(separator: " "), row.flags.text, row.unconfirmedVerdict?.name ?? "",
         ]
     }
 }
@@ -157,10 +213,12 @@ extension JSONWriter {
             $0.field("conditional", row.conditional)
             $0.field("validFrom", orNull: row.validFrom?.text)
             $0.strings("clients", row.clients.lazy.map(\.description))
-            for field in row.details.fields ?? [] {
+            for field in row.details.fieldsBesideFlags {
                 $0.key(named: field.name)
                 $0.raw(field.value.json.jsonBytes)
             }
+            $0.field("flags", row.flags.text)
+            $0.field("unconfirmedVerdict", orNull: row.unconfirmedVerdict?.name)
         }
     }
 

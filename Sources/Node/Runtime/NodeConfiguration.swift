@@ -34,6 +34,9 @@ package struct NodeConfiguration: Sendable {
     package var trustedProxies = TrustedProxies()
     /// Whether dashboard and metrics need an operator's token from this machine as well.
     package var protectPages = false
+    /// Whether only the owner of the data folder may use the node. It then serves the API without a token on the Unix
+    /// socket in that folder, has no HTTP port and serves no pages.
+    package var isPrivate: Bool = false
     var rules: any NodeRules = StandardNodeRules()
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = PlatformAddress.bluesky

@@ -19,11 +19,22 @@ import ShardStore
 package final class RunningNode: Sendable {
     /// The HTTP address, with the port that was actually bound.
     package let http: HostPort
+    /// The datasets, for the program that runs the node.
+    package let datasets: DatasetAccess
+    private let ownerSocket: OwnerSocket
     private let group: ServiceGroup
     private let serving: Task<Void, any Error>
 
-    private init(http: HostPort, group: ServiceGroup, serving: Task<Void, any Error>) {
+    /// The path of the Unix socket in the data folder.
+    package var socket: String { ownerSocket.path }
+
+    private init(
+        http: HostPort, datasets: DatasetAccess, socket: OwnerSocket, group: ServiceGroup,
+        serving: Task<Void, any Error>
+    ) {
         self.http = http
+        self.datasets = datasets
+        ownerSocket = socket
         self.group = group
         self.serving = serving
     }
@@ -43,6 +54,7 @@ package final class RunningNode: Sendable {
         try folder.make()
         if let exposure = folder.exposure { logger.warning("\(exposure)", metadata: ["folder": "\(folder.path)"]) }
         let lock = try FolderLock(path: folder.processNumber)
+        let socket = try OwnerSocket(folder)
         try await ListeningPort.check(configuration.http, option: "--http")
         try await ListeningPort.check(configuration.peer, option: "--peer")
         let found = try await Founding.open(configuration, in: folder, logger: logger)
@@ -80,9 +92,15 @@ package final class RunningNode: Sendable {
             certificate: certificate, limits: httpLimits)
         listen.proxies = configuration.trustedProxies
         listen.protectsPages = configuration.protectPages
+        var (environment, routes) = (services.environment, services.routes)
+        if configuration.isPrivate {
+            (listen.socket, environment.anonymous) = (socket.path, .node)
+            routes = RouteTable(routes.routes.filter { $0.path.text.hasPrefix("/v1/") })
+        }
+        let ownerAccess = OwnerAccess(folder: folder, node: configuration.name, environment: services.environment)
         let server = HTTPServer(
             configuration: listen,
-            environment: services.environment, routes: services.routes,
+            environment: environment, routes: routes,
             eventLoopGroup: NodeThreads.network,
             running: { port in
                 let address = HostPort(host: wanted.advertise, port: port)
@@ -102,9 +120,7 @@ package final class RunningNode: Sendable {
                         MemberReconnector(
                             network: link.network, host: services.host, node: found.node, configuration: configuration,
                             certificate: certificates.node, logger: logger))),
-                .init(
-                    service: NamedService(
-                        OwnerAccess(folder: folder, node: configuration.name, environment: services.environment))),
+            ] + (configuration.isPrivate ? [] : [.init(service: NamedService(ownerAccess))]) + [
                 .init(service: NamedService(server)),
                 // Services stop in reverse order, so this one stops first.
                 .init(service: NamedService(LeadershipHandover(host: services.host))),
@@ -135,7 +151,10 @@ package final class RunningNode: Sendable {
         logger.notice(
             "serving",
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
-        return RunningNode(http: HostPort(host: configuration.http.host, port: port), group: group, serving: serving)
+        return RunningNode(
+            http: HostPort(host: configuration.http.host, port: port),
+            datasets: DatasetAccess(services.environment, caller: .node), socket: socket, group: group, serving: serving
+        )
     }
 
     /// Finishes pending requests and stops. All acknowledged writes are durable.

@@ -4,7 +4,11 @@ import Foundation
 import LocalCluster
 import Node
 
-/// The work of `Scripts/run` on a new local cluster: imports a list, has volunteers check it, and shows the outcome.
+import enum Checks.Platform
+import enum Checks.Question
+
+/// The work of `Scripts/run` on a new local cluster: adds a file as a dataset, has volunteers check it, shows the
+/// outcome and writes the answer table.
 struct Demonstration {
     /// The script checks these and chooses their defaults.
     struct Options: ParsableArguments {
@@ -20,6 +24,11 @@ struct Demonstration {
     private var service: String { options.service }
     private var isLive: Bool { service == "dmcheck-bluesky" }
     private var isGraph: Bool { ListDirection(service: service) != nil }
+    private var question: Question { Question(rawValue: service) ?? .dm }
+    /// The demo checker answers for both platforms.
+    private var services: [String] { (isLive ? [.bluesky] : Platform.allCases).map { question.service(on: $0).text } }
+    private static let dataset: String = "run"
+    private var answerTable: String { "\(cluster.path)/answers.csv" }
     /// The run fails after this time without progress. A live run may wait for a whole window of Bluesky's rate limit.
     private var stalledSeconds: Int { isLive ? 330 : 90 }
     /// The stream for progress and paths, which differ between runs. For a graph, standard output gets only the
@@ -69,38 +78,65 @@ struct Demonstration {
             // With a small maxDepth the outcome would depend on the order of the work. maxConnections skips the few
             // longest lists.
             let change = ServiceChange(settings: ["maxDepth": .integer(100), "maxConnections": .integer(600)])
-            _ = try await client.send(.setService(service, change))
+            for service in services { _ = try await client.send(.setService(service, change)) }
         }
         Terminal.printError("loading \(options.file)")
-        var upload = UserUpload(client)
-        try await upload.add(UserFile(path: options.file))
-        let imported = upload.outcome
-        try imported.requireUsers()
-        // A list may also hold users of the other platform, which are not marked.
-        let marked = try await client.send(.mark(.unmarked, service: service)).marked
-        let counts = try await check(marked, client)
+        var upload = AddDataset(name: Self.dataset)
+        upload.ask = question.rawValue
+        let imported: Dataset = try await client.addDataset(upload, file: options.file).value
+        if isGraph { try await startCrawl(client) }
+        let counts = try await check(client)
 
         if isLive { try await showVerdicts(client) }
         try showOutcome(imported, counts)
         if isGraph { try await showGraph(client) }
+        let table = CheckClient.Call.exportDataset(Self.dataset, format: "csv", only: nil, changedSince: nil)
+        try await OutputFile(answerTable).write { try await client.save(table, with: $0) }
         try showWhereToLook()
+    }
+
+    /// A dataset's lists discover nobody. Marking its accounts by name makes them the start of a crawl.
+    private func startCrawl(_ client: ClusterClient) async throws {
+        let users: [ExportedUser] = try await rows(of: .users, client)
+        for service in services { try await client.mark(users.map(\.screenName), for: service) }
+    }
+
+    /// The counts of all services of the question.
+    private func counts(_ client: ClusterClient) async throws -> (sum: Counts, busy: [String]) {
+        var (sum, busy): (Counts, [String]) = (Counts(), [])
+        for service in services {
+            let part: Counts = try await client.send(.counts(service: service))
+            for count in [\Counts.pending, \.bucketed, \.leased, \.done, \.failed] {
+                sum[keyPath: count] += part[keyPath: count]
+            }
+            sum.byVerdict.merge(part.byVerdict, uniquingKeysWith: +)
+            sum.discovery = part.discovery.map { found in
+                .with {
+                    ($0.underWay, $0.discovered) = (found.underWay, found.discovered + (sum.discovery?.discovered ?? 0))
+                }
+            }
+            if part.unfinished > 0 { busy.append(service) }
+        }
+        return (sum, busy)
     }
 
     // MARK: The volunteers
 
     /// Lets the volunteers work until nothing is left, and returns the last counts.
-    private func check(_ marked: Int, _ client: ClusterClient) async throws -> Counts {
-        let count = options.volunteers
+    private func check(_ client: ClusterClient) async throws -> Counts {
+        let (waiting, busy) = try await self.counts(client)
+        guard !busy.isEmpty else { throw LocalFailure("the file has no account on Bluesky; run it without --live") }
+        let (marked, count) = (waiting.unfinished, max(options.volunteers, busy.count))
         Terminal.printError("\(count == 1 ? "1 volunteer checks" : "\(count) volunteers check") \(marked) users")
         try FileManager.default.createDirectory(atPath: volunteersFolder, withIntermediateDirectories: true)
         var volunteers: [ChildProcess] = []
         defer { ChildProcess.stop(volunteers) }
-        for index in 0..<count { volunteers.append(try startVolunteer(index)) }
+        for index in 0..<count { volunteers.append(try startVolunteer(index, for: busy[index % busy.count])) }
 
         let began = ContinuousClock.now
         var (moved, nextLine) = ((finished: -1, second: 0), 0)
         while true {
-            let counts = try await client.send(.counts(service: service))
+            let counts = try await self.counts(client).sum
             let (finished, second) = (counts.done + counts.failed, Int((.now - began).components.seconds))
             // Discovery adds users while the volunteers work.
             let total = isGraph ? finished + counts.unfinished : marked
@@ -131,7 +167,7 @@ struct Demonstration {
     private func log(of volunteer: Int) -> String { "\(volunteersFolder)/v\(volunteer + 1).log" }
 
     /// Each volunteer gets all URLs, starting with a different one.
-    private func startVolunteer(_ index: Int) throws -> ChildProcess {
+    private func startVolunteer(_ index: Int, for service: String) throws -> ChildProcess {
         let members = cluster.members
         let urls = members.indices.flatMap { ["--url", members[(index + $0) % members.count].base] }
         let settings = [
@@ -152,10 +188,11 @@ struct Demonstration {
 
     // MARK: The outcome
 
-    private func showOutcome(_ imported: ImportOutcome, _ counts: Counts) throws {
+    private func showOutcome(_ imported: Dataset, _ counts: Counts) throws {
         let verdicts =
             (isGraph ? ["listed", "skipped"] : ["dm", "non_dm", "unknown"]) + ["nonexistent", "protected", "suspended"]
-        var rows = [("added", imported.added), ("duplicates", imported.existing), ("invalid", imported.invalidCount)]
+        let duplicates: Int = imported.rows - imported.invalid - imported.accounts
+        var rows = [("added", imported.accounts), ("duplicates", duplicates), ("invalid", imported.invalid)]
         if isGraph { rows.append(("discovered", counts.discovery?.discovered ?? 0)) }
         rows.append(("checked", counts.done))
         rows += verdicts.map { ("  \($0)", counts.byVerdict[$0] ?? 0) }
@@ -181,6 +218,8 @@ struct Demonstration {
         for format in [ExportFormat.csv, .graphml] {
             try await export(.relations, format, client).write(to: URL(filePath: "\(cluster.path)/relations.\(format)"))
         }
+        let follows = CheckClient.Call.export(.follows, service: nil, format: .graphml, asOf: nil)
+        try await OutputFile("\(cluster.path)/follows.graphml").write { try await client.save(follows, with: $0) }
         let edges: [Edge] = try await rows(of: .relations, client)
         let isFollowings = ListDirection(service: service) == .followings
         try show(nil, [("relations", edges.count)])
@@ -192,20 +231,22 @@ struct Demonstration {
         let (path, names) = (cluster.path, cluster.members.map(\.name).joined(separator: " "))
         let variables =
             "DMCHECK_URL=\(cluster.node(1).base) DMCHECK_CA=\(cluster.authority) DMCHECK_TOKEN_FILE=\(cluster.tokenFile)"
-        var rows = isGraph ? [("for Gephi or networkx", "\(path)/relations.graphml")] : []
+        var rows = isGraph ? [("for Gephi or networkx", "\(path)/follows.graphml")] : []
         rows += [
             ("the nodes' data and logs", "\(path)/n*"),
             ("the volunteers' logs", volunteersFolder),
             ("serve it again", "Scripts/start-node \(names) --dir \(path)"),
             ("then the dashboard", dashboard),
             ("then the command line", "export \(variables)"),
-            ("", "\(NodeProcess.program) export --service \(service)\(isGraph ? " --what relations" : "")"),
+            ("", "\(NodeProcess.program) dataset show \(Self.dataset)"),
+            ("the answer table", answerTable),
         ]
+        if !isLive { rows.append(("", "its answers are made up (flag demo); \"dmcheck check FILE\" gets real ones")) }
         try show("Where to look", rows, on: commentary)
     }
 
     private func export(_ what: ExportContent, _ format: ExportFormat, _ client: ClusterClient) async throws -> Data {
-        try await client.export(what, service: service, format: format).reduce(into: Data()) { $0 += $1 }
+        try await client.export(what, format: format).reduce(into: Data()) { $0 += $1 }
     }
 
     private func rows<Row: Decodable>(of what: ExportContent, _ client: ClusterClient) async throws -> [Row] {

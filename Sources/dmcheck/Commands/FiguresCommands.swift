@@ -80,19 +80,24 @@ struct StatsCommand: AsyncParsableCommand {
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Write all users with their verdicts, or all relations.",
-        discussion: "For Gephi or networkx: dmcheck export --service followings --format graphml > graph.graphml")
+        commandName: "export", abstract: "Write all users with their verdicts, who follows whom, or all relations.",
+        discussion: """
+            For Gephi, igraph or networkx: dmcheck export --format graphml > follows.graphml
 
-    @Option(help: "The service (dmcheck; for relations: all).")
+            In follows, an edge goes from the follower to the followed. Relations are the history of each list, from \
+            its owner to the names in it.
+            """)
+
+    @Option(help: "The service (for users: dm on each platform; else all).")
     var service: String?
 
-    @Option(help: "What to write (users; relations for graphml).")
-    var what: ExportContent?
+    @Option(help: "What to write (users; follows for graphml).")
+    var what: ExportSubject?
 
     @Option(help: "The output format.")
     var format = ExportFormat.ndjson
 
-    @Option(help: PointInTime.help("Only the relations that were valid at this time"))
+    @Option(help: PointInTime.help("The follows or relations that were valid at this time"))
     var asOf: PointInTime?
 
     @OptionGroup var cluster: ClusterOptions
@@ -101,21 +106,22 @@ struct ExportCommand: AsyncParsableCommand {
         guard !cluster.json || format == .ndjson else {
             throw ValidationError("--json writes NDJSON; leave --format out.")
         }
-        if format == .graphml, what == .users { throw ValidationError("--format graphml is for --what relations.") }
-        if asOf != nil, format != .graphml, what != .relations {
-            throw ValidationError("--as-of is for --what relations.")
+        if format == .graphml, what == .users {
+            throw ValidationError("--format graphml is for --what follows or relations.")
+        }
+        if asOf != nil, format != .graphml, what ?? .users == .users {
+            throw ValidationError("--as-of is for --what follows or relations.")
         }
     }
 
     func run() async throws {
         try await cluster.connected { client in
-            for try await piece in try await client.export(what, service: service, format: format, asOf: asOf?.text) {
-                Terminal.export(piece)
-            }
+            try await client.save(
+                .export(what, service: service, format: format, asOf: asOf?.text), with: Terminal.export)
         }
     }
 }
 
 extension ExportFormat: ExpressibleByArgument {}
 
-extension ExportContent: ExpressibleByArgument {}
+extension ExportSubject: ExpressibleByArgument {}

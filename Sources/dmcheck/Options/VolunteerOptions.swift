@@ -131,14 +131,10 @@ struct VolunteerOptions: ParsableArguments {
 
     /// Each cluster gets its own profile, so that no cluster sees a secret that is valid in another.
     private static func defaultProfile(_ cluster: String) throws -> String {
-        let paths = ProcessInfo.processInfo.environment.filter { $0.value.hasPrefix("/") }
-        let state = paths["XDG_STATE_HOME"] ?? "\(paths["HOME"] ?? NSHomeDirectory())/.local/state"
-        let folder = "\(state)/dmcheck/\(cluster)"
-        do {
-            try FileManager.default.createDirectory(
-                atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        } catch {
-            throw CommandFailure("cannot make a folder for the profile in \(state); name a file with --profile")
+        let folder = "\(StateFolder.path)/\(cluster)"
+        guard StateFolder.make(folder) else {
+            throw CommandFailure(
+                "cannot make a folder for the profile in \(StateFolder.path); name a file with --profile")
         }
         return "\(folder)/volunteer.json"
     }

@@ -24,7 +24,11 @@ package enum Terminal {
 
     /// Writes export data: unchanged to a file or pipe, escaped to a terminal.
     static func export(_ piece: [UInt8]) {
-        if isatty(STDOUT_FILENO) == 1 { put(String(decoding: piece, as: UTF8.self)) } else { output(piece) }
+        if isatty(STDOUT_FILENO) == 1 {
+            put(String(decoding: piece, as: UTF8.self).replacing("\r\n", with: "\n"))
+        } else {
+            output(piece)
+        }
     }
 
     /// Writes bytes to standard output; when that fails the program ends and says why.

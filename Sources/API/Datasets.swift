@@ -1,0 +1,186 @@
+import Foundation
+
+package struct AddDataset: APIOperation {
+    package static let endpoint: Endpoint<Dataset> = Endpoint(
+        Self(), .PUT, "/v1/datasets/{name}", "Add a table of accounts, and mark those that have no answer",
+        access: .operator, body: .file, answers: .json(201, "The new dataset"), .json(200, "It replaced another"),
+        problems: [.conflict])
+    @Path package var name: String = ""
+    @Query(note: "of dm, followings, followers, with commas; dm if not given") package var ask: String? = nil
+    @Query(.length(1...1000), note: "the heading of the accounts, or its number from 1")
+    package var column: String? = nil
+    @Query(.length(1...200), note: "the first if not given") package var sheet: String? = nil
+    @Query(.valid(.priority), note: "normal if not given") package var priority: String? = nil
+    @Query(.length(0...200), note: "the name if not given") package var title: String? = nil
+    @Query(.length(0...2000)) package var about: String? = nil
+    @Query(note: "a dataset of this name is replaced") package var replace: Bool = false
+
+    package init(name: String = "") { self.name = name }
+}
+
+package struct ListDatasets: APIOperation {
+    package static let endpoint: Endpoint<Page<Dataset>> = Endpoint(
+        Self(), .GET, "/v1/datasets", "All datasets, by name", access: .operator,
+        answers: .json(200, "A page of datasets"), problems: [.conflict])
+}
+
+package struct ShowDataset: APIOperation {
+    package static let endpoint: Endpoint<Dataset> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}", "One dataset with its progress", access: .operator,
+        answers: .json(200, "The dataset"), problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+}
+
+package struct ExportDataset: APIOperation {
+    package static let endpoint: Endpoint<Done> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/export", "The answer table, streamed", access: .operator,
+        answers: .text("text/csv", "The dataset's rows in their order, with the answers beside them"),
+        .text("text/tab-separated-values", "Quoted like CSV"), .text("application/x-ndjson", "An object for each row"),
+        .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
+        problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+    @Query(.oneOf(["csv", "tsv", "ndjson", "xlsx"]), note: "csv if not given") package var format: String? = nil
+    @Query(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @Query(.valid(.time), note: "only the rows whose verdict has changed since") package var changedSince: String? = nil
+}
+
+package struct ListDatasetRows: APIOperation {
+    package static let endpoint: Endpoint<Page<DatasetItem>> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/rows", "The rows of the answer table", access: .operator,
+        answers: .json(200, "A page of rows, which can be short"), problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+    @Query(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @Query(.valid(.time), note: "only the rows whose verdict has changed since") package var changedSince: String? = nil
+    @Query(note: "only the rows with this text in an own cell, in any letter case") package var q: String? = nil
+}
+
+package struct ExportDatasetGraph: APIOperation {
+    package static let endpoint: Endpoint<Done> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/graph", "Who follows whom, by the lists of the dataset's accounts",
+        access: .operator, answers: .text("application/graphml+xml", "An edge goes from the follower to the followed"),
+        .text("text/csv", "The edges, under Source,Target"), .text("application/x-ndjson", "{source, target}"),
+        problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+    @Query(.oneOf(["graphml", "csv", "ndjson"]), note: "graphml if not given") package var format: String? = nil
+    @Query(.valid(.time), note: "now if not given") package var asOf: String? = nil
+}
+
+package struct RecheckDataset: APIOperation {
+    package static let endpoint: Endpoint<RecheckOutcome> = Endpoint(
+        Self(), .POST, "/v1/datasets/{name}/rechecks", "Check the dataset's accounts again", access: .operator,
+        answers: .json(200, "How many accounts were queued again"), problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+    @Field(.range(0...Int(Int32.max)), note: "keep the answers that are younger than this")
+    package var olderThanSeconds: Int? = nil
+}
+
+package struct DeleteDataset: APIOperation {
+    package static let endpoint: Endpoint<Done> = Endpoint(
+        Self(), .DELETE, "/v1/datasets/{name}", "Erase a dataset's rows; its accounts and their results stay",
+        access: .operator, answers: .empty("Erased"), problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+}
+
+extension Call {
+    /// A call that goes through all rows of a dataset may take this much longer than others, in seconds.
+    private static var secondsForAllRows: Int { 3600 }
+
+    /// All datasets.
+    public static var datasets: Call<Page<Dataset>> { .init(ListDatasets()) }
+
+    /// A dataset with its progress.
+    public static func dataset(_ name: String) -> Self where Answer == Dataset { Self(ShowDataset(name: name)) }
+
+    /// The rows of a dataset's answer table.
+    ///
+    /// - Parameters:
+    ///   - only: Keeps the rows with these verdicts.
+    ///   - changedSince: Keeps the rows whose verdict has changed since this time (RFC 3339).
+    ///   - containing: Keeps the rows with this text in one of the dataset's own cells.
+    public static func datasetRows(
+        _ name: String, only: [String]? = nil, changedSince: String? = nil, containing: String? = nil
+    ) -> Self where Answer == Page<DatasetItem> {
+        Self(ListDatasetRows(name: name, only: only?.joined(separator: ","), changedSince: changedSince, q: containing))
+    }
+
+    /// Queues a dataset's accounts to be checked again: all, or those whose answers are older than an age.
+    public static func recheckDataset(_ name: String, olderThanSeconds: Int? = nil) -> Self
+    where Answer == RecheckOutcome {
+        var call = Self(RecheckDataset(name: name, olderThanSeconds: olderThanSeconds), waitSeconds: secondsForAllRows)
+        call.body = call.body ?? [String: Int]()
+        return call
+    }
+
+    /// Erases a dataset's rows. Its accounts and their results stay.
+    public static func deleteDataset(_ name: String) -> Self where Answer == Done {
+        Self(DeleteDataset(name: name), waitSeconds: secondsForAllRows)
+    }
+
+    /// The head of an upload, whose body is a file.
+    package static func addDataset(_ operation: AddDataset) -> Self where Answer == Dataset { Self(operation) }
+
+    /// The head of an export, whose answer is a stream.
+    package static func exportDataset(_ name: String, format: String, only: String?, changedSince: String?) -> Self
+    where Answer == Done { Self(ExportDataset(name: name, format: format, only: only, changedSince: changedSince)) }
+
+    package static func datasetGraph(_ name: String, format: String, asOf: String?) -> Self where Answer == Done {
+        Self(ExportDatasetGraph(name: name, format: format, asOf: asOf))
+    }
+}
+
+/// A table of accounts that an organiser brought, with the questions asked of it.
+public struct Dataset: Model {
+    /// `[a-z][a-z0-9-]{0,31}`.
+    public var name: String = ""
+    /// A title for people.
+    public var title: String = ""
+    /// A description for people.
+    public var about: String = ""
+    /// Some of `dm`, `followings` and `followers`.
+    public var questions: [String] = []
+    /// The dataset's own headings.
+    public var columns: [String] = []
+    /// The heading above the accounts.
+    public var accountColumn: String = ""
+    /// When it was added or replaced.
+    public var createdAt: Date = Date.distantPast
+    /// All rows, the invalid ones included.
+    public var rows: Int = 0
+    /// Rows that name no account.
+    public var invalid: Int = 0
+    /// Rows of the file that were left out because their accounts are blocked.
+    public var blocked: Int = 0
+    /// Distinct accounts: `done + failed + waiting`.
+    public var accounts: Int = 0
+    /// Accounts for which all questions are answered.
+    public var done: Int = 0
+    /// Accounts for which nothing waits, and a question has no answer.
+    public var failed: Int = 0
+    /// Accounts for which a question waits or is being checked.
+    public var waiting: Int = 0
+    /// Accounts by their current verdict.
+    @Field(.valid(.verdict)) public var byVerdict: [String: Int] = [:]
+    /// Sentences that say why work does not move, and what to do.
+    public var waitingFor: [String] = []
+
+    package static let schemaNote: String =
+        "rows: with the invalid ones, without the blocked ones; accounts = done + failed + waiting; "
+        + "waitingFor: why work does not move, and what to do"
+    package init() {}
+}
+
+/// One row of an answer table.
+public struct DatasetItem: Model {
+    /// The cells by their headings.
+    public var cells: [String: JSONValue] = [:]
+
+    package static let schemaNote: String = "a member for each heading of the answer table"
+    package static let schemaFields: [FieldDescription] = []
+    package init() {}
+
+    /// Reads one flat object.
+    public init(from decoder: any Decoder) throws { cells = try [String: JSONValue](from: decoder) }
+
+    /// Writes one flat object.
+    public func encode(to encoder: any Encoder) throws { try cells.encodeSorted(to: encoder) }
+}

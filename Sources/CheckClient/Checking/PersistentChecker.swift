@@ -1,0 +1,218 @@
+import Synchronization
+
+/// Wraps a platform's checker for a job that has one volunteer and must end.
+///
+/// A cluster leaves what one volunteer cannot check to the others. Here there are no others. So it splits a batch that
+/// fails until it has found the accounts at fault, sets those aside, and stops if the platform gives nothing for long.
+/// It also makes a conditional result final, with the flag `conditional`.
+package actor PersistentChecker: Checker {
+    /// Some users of one request, and when it may be sent.
+    private struct Attempt {
+        var users: [UserReference]
+        var notBefore: Duration = .zero
+        /// How often this request of one user has failed while the platform worked.
+        var strikes: Int = 0
+    }
+
+    private static let strikesPerAccount: Int = 5
+    /// The first pause after a failure. It doubles four times at most.
+    private static let firstPause: Duration = .milliseconds(250)
+    /// Without an account to test the platform with, it counts as down after this many failures in a row.
+    private static let failuresOfOutage: Int = 12
+    /// With the last request's time, the checker gives up within two minutes.
+    private static let patience: Duration = .seconds(90)
+    /// A rate limit that has been waited for this often, and for this long, will not end.
+    private static let endlessLimit: (refusals: Int, time: Duration) = (3, .seconds(120))
+
+    private let base: any Checker
+    private let terms: PlatformTerms
+    private let hasReachedPlatform: @Sendable () -> Bool
+    private let clock: Stopwatch
+    /// The account that was answered last. Asking about it again shows whether the platform works.
+    private var witness: UserReference?
+    /// When the platform first failed after the last progress.
+    private var stuckSince: Duration?
+    private var failuresInARow: Int = 0
+    private var refusalsInARow: Int = 0
+    /// The accounts for which the platform kept failing, in lower case.
+    package private(set) var failed: Set<String> = []
+
+    /// The time since some start, and a way to wait. Tests replace it.
+    package struct Stopwatch: Sendable {
+        let now: @Sendable () -> Duration
+        let sleep: @Sendable (Duration) async throws -> Void
+
+        package init(
+            now: @escaping @Sendable () -> Duration, sleep: @escaping @Sendable (Duration) async throws -> Void
+        ) {
+            self.now = now
+            self.sleep = sleep
+        }
+
+        package init() {
+            let start: ContinuousClock.Instant = .now
+            self.init(now: { .now - start }, sleep: { try await Task.sleep(for: $0) })
+        }
+    }
+
+    /// - Parameter hasReachedPlatform: whether any request has had an answer, even an error.
+    package init(
+        _ base: any Checker, terms: PlatformTerms, clock: Stopwatch = Stopwatch(),
+        hasReachedPlatform: @escaping @Sendable () -> Bool
+    ) {
+        self.base = base
+        self.terms = terms
+        self.clock = clock
+        self.hasReachedPlatform = hasReachedPlatform
+    }
+
+    package func close() async { await base.close() }
+
+    package func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {
+        try await persist(with: users, say: say) { [base] users, hear in
+            try await base.check(users) { say(hear($0)) }
+        }
+    }
+
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        try await persist(with: job.users, say: say) { [base] _, hear in
+            try await base.list(job) { await say(hear($0)) }
+        }
+    }
+
+    /// Sends requests until every user has a line. `request` passes each line through `hear` before it says it.
+    private func persist(
+        with users: [UserReference], say: @Sendable (CheckerLine) async -> Void,
+        request:
+            @Sendable ([UserReference], _ hear: @escaping @Sendable (CheckerLine) -> CheckerLine) async throws -> Void
+    ) async throws {
+        var queue: [Attempt] = [Attempt(users: users)]
+        while !queue.isEmpty {
+            var attempt: Attempt = queue.removeFirst()
+            if attempt.notBefore > clock.now() { try await clock.sleep(attempt.notBefore - clock.now()) }
+            let heard = HeardLines()
+            var failure = PlatformFailure.temporary("the platform's answer leaves the account out")
+            var isLeftOut: Bool = false
+            do {
+                try await request(attempt.users, heard.hear)
+                isLeftOut = true
+            } catch let error as PlatformFailure {
+                failure = error
+            }
+            attempt.users = unanswered(of: attempt.users, after: heard.all)
+            guard !attempt.users.isEmpty else { continue }
+            // The platform may have charged for them. So the volunteer asks again, and counts that against its limit.
+            if isLeftOut, terms.centsPerUser > 0 { return }
+            try Task.checkCancellation()
+            try giveUpIfHopeless(after: failure, on: attempt.users + queue.flatMap(\.users))
+            let isPlatformUp: Bool = try await isPlatformUp()
+            if attempt.users.count > 1 {
+                let half: Int = attempt.users.count / 2
+                queue += [attempt.users[..<half], attempt.users[half...]].map { Attempt(users: Array($0)) }
+                continue
+            }
+            if isPlatformUp { attempt.strikes += 1 }
+            attempt.notBefore = clock.now() + Self.pause(after: attempt.strikes)
+            guard attempt.strikes >= Self.strikesPerAccount else {
+                queue.append(attempt)
+                continue
+            }
+            failed.insert(attempt.users[0].screenName.lowercased())
+            await say(.skipped(screenName: attempt.users[0].screenName))
+        }
+    }
+
+    /// Notes the progress that the lines show, and returns the users that have none.
+    private func unanswered(of users: [UserReference], after lines: [CheckerLine]) -> [UserReference] {
+        var left: [UserReference] = users
+        for line in lines {
+            switch line {
+            case .result(let result):
+                witness = users.first { $0.screenName == result.screenName } ?? witness
+                left.removeAll { $0.screenName == result.screenName }
+                stuckSince = nil
+            case .step(.page): (left, stuckSince) = ([], nil)
+            case .step(.account): (left, witness) = ([], users.first)
+            case .skipped(let name):
+                failed.insert(name.lowercased())
+                left.removeAll { $0.screenName == name }
+            case .remark, .pause: break
+            }
+        }
+        if left.count < users.count { (failuresInARow, refusalsInARow) = (0, 0) }
+        return left
+    }
+
+    /// Throws what the volunteer has to handle: a rate limit, a failure that may cost money, or the end.
+    private func giveUpIfHopeless(after failure: PlatformFailure, on users: [UserReference]) throws(PlatformFailure) {
+        let stuck: Duration = clock.now() - (stuckSince ?? clock.now())
+        stuckSince = stuckSince ?? clock.now()
+        switch failure {
+        case .permanent: throw failure
+        case .wait:
+            refusalsInARow += 1
+            guard refusalsInARow >= Self.endlessLimit.refusals, stuck >= Self.endlessLimit.time else { throw failure }
+            throw .permanent("the platform's rate limit does not end")
+        case .temporary(let reason, let mayBeCharged):
+            // The wait for a rate limit is no time of failure.
+            if refusalsInARow > 0 { (refusalsInARow, stuckSince) = (0, clock.now()) }
+            guard clock.now() - (stuckSince ?? .zero) < Self.patience else {
+                if hasReachedPlatform() { failed.formUnion(users.map { $0.screenName.lowercased() }) }
+                throw .permanent(reason, mayBeCharged: mayBeCharged)
+            }
+            if mayBeCharged, terms.centsPerUser > 0 { throw failure }
+        }
+    }
+
+    /// Counts a failure, and finds out whether the platform as a whole is at fault. Pauses if it may be.
+    private func isPlatformUp() async throws -> Bool {
+        failuresInARow += 1
+        var isUp: Bool = hasReachedPlatform() && failuresInARow < Self.failuresOfOutage
+        if let witness, terms.centsPerUser == 0 {
+            let heard = HeardLines()
+            // Only the lines matter: a failure leaves none.
+            try? await base.check([witness]) { _ = heard.hear($0) }
+            isUp = heard.all.contains { if case .result = $0 { true } else { false } }
+            if isUp { failuresInARow = 0 }
+        }
+        if failuresInARow > 0 { try await clock.sleep(Self.pause(after: isUp ? 1 : failuresInARow)) }
+        return isUp
+    }
+
+    private static func pause(after failures: Int) -> Duration { firstPause * (1 << min(max(0, failures - 1), 4)) }
+}
+
+/// The lines of one request.
+private final class HeardLines: Sendable {
+    private let lines: Mutex<[CheckerLine]> = Mutex([])
+
+    var all: [CheckerLine] { lines.withLock { $0 } }
+
+    /// Keeps a line, and returns it as the volunteer is to get it.
+    @Sendable
+    func hear(_ line: CheckerLine) -> CheckerLine {
+        lines.withLock { $0.append(line) }
+        guard case .result(var result) = line, result.followsChecker == true else { return line }
+        result.followsChecker = nil
+        result.flags.append("conditional")
+        return .result(result)
+    }
+}
+
+/// A platform's API that remembers whether it has ever answered.
+package final class WatchedPlatform: PlatformAPI {
+    private let base: any PlatformAPI
+    private let isReached: Atomic<Bool> = Atomic(false)
+
+    package init(_ base: any PlatformAPI) { self.base = base }
+
+    package var hasAnswered: Bool { isReached.load(ordering: .relaxed) }
+
+    package func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse {
+        let response: PlatformResponse = try await base.send(request)
+        isReached.store(true, ordering: .relaxed)
+        return response
+    }
+
+    package func close() async { await base.close() }
+}

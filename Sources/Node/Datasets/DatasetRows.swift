@@ -1,0 +1,63 @@
+import Checks
+import Coordinator
+import Tables
+
+/// Reads the rows of a dataset in their order, by merging those of all shards.
+///
+/// It fails if the dataset is replaced or deleted meanwhile. It never skips a row.
+package struct DatasetRows: Sendable {
+    /// The range of row numbers that the shards are asked for at a time.
+    private static let widths: ClosedRange<Int> = 16...4000
+
+    private let access: DatasetAccess
+    private let record: DatasetRecord
+    private let asOf: Timestamp?
+    /// The number of the next row; `nil` at the end.
+    private(set) var position: Int?
+    /// Follows what the last answers held, so that large rows are not read many times.
+    private var width: Int = 256
+
+    package init(of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, with access: DatasetAccess) {
+        self.access = access
+        self.record = record
+        self.asOf = asOf
+        position = row
+    }
+
+    /// The next rows with their numbers; `nil` after the last.
+    package mutating func next(patiently: Bool = true) async throws -> [(number: Int, row: AnswerRow)]? {
+        guard let first = position else { return nil }
+        let query: Query = .dataset(.rows(record.id, from: first, count: width, asOf: asOf))
+        let pages: [AnsweredPage] = try await access.askAll(query, patiently: patiently).map { result in
+            guard case .dataset(.rows(let page)) = result else {
+                throw Endpoints.UnexpectedResponse(response: .found(result))
+            }
+            return page
+        }
+        let page = AnsweredPage(merging: pages)
+        position = page.next
+        width = min(max(Self.widths.lowerBound, 2 * ((page.next ?? first) - first)), Self.widths.upperBound)
+        return try page.rows.map { ($0.number, try AnswerRow($0, columns: record.headings.count)) }
+    }
+
+    /// Writes the remaining rows as an answer table.
+    ///
+    /// - Parameter inspect: sees every row before the filter, and may change it.
+    package consuming func writeTable(
+        _ format: TableFormat, keeping filter: RowFilter, inspect: (inout AnswerRow) -> Void = { _ in },
+        to write: ([UInt8]) async throws -> Void
+    ) async throws {
+        let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
+        let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
+        while let rows = try await next() {
+            let kept: [[Cell]] = rows.compactMap { _, row in
+                var row = row
+                inspect(&row)
+                return filter.keeps(row) ? table.cells(of: row) : nil
+            }
+            let bytes: [UInt8] = try writer.add(kept)
+            if !bytes.isEmpty { try await write(bytes) }
+        }
+        try await writer.finish(write)
+    }
+}

@@ -1,0 +1,135 @@
+import API
+import Checks
+import Coordinator
+
+/// A dataset as the API shows it: its description, its counts, and why it waits.
+extension DatasetAccess {
+    /// The sum of all shards' counts; `nil` for a dataset that was dropped since its record was read.
+    package func progress(of records: [DatasetRecord], patiently: Bool = false) async throws -> [DatasetProgress?] {
+        var sums: [DatasetProgress?] = records.map { _ in DatasetProgress() }
+        for result in try await askAll(.dataset(.progress(records.map(\.id))), patiently: patiently) {
+            guard case .dataset(.progress(let parts)) = result, parts.count == sums.count else {
+                throw Endpoints.UnexpectedResponse(response: .found(result))
+            }
+            for (index, part) in parts.enumerated() {
+                if let part { sums[index]?.add(part) } else { sums[index] = nil }
+            }
+        }
+        return sums
+    }
+
+    /// Leaves out the datasets that were dropped meanwhile.
+    func summaries(of records: [DatasetRecord], patiently: Bool = false) async throws -> [Dataset] {
+        let progress: [DatasetProgress?] = try await progress(of: records, patiently: patiently)
+        let isWaiting: Bool = progress.contains { $0?.accounts(where: \.isWaiting) ?? 0 > 0 }
+        let obstacles: Obstacles? = isWaiting ? try await obstacles() : nil
+        return zip(records, progress).compactMap { record, progress in
+            guard let progress else { return nil }
+            var dataset = Dataset(record, progress)
+            dataset.waitingFor = obstacles?.sentences(for: record, progress) ?? []
+            return dataset
+        }
+    }
+
+    /// The number of results that the cluster has ever accepted.
+    package func acceptedResults() async throws -> UInt64 { try await totals().resultsAccepted }
+
+    private func totals() async throws -> ShardStatistics {
+        let response: Response = try await perform(.statistics(caller))
+        guard case .statistics(let statistics) = response else {
+            throw Endpoints.UnexpectedResponse(response: response)
+        }
+        return statistics.totals
+    }
+
+    private func obstacles() async throws -> Obstacles {
+        let busy: [ServiceName] = try await totals().services.filter { $0.counts.leased > 0 }.map(\.service)
+        return Obstacles(registry: try await registry(), busy: Set(busy))
+    }
+}
+
+/// What can keep the accounts of a dataset waiting.
+private struct Obstacles {
+    let registry: Registry
+    /// The services for which a volunteer holds a lease.
+    let busy: Set<ServiceName>
+
+    func sentences(for record: DatasetRecord, _ progress: DatasetProgress) -> [String] {
+        var sentences: [String] = []
+        for platform in Platform.allCases {
+            var unattended: Set<Question> = []
+            for question in record.questions {
+                let count: Int = progress.accounts { $0.platform == platform && $0.waits(for: question) }
+                guard count > 0 else { continue }
+                if let fault = fault(of: question, on: platform) {
+                    sentences.append("\(Self.accounts(count, on: platform)) for \(question): \(fault).")
+                } else if !busy.contains(question.service(on: platform)) {
+                    unattended.insert(question)
+                }
+            }
+            let count: Int = progress.accounts {
+                $0.platform == platform && !$0.needsSecondClient && unattended.contains(where: $0.waits)
+            }
+            if count > 0 {
+                sentences.append(
+                    "\(Self.accounts(count, on: platform)) for a volunteer, and none is checking them now. "
+                        + "\(Self.howToWork(on: platform)), or hand out the link of \"dmcheck invite create\".")
+            }
+        }
+        let undecided: Int = progress.accounts(where: \.needsSecondClient)
+        if undecided > 0 {
+            sentences.append(
+                "\(Self.accounts(undecided, on: nil)) for another volunteer, because the first result does not count "
+                    + "alone. Hand out the link of \"dmcheck invite create\".")
+        }
+        return sentences
+    }
+
+    /// Why the question's service grants nothing, and what to do.
+    private func fault(of question: Question, on platform: Platform) -> String? {
+        let name: ServiceName = question.service(on: platform)
+        guard let service = registry.service(name), service.platform == platform, question.isAnswered(by: service)
+        else {
+            return "the cluster has no service \(name) of the right kind. Use \"dmcheck check\" for this question"
+        }
+        return switch service.state {
+        case .active: nil
+        case .paused: "the service \(name) is paused. Run \"dmcheck service resume \(name)\""
+        case .revoked: "the service \(name) is revoked for good. Use \"dmcheck check\" for this question"
+        }
+    }
+
+    private static func accounts(_ count: Int, on platform: Platform?) -> String {
+        let place: String =
+            switch platform {
+            case .x: " on X"
+            case .bluesky: " on Bluesky"
+            case nil: ""
+            }
+        return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
+    }
+
+    private static func howToWork(on platform: Platform) -> String {
+        switch platform {
+        case .x: "Run \"dmcheck work --checker x --checker-token-file FILE\" (\"dmcheck login x\" writes the file)"
+        case .bluesky: "Run \"dmcheck work --checker bluesky\""
+        }
+    }
+}
+
+extension Dataset {
+    fileprivate init(_ record: DatasetRecord, _ progress: DatasetProgress) {
+        self.init()
+        (name, title, about) = (record.name.text, record.title, record.about)
+        questions = record.questions.map(\.rawValue)
+        columns = record.headings
+        accountColumn = record.headings.dropFirst(record.accountColumn).first ?? ""
+        createdAt = record.createdAt.date
+        (rows, invalid, blocked) = (progress.rows, progress.invalid, progress.blocked)
+        accounts = progress.accounts()
+        done = progress.accounts(where: \.isDone)
+        failed = progress.accounts(where: \.isFailed)
+        waiting = progress.accounts(where: \.isWaiting)
+        byVerdict = progress.byVerdict.byName
+    }
+}

@@ -1,0 +1,78 @@
+import Checks
+import Coordinator
+import Tables
+
+/// Makes a dataset of a file, in bounded memory. ``DatasetCommand`` explains the steps.
+package struct DatasetUpload: Sendable {
+    /// How often the catalog hears that the upload goes on. It waits far longer.
+    private static let heartbeat: Duration = .seconds(60)
+
+    package let name: DatasetName
+    package let questions: [Question]
+    package var title: String?
+    package var about: String?
+    package var column: String?
+    package var sheet: String?
+    package var lane: Lane = .normal
+    package var replaces: Bool = false
+
+    package init(name: DatasetName, questions: [Question]) {
+        self.name = name
+        self.questions = questions
+    }
+
+    /// Returns whether a dataset was replaced. After an error, the dataset is either whole or not there.
+    ///
+    /// - Throws: ``TableError`` for the file, before any account is added; a ``Refusal`` of the cluster.
+    @discardableResult
+    package func store<Chunks: AsyncSequence>(_ file: Chunks, with access: DatasetAccess) async throws -> Bool
+    where Chunks.Element == [UInt8] {
+        guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
+            throw Refusal.internalError("an upload got no id")
+        }
+        let heartbeat = Task {
+            while true {
+                try await Task.sleep(for: Self.heartbeat)
+                // The upload's own steps report what goes wrong.
+                _ = try? await access.step(.keep(id))
+            }
+        }
+        defer { heartbeat.cancel() }
+        let replaced: DatasetID?
+        do {
+            let record: DatasetRecord = try await storeRows(of: file, in: id, with: access)
+            try await access.runInAllShards { _ in .adopt(id, questions, lane) }
+            replaced = try await access.step(.publish(record, replacing: replaces)).dropped
+        } catch {
+            // In a task of its own, because this one may be cancelled. If it fails, the upload expires.
+            let cleaning = Task { try await access.erase(access.step(.abandon(id)).dropped) }
+            if error is TableError { _ = await cleaning.result }
+            throw error
+        }
+        // The dataset is there now. If this fails, a job of each shard erases the old rows.
+        try? await access.erase(replaced)
+        return replaced != nil
+    }
+
+    private func storeRows<Chunks: AsyncSequence>(of file: Chunks, in id: DatasetID, with access: DatasetAccess)
+        async throws -> DatasetRecord where Chunks.Element == [UInt8]
+    {
+        let options = ReadingOptions(
+            purpose: .dataset, column: column, sheet: sheet, scratchFolder: access.environment.scratchFolder)
+        var count: Int = 0
+        var hasAccount: Bool = false
+        let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
+            let numbered: [DatasetRow] = zip(count..., rows).map {
+                DatasetRow(number: $0, user: $1.user, cells: StoredCells($1).bytes)
+            }
+            count += rows.count
+            hasAccount = hasAccount || rows.contains { $0.user != nil }
+            _ = try await access.perform(.datasetRows(access.caller, id, numbered))
+        }
+        guard hasAccount else { throw TableError.noAccount(in: layout) }
+        var record = DatasetRecord(id: id, name: name)
+        (record.title, record.about, record.questions) = (title ?? name.text, about ?? "", questions)
+        (record.headings, record.accountColumn) = (layout.headings, layout.accountColumn)
+        return record
+    }
+}

@@ -1,0 +1,39 @@
+import Coding
+import Tables
+
+/// What a dataset keeps of a row besides its account. This encoding is stored: only append to it.
+struct StoredCells: Hashable, PackedRecord {
+    var cells: [Cell]
+    /// What the row said, if the file was an answer table.
+    var earlier: EarlierAnswer?
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(cells: coder.next(\.cells), earlier: coder.next(\.earlier))
+    }
+
+    var bytes: [UInt8] { encoded() }
+}
+
+extension StoredCells {
+    init(_ row: TableRow) { self.init(cells: row.cells, earlier: row.earlier) }
+}
+
+extension Cell: Coded {
+    package func write(to writer: inout ByteWriter) {
+        writer.byte(kind.rawValue)
+        writer.put(text)
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        let kind: Kind = try Kind(rawValue: reader.byte()).orMalformed()
+        try self.init(reader.take(String.self), kind: kind)
+    }
+}
+
+extension EarlierAnswer: PackedRecord {
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            verdict: coder.next(\.verdict), checkedAt: coder.next(\.checkedAt), changedAt: coder.next(\.changedAt),
+            previousVerdict: coder.next(\.previousVerdict))
+    }
+}

@@ -1,0 +1,177 @@
+import API
+import Checks
+import Coding
+import Coordinator
+import Cryptography
+import Tables
+
+/// Datasets: adding them, and reading their progress, their answer tables and their graphs.
+extension Endpoints {
+    /// A filtered page of rows ends after this many reads of the shards, even if it is short: 20,000 rows at most.
+    private static let readsPerPage: Int = 8
+    /// A page of rows also ends at this size.
+    private static let bytesPerPage: Int = 4 << 20
+
+    var datasets: [Route] {
+        [
+            Route(custom: AddDataset.self, handler: add),
+            Route(ListDatasets.self) { _, call in
+                let after = String(decoding: call.page.cursor ?? [], as: UTF8.self)
+                guard after.isEmpty || DatasetName(after) != nil else { throw MalformedCall.invalidCursor }
+                let (records, hasMore) = try await access(call).catalog(.all(after: after, limit: call.page.limit))
+                return API.Page(
+                    items: try await access(call).summaries(of: records),
+                    nextCursor: hasMore ? records.last.map { Base64URL.encode($0.name.text.utf8) } : nil)
+            },
+            Route(ShowDataset.self) { try await summary(of: DatasetName(path: $0.name), $1, patiently: false) },
+            Route(custom: ExportDataset.self, handler: export),
+            Route(custom: ListDatasetRows.self, handler: listRows),
+            Route(custom: ExportDatasetGraph.self) { operation, call in
+                let format: GraphFormat = operation.format.flatMap { GraphFormat(rawValue: $0) } ?? .graphml
+                let record: DatasetRecord = try await readable(operation.name, call).record
+                let graph = FollowGraph(of: record, asOf: Timestamp(field: operation.asOf), with: access(call))
+                return .stream(format.contentType) { try await graph.write(format, to: $0) }
+            },
+            Route(RecheckDataset.self) { operation, call in
+                let record: DatasetRecord = try await access(call).record(named: DatasetName(path: operation.name))
+                let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
+                return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
+            },
+            Route(DeleteDataset.self) { operation, call in
+                try await access(call).remove(DatasetName(path: operation.name))
+                return Done()
+            },
+        ]
+    }
+
+    func access(_ call: Call) -> DatasetAccess { DatasetAccess(environment, caller: call.caller) }
+
+    private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
+        guard let name = DatasetName(operation.name) else {
+            throw MalformedCall(
+                .invalidFields("The name is invalid: \(DatasetName.pathFormat).", field: "name").closing())
+        }
+        guard let questions = Question.list(operation.ask ?? Question.dm.rawValue) else {
+            let words: String = Question.allCases.map(\.rawValue).joined(separator: ", ")
+            throw MalformedCall(.invalidRequest("ask takes some of \(words), with commas.", field: "ask").closing())
+        }
+        guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
+        var upload = DatasetUpload(name: name, questions: questions)
+        (upload.title, upload.about, upload.replaces) = (operation.title, operation.about, operation.replace)
+        (upload.column, upload.sheet) = (operation.column, operation.sheet)
+        upload.lane = operation.priority.flatMap { Lane(name: $0) } ?? .normal
+        let hasReplaced: Bool
+        do {
+            hasReplaced = try await upload.store(file.bytes, with: access(call))
+        } catch let error as TableError {
+            throw Problem(error).closing()
+        } catch let refusal as Refusal {
+            throw Problem(refusal, trace: call.trace.traceID).closing()
+        }
+        return Answer(hasReplaced ? 200 : 201, try await summary(of: name, call, patiently: true))
+    }
+
+    private func summary(of name: DatasetName, _ call: Call, patiently: Bool) async throws -> Dataset {
+        let record: DatasetRecord = try await access(call).record(named: name, patiently: patiently)
+        guard let dataset = try await access(call).summaries(of: [record], patiently: patiently).first else {
+            throw Self.replacedMeanwhile
+        }
+        return dataset
+    }
+
+    /// A dataset whose shards all answer. An error in the middle of a stream could not say what is wrong.
+    private func readable(_ name: String, _ call: Call) async throws -> (record: DatasetRecord, rows: Int) {
+        let record: DatasetRecord = try await access(call).record(named: DatasetName(path: name))
+        guard case let progress?? = try await access(call).progress(of: [record]).first else {
+            throw Self.replacedMeanwhile
+        }
+        return (record, progress.rows)
+    }
+
+    private static let replacedMeanwhile: Problem = .unavailable("The dataset has just been replaced or deleted.")
+
+    private func export(_ operation: ExportDataset, _ call: Call) async throws -> Answer {
+        let format: TableFormat = operation.format.flatMap { TableFormat(rawValue: $0) } ?? .csv
+        let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        let (record, count) = try await readable(operation.name, call)
+        try filter.requireVerdicts(in: record)
+        if format == .xlsx, !filter.needsVerdicts, count >= TableLimits.sheetRows {
+            throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
+        }
+        let rows = DatasetRows(of: record, with: access(call))
+        return .stream(format.contentType) { try await rows.writeTable(format, keeping: filter, to: $0) }
+    }
+
+    private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {
+        var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        filter.text = operation.q?.lowercased()
+        let record: DatasetRecord = try await access(call).record(named: DatasetName(path: operation.name))
+        try filter.requireVerdicts(in: record)
+        let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
+        let keys: [String] = TableWriter.keys(for: table.headings)
+        var rows = DatasetRows(of: record, from: try RowCursor.row(call.page.cursor, of: record), with: access(call))
+        var (items, bytes, next): ([[UInt8]], Int, Int?) = ([], 0, nil)
+        for _ in 0..<Self.readsPerPage where next == nil {
+            for (number, row) in try await rows.next(patiently: false) ?? [] where next == nil && filter.keeps(row) {
+                guard items.count < call.page.limit, bytes < Self.bytesPerPage else {
+                    next = number
+                    continue
+                }
+                items.append(TableWriter.jsonObject(keys: keys, cells: table.cells(of: row)))
+                bytes += items[items.count - 1].count
+            }
+        }
+        let cursor: String? = (next ?? rows.position).map {
+            Base64URL.encode(RowCursor(dataset: record.id, row: $0).encoded())
+        }
+        return .json { json in
+            json.key(named: "items")
+            json.raw([UInt8(ascii: "[")] + items.joined(separator: [UInt8(ascii: ",")]) + [UInt8(ascii: "]")])
+            json.field("nextCursor", orNull: cursor)
+        }
+    }
+}
+
+/// Where a listing of rows goes on. It names the upload, so that it never continues in a replacement.
+private struct RowCursor: PackedRecord {
+    let dataset: DatasetID
+    let row: Int
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(dataset: coder.next(\.dataset), row: coder.next(\.row))
+    }
+
+    static func row(_ bytes: [UInt8]?, of record: DatasetRecord) throws(MalformedCall) -> Int {
+        guard let bytes else { return 0 }
+        guard let cursor = try? Self(encoded: bytes), cursor.dataset == record.id else { throw .invalidCursor }
+        return cursor.row
+    }
+}
+
+extension DatasetName: PathValue {
+    static let pathFormat: String = "a dataset's name is 1 to 32 of a-z 0-9 -, a letter first"
+}
+
+extension MalformedCall {
+    fileprivate static let invalidCursor: MalformedCall = MalformedCall(
+        .invalidRequest("cursor must be a nextCursor of this listing.", field: "cursor"))
+}
+
+extension RowFilter {
+    fileprivate init(only: String?, changedSince: String?) throws(MalformedCall) {
+        self.init(only: only.flatMap(Self.verdicts(in:)))
+        self.changedSince = Timestamp(field: changedSince)
+        guard (only == nil) == (self.only == nil) else {
+            let words: String = Self.verdicts.map(\.name).joined(separator: ", ")
+            throw MalformedCall(.invalidRequest("only takes some of \(words), with commas.", field: "only"))
+        }
+    }
+
+    fileprivate var needsVerdicts: Bool { only != nil || changedSince != nil }
+
+    /// An empty table would look like an answer.
+    fileprivate func requireVerdicts(in record: DatasetRecord) throws(Refusal) {
+        guard needsVerdicts, !record.questions.contains(.dm) else { return }
+        throw .conflict("this filter goes by verdicts, and the dataset does not ask dm; leave the filter out")
+    }
+}

@@ -1,0 +1,257 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+
+import struct Checks.DatasetProgress
+import enum Checks.Platform
+import enum Checks.Question
+import struct Checks.ScreenName
+
+/// The volunteers of a check, one for each platform that has work. They use the node's API like any volunteer.
+struct CheckCrew: Sendable {
+    /// How the work has ended.
+    struct Ending: Sendable {
+        /// The accounts for which a platform kept failing.
+        var failed: Set<String> = []
+        /// Why answers are missing, and what to do.
+        var remarks: [String] = []
+        /// Why a platform could not be used, if none was.
+        var unreachable: String?
+        /// The unfinished tasks of accounts that only `--depth` has brought.
+        var unreadLists: Int = 0
+    }
+
+    private static let pollInterval: Duration = .milliseconds(100)
+
+    private let command: CheckCommand
+    private let socket: String
+    private let progress: DatasetProgress
+    private let platforms: [Platform]
+
+    private var questions: [Question] { command.source.questions }
+
+    /// - Throws: if the token for X cannot be used.
+    init(_ command: CheckCommand, socket: String, progress: DatasetProgress) throws {
+        self.command = command
+        self.socket = socket
+        self.progress = progress
+        platforms = Platform.allCases.filter { platform in
+            progress.accounts { $0.platform == platform && ($0.isWaiting || command.depth > 0 && !$0.isOtherAccount) }
+                > 0
+                && (platform != .x || command.checkerTokenFile != nil)
+        }
+        if platforms.contains(.x), let path = command.checkerTokenFile { _ = try XTokenFile(path: path).read() }
+    }
+
+    private func waiting(on platform: Platform, for question: Question? = nil) -> Int {
+        progress.accounts { $0.platform == platform && (question.map($0.waits) ?? $0.isWaiting) }
+    }
+
+    // MARK: Cost
+
+    /// Without `--limit`, states the most that X can charge, and goes on only if the user agrees.
+    func confirmCost() throws {
+        guard platforms.contains(.x), command.limit == nil else { return }
+        // For a list, X charges for the account, for each name, and for one more that shows a list to be too long.
+        let reads: Int = questions.reduce(0) {
+            $0 + waiting(on: .x, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
+        }
+        let dollars = String(format: "%.2f USD", Double(reads * PlatformTerms.x.centsPerUser) / 100)
+        let cost: String =
+            "checking \(waiting(on: .x)) accounts on X can cost up to \(dollars)"
+            + (command.depth > 0 ? ", and with --depth many times that" : "")
+        guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1, command.source.file != "-" else {
+            throw ValidationError(
+                "\(cost); to agree, give --limit N, the most accounts to pay for: --limit \(max(1, reads))")
+        }
+        while true {
+            _ = Terminal.writeAll(Array("dmcheck: \(cost). Go on? [y/n] ".utf8), to: STDERR_FILENO)
+            switch readLine()?.trimmingCharacters(in: .whitespaces).lowercased() {
+            case "y", "yes": return
+            case "n", "no", nil:
+                throw CommandFailure("nothing was checked; --limit N checks a part of the accounts on X")
+            default: continue
+            }
+        }
+    }
+
+    // MARK: Work
+
+    /// Returns when nothing is left that the volunteers can do.
+    ///
+    /// - Parameter seeds: the accounts of the file, which are needed for `--depth` only.
+    func work(seeds: () async throws -> [ScreenName]) async throws -> Ending {
+        let client = try ClusterClient(nodes: [NodeAddress(socket: socket)])
+        var ending: Ending = try await ClusterClient.with(client) { client in
+            try await prepare(client)
+            if command.depth > 0 { try await startCrawl(from: seeds(), client) }
+            let volunteers: [LoneVolunteer] = try platforms.map { try LoneVolunteer($0, command, socket: socket) }
+            let outcomes: [VolunteerOutcome] = try await run(volunteers, client)
+            return try await self.ending(of: Array(zip(volunteers, outcomes)), client)
+        }
+        if command.checkerTokenFile == nil, waiting(on: .x) > 0 {
+            ending.remarks.append(
+                "accounts on X need a token: \"dmcheck login x --client-id ID\" writes x.token; then add "
+                    + "--checker-token-file x.token")
+        }
+        if progress.accounts(where: \.isOtherAccount) > 0 {
+            ending.remarks.append("rows with one name have different ids; correct the ids, or empty them")
+        }
+        return ending
+    }
+
+    /// Lifts the limits that protect a cluster from strangers, and takes back the leases of earlier runs.
+    private func prepare(_ client: ClusterClient) async throws {
+        let many: JSONValue = .integer(1_000_000_000)
+        _ = try await client.send(
+            .changeSettings(
+                .object([
+                    "unreportedUsersPerSource": many, "requestsPerSecondPerClient": .integer(1_000_000),
+                    "malfunction": .object(["enabled": .bool(false)]),
+                ])))
+        for platform in platforms {
+            let lists: [JSONValue] = questions.filter { $0 != .dm }.map { .string($0.service(on: platform).text) }
+            for question in questions {
+                // A bucket is a whole number of requests. A list of millions can take days at X's rate limit.
+                var settings: [String: JSONValue] = [
+                    "bucketSize": .integer(question != .dm ? 25 : platform == .x ? 100 : 175),
+                    "maxLeaseSeconds": .integer(7 * 86_400), "coolDownSeconds": .integer(7 * 86_400),
+                    "maxWaitSeconds": .integer(30 * 86_400), "maxAttempts": .integer(100),
+                ]
+                if question != .dm {
+                    settings["maxConnections"] = .integer(Int64(command.maxConnections))
+                    settings["maxDepth"] = .integer(Int64(command.depth))
+                    (settings["dailyBudget"], settings["discoverFor"]) = (many, .array(lists))
+                }
+                _ = try await client.send(
+                    .setService(question.service(on: platform).text, ServiceChange(settings: settings)))
+            }
+        }
+        for try await earlier in client.items(of: .clients) where earlier.state != "unregistered" {
+            _ = try await client.send(.unregister(earlier.id))
+        }
+    }
+
+    /// A dataset's lists discover nobody. Marking its accounts by name makes them the start of a crawl.
+    private func startCrawl(from seeds: [ScreenName], _ client: ClusterClient) async throws {
+        for platform in platforms {
+            let names: [String] = seeds.filter { $0.platform == platform }.map(\.folded)
+            for question in questions where question != .dm {
+                try await client.mark(names, for: question.service(on: platform).text)
+            }
+        }
+    }
+
+    /// Runs the volunteers, shows their progress, and stops each when it has nothing left.
+    private func run(_ volunteers: [LoneVolunteer], _ client: ClusterClient) async throws -> [VolunteerOutcome] {
+        let runs: [Task<VolunteerOutcome, Never>] = volunteers.map { volunteer in Task { await volunteer.run() } }
+        var failure: (any Error)?
+        do {
+            var meter = ProgressMeter()
+            while volunteers.contains(where: \.isRunning) {
+                var sum = Workload()
+                for volunteer in volunteers {
+                    let load: Workload = try await workload(on: volunteer.platform, client)
+                    volunteer.stopIfFinished(load)
+                    sum.add(load)
+                }
+                meter.show(sum)
+                try await Task.sleep(for: Self.pollInterval)
+            }
+        } catch {
+            failure = error
+        }
+        Terminal.endProgress()
+        for volunteer in volunteers { volunteer.stop() }
+        var outcomes: [VolunteerOutcome] = []
+        for run in runs { outcomes.append(await run.value) }
+        if let failure { throw failure }
+        return outcomes
+    }
+
+    private func workload(on platform: Platform, _ client: ClusterClient) async throws -> Workload {
+        var load = Workload()
+        for question in questions {
+            let counts: Counts = try await client.send(.counts(service: question.service(on: platform).text))
+            load.add(
+                Workload(
+                    finished: counts.done + counts.failed, unfinished: counts.unfinished,
+                    underWay: counts.leased + (counts.discovery?.underWay ?? 0)))
+        }
+        return load
+    }
+
+    private func ending(of runs: [(LoneVolunteer, VolunteerOutcome)], _ client: ClusterClient) async throws -> Ending {
+        var ending = Ending()
+        var isAnyUsable: Bool = false
+        for (volunteer, outcome) in runs {
+            let failed: Set<String> = await volunteer.checker.failed
+            ending.failed.formUnion(failed)
+            if case .failed(let reason) = outcome {
+                let remark: String = "\(volunteer.title): \(reason); run the same command again later"
+                ending.remarks.append(remark)
+                if failed.isEmpty { ending.unreachable = remark } else { isAnyUsable = true }
+            } else {
+                isAnyUsable = true
+                if !failed.isEmpty {
+                    ending.remarks.append(
+                        "\(volunteer.title) kept failing for some accounts; run the same command again later")
+                }
+                ending.remarks += volunteer.remarks
+            }
+            if command.depth > 0 { ending.unreadLists += try await unreadLists(on: volunteer.platform, client) }
+        }
+        if isAnyUsable { ending.unreachable = nil }
+        return ending
+    }
+
+    private func unreadLists(on platform: Platform, _ client: ClusterClient) async throws -> Int {
+        var count: Int = 0
+        for question in questions where question != .dm {
+            count += try await client.send(.counts(service: question.service(on: platform).text)).unfinished
+        }
+        return count
+    }
+}
+
+extension ClusterClient {
+    /// Marks any number of users, in calls that are far below the limit of one.
+    func mark(_ names: [String], for service: String) async throws {
+        let perCall: Int = 2000
+        for start in stride(from: 0, to: names.count, by: perCall) {
+            _ = try await send(.mark(.names(Array(names[start...].prefix(perCall))), service: service))
+        }
+    }
+}
+
+/// The tasks of some services.
+struct Workload: Sendable {
+    var finished: Int = 0
+    var unfinished: Int = 0
+    /// Tasks that are leased, and names that discovery has not finished.
+    var underWay: Int = 0
+
+    mutating func add(_ other: Workload) {
+        finished += other.finished
+        unfinished += other.unfinished
+        underWay += other.underWay
+    }
+}
+
+/// The progress line of a check, with the time left.
+private struct ProgressMeter {
+    private let began: ContinuousClock.Instant = .now
+    /// What earlier runs have finished. It does not count for the rate.
+    private var before: Int?
+
+    mutating func show(_ load: Workload) {
+        before = before ?? load.finished
+        let (total, done) = (load.finished + load.unfinished, load.finished - (before ?? 0))
+        var line: String = "\(load.finished * 100 / max(1, total)) %  \(load.finished) of \(total) answers"
+        if done > 0, load.unfinished > 0 {
+            let seconds: Double = (ContinuousClock.now - began) / .seconds(1)
+            line += ", about \(Wording.duration(seconds: seconds * Double(load.unfinished) / Double(done))) left"
+        }
+        Terminal.progress(line)
+    }
+}

@@ -1,0 +1,71 @@
+import CheckClient
+import Checks
+import Node
+import Tables
+
+/// What a check tells about its answer table. The counts are of rows, also of those that `--only` leaves out.
+struct CheckSummary: Encodable, Sendable {
+    let column: String
+    let accounts: Int
+    private(set) var rows: Int = 0
+    private(set) var invalid: Int = 0
+    private(set) var notChecked: Int = 0
+    private(set) var failed: Int = 0
+    private(set) var listSkipped: Int = 0
+    private(set) var byVerdict: [String: Int] = [:]
+    /// The edges of the graph.
+    var follows: Int?
+    /// The lists that `--depth` asks for and that were not read.
+    var unreadLists: Int = 0
+    let output: String?
+    let graph: String?
+    /// Why answers are missing, and what to do.
+    var remarks: [String] = []
+
+    init(_ command: CheckCommand, column: String, progress: DatasetProgress) {
+        self.column = column
+        accounts = progress.accounts()
+        (output, graph) = (command.output == "-" ? nil : command.output, command.graph)
+    }
+
+    static func choice(in layout: TableLayout) -> String {
+        "accounts are in column \(layout.accountColumn + 1), \"\(layout.headings[layout.accountColumn].shown())\""
+    }
+
+    var isComplete: Bool { notChecked + failed + unreadLists == 0 }
+
+    mutating func count(_ row: AnswerRow) {
+        rows += 1
+        if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
+        if row.flags.contains(.invalid) { invalid += 1 }
+        if row.flags.contains(.listSkipped) { listSkipped += 1 }
+        if row.flags.contains(.failed) { failed += 1 } else if row.flags.contains(.notChecked) { notChecked += 1 }
+    }
+
+    /// - Throws: if answers are missing.
+    func show(asJSON: Bool, onStandardOutput: Bool) throws {
+        if asJSON, onStandardOutput { Terminal.output(try line) } else { Terminal.printError(asJSON ? try line : text) }
+        guard !isComplete else { return }
+        let missing: [String] = [
+            (notChecked, "flagged notChecked"), (failed, "flagged failed"),
+        ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
+        let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
+        let reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
+        throw CommandFailure(([(missing + lists).joined(separator: ", ")] + reasons).joined(separator: "; "))
+    }
+
+    private var text: String {
+        var facts: [(name: String, value: String)] = [("rows", "\(rows), with \(accounts) different accounts")]
+        facts += RowFilter.verdicts.compactMap { verdict in
+            byVerdict[verdict.name].map { ("  \(verdict.name)", "\($0)") }
+        }
+        let flagged: [(flag: AnswerFlag, rows: Int, note: String)] = [
+            (.invalid, invalid, " (the cell is no account)"), (.notChecked, notChecked, ""), (.failed, failed, ""),
+            (.listSkipped, listSkipped, " (longer than --max-connections)"),
+        ]
+        facts += flagged.filter { $0.rows > 0 }.map { ("  \($0.flag.rawValue)", "\($0.rows)\($0.note)") }
+        if let output { facts.append(("answers", output)) }
+        if let graph, let follows { facts.append(("graph", "\(graph), with \(follows) follows")) }
+        return TextTable.facts(facts)
+    }
+}

@@ -1,0 +1,111 @@
+import CheckClient
+import Foundation
+import Synchronization
+
+import enum Checks.Platform
+
+/// A check's volunteer for one platform. It is new in every run, so it also gets what an earlier one gave back.
+final class LoneVolunteer: Sendable {
+    private struct State {
+        var isRunning: Bool = true
+        var isAskedToStop: Bool = false
+        /// Since when the node has had no lease for it.
+        var idleSince: ContinuousClock.Instant?
+        var remarks: [String] = []
+    }
+
+    /// How long one answer of a platform may take. A platform that hangs must be given up within two minutes.
+    private static let answerSeconds: Double = 15
+    /// An idle volunteer asks again every second, so after this time the node has nothing that it may give to it.
+    private static let idleTime: Duration = .milliseconds(2500)
+    /// Different remarks that are kept for the summary.
+    private static let keptRemarks: Int = 3
+
+    let platform: Platform
+    let checker: PersistentChecker
+    private let terms: PlatformTerms
+    private let limit: Int?
+    private let isQuiet: Bool
+    private let socket: String
+    private let state: Mutex<State> = Mutex(State())
+    private let stops: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
+        AsyncStream.makeStream()
+
+    init(_ platform: Platform, _ command: CheckCommand, socket: String) throws {
+        let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
+        let api = WatchedPlatform(
+            try PlatformConnection(
+                base: platform == .x ? addresses.x : addresses.bluesky, proxies: addresses.proxies,
+                seconds: Self.answerSeconds))
+        let base: any Checker
+        switch platform {
+        case .x:
+            (base, terms) = (XChecker(api: api, tokens: XTokenFile(path: command.checkerTokenFile ?? "")), .x)
+            limit = command.limit
+        case .bluesky: (base, terms, limit) = (BlueskyChecker(api: api), .bluesky, nil)
+        }
+        checker = PersistentChecker(base, terms: terms) { api.hasAnswered }
+        self.platform = platform
+        self.socket = socket
+        isQuiet = command.json
+    }
+
+    var title: String { platform == .x ? "X" : "Bluesky" }
+    var isRunning: Bool { state.withLock { $0.isRunning } }
+    /// Why it has left accounts without an answer.
+    var remarks: [String] { state.withLock { $0.remarks } }
+
+    func run() async -> VolunteerOutcome {
+        defer { state.withLock { $0.isRunning = false } }
+        var generator = SystemRandomNumberGenerator()
+        let profile = Profile(screenName: "check", using: &generator)
+        var configuration = VolunteerConfiguration(
+            keyPrefix: "check", seed: generator.next(), platform: terms, limit: limit)
+        // The node need not ration its only volunteer: the platform says when it has had enough.
+        configuration.capability = Capability(usersPerWindow: 1_000_000, windowSeconds: 1)
+        do {
+            let client = try ClusterClient(
+                nodes: [NodeAddress(socket: socket)], credential: profile.credential, patienceSeconds: 0)
+            let run = VolunteerRun(
+                client: client, profile: profile, invite: nil, checker: checker, configuration: configuration
+            ) { notice, _ in self.note(notice) }
+            return try await ClusterClient.with(client) { _ in await run.run(stops: stops.stream) }
+        } catch {
+            await checker.close()
+            return .failed("\(error)")
+        }
+    }
+
+    /// Has it report its results and end. A second request would make it end at once, so there is only one.
+    func stop() {
+        let isFirst: Bool = state.withLock { !exchange(&$0.isAskedToStop, with: true) }
+        if isFirst { stops.continuation.yield() }
+    }
+
+    /// Stops it if all is answered, or if only the accounts are left that it has given back.
+    func stopIfFinished(_ load: Workload) {
+        let isExhausted: Bool = state.withLock { state in
+            if load.underWay > 0, state.idleSince != nil { state.idleSince = .now }
+            return state.idleSince.map { .now - $0 > Self.idleTime } ?? false
+        }
+        if isExhausted || load.unfinished + load.underWay == 0 { stop() }
+    }
+
+    private func note(_ notice: VolunteerNotice) {
+        if case .granted = notice { state.withLock { $0.idleSince = nil } }
+        if case .waiting(let wait, _) = notice, wait == .work || wait == .cluster {
+            state.withLock { $0.idleSince = .now }
+        }
+        if case .waiting(.window, let reason) = notice, !isQuiet {
+            Terminal.endProgress()
+            Terminal.printError("\(title): \(reason)")
+        }
+        if case .limitReached = notice { keep("--limit is reached; the same command checks the next accounts on X") }
+        if case .rowRefused = notice { keep("\(notice)") }
+        if case .listGivenBack = notice { keep("\(notice)") }
+    }
+
+    private func keep(_ remark: String) {
+        state.withLock { if $0.remarks.count < Self.keptRemarks { $0.remarks.append(remark) } }
+    }
+}

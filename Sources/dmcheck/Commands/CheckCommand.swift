@@ -1,0 +1,99 @@
+import ArgumentParser
+import Checks
+import Foundation
+import Tables
+
+struct CheckCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "check", abstract: "Check the accounts of a spreadsheet, and get it back with the answers.",
+        discussion: """
+            dmcheck check people.csv -o answers.csv
+            dmcheck check people.xlsx --ask dm,followings -o answers.xlsx --graph follows.graphml
+
+            It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
+            x"), and X charges 0.01 USD for each account that is read, also in a list.
+
+            After an interruption, the same command goes on where it stopped. Its work is kept for 7 days in \
+            $XDG_STATE_HOME/dmcheck (~/.local/state/dmcheck), and removed when all is answered.
+
+            Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, or nothing was written; 2 \
+            wrong usage.
+            """)
+
+    @OptionGroup var source: DatasetSource
+
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "The answer table: .csv, .tsv, .ndjson or .xlsx (CSV on standard output).", valueName: "file"),
+        completion: .file())
+    var output: String?
+
+    @OptionGroup var verdicts: VerdictChoice
+
+    @Option(
+        help: ArgumentHelp("Who follows whom: .graphml, or .csv for the edges.", valueName: "file"), completion: .file()
+    )
+    var graph: String?
+
+    @Option(
+        help: ArgumentHelp("For the graph, also read the lists of the accounts found, n steps far.", valueName: "n"))
+    var depth: Int = 0
+
+    @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
+    var maxConnections: Int = 50_000
+
+    @Option(help: ArgumentHelp("The token for accounts on X.", valueName: "file"), completion: .file())
+    var checkerTokenFile: String?
+
+    @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
+    var limit: Int?
+
+    @Flag(help: "Forget the work of earlier runs on this file.")
+    var fresh: Bool = false
+
+    @Flag(help: "Print the summary as JSON. Without -o, write the table as NDJSON.")
+    var json: Bool = false
+
+    /// The most that ``maxConnections`` can be: a list has at most 10,000 parts, and Bluesky gives 100 names at a time.
+    private static let longestList: Int = 1_000_000
+    private static let deepest: Int = 100
+
+    func tableFormat() throws -> TableFormat {
+        try .chosen(for: output, option: "-o", usual: json ? .ndjson : .csv)
+    }
+
+    func graphFormat() throws -> GraphFormat { try .chosen(for: graph, option: "--graph", usual: .graphml) }
+
+    /// Whether the answer table takes the place of the input.
+    var writesOverInput: Bool { source.file != "-" && output.map { OutputFile.isSameFile($0, source.file) } == true }
+
+    func validate() throws {
+        _ = try (tableFormat(), graphFormat())
+        let asksForLists: Bool = source.questions.contains { $0 != .dm }
+        let faults: [(applies: Bool, message: String)] = [
+            (graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
+            (graph == "-", "--graph needs the name of a file."),
+            (!(0...Self.deepest).contains(depth), "--depth is 0 to \(Self.deepest)."),
+            (depth > 0 && !asksForLists, "--depth needs followings or followers in --ask."),
+            (!(1...Self.longestList).contains(maxConnections), "--max-connections is 1 to \(Self.longestList)."),
+            (limit ?? 1 < 1, "--limit is at least 1."),
+            (
+                verdicts.only != nil && !source.questions.contains(.dm),
+                "--only goes by verdicts, so it needs dm in --ask."
+            ),
+            (verdicts.only != nil && writesOverInput, "--only would lose rows of the input; give -o another file."),
+            (
+                graph.map { graph in [source.file, output].contains { OutputFile.isSameFile(graph, $0 ?? "-") } }
+                    == true,
+                "--graph needs a file of its own."
+            ),
+        ]
+        if let fault = faults.first(where: \.applies) { throw ValidationError(fault.message) }
+    }
+
+    func run() async throws {
+        let interrupted = CommandFailure("interrupted; the same command goes on where it stopped")
+        try await CheckRun(self).run(or: interrupted)
+    }
+}

@@ -1,0 +1,290 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+import Node
+import Tables
+
+import struct Checks.DatasetName
+
+struct DatasetCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "dataset", abstract: "Have volunteers check a spreadsheet, and get it back with the answers.",
+        discussion: """
+            A dataset is a named table with its own columns and questions. Only operators see its columns. An account \
+            may stand in many rows and datasets, and is looked up once.
+            """,
+        subcommands: [Add.self, List.self, Show.self, Export.self, Graph.self, Recheck.self, Delete.self])
+
+    struct Add: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Add a file, and mark its accounts that have no answer yet.")
+
+        @OptionGroup var source: DatasetSource
+
+        @Option(help: "1 to 32 of a-z 0-9 -, a letter first (made from the file's name).")
+        var name: String?
+
+        @Option(help: "A title for people (the name).")
+        var title: String?
+
+        @Option(help: "A description for people.")
+        var about: String?
+
+        @Flag(help: "Check its accounts before others.")
+        var urgent: Bool = false
+
+        @Flag(help: "Replace the dataset of this name, if there is one.")
+        var replace: Bool = false
+
+        @OptionGroup var cluster: ClusterOptions
+
+        private var chosenName: DatasetName? { name.map { DatasetName($0) } ?? DatasetName(ofFile: source.file) }
+
+        func validate() throws {
+            guard chosenName == nil else { return }
+            let rule: String = "1 to 32 of a-z 0-9 -, a letter first"
+            throw ValidationError(name == nil ? "Give the dataset a name with --name: \(rule)." : "--name is \(rule).")
+        }
+
+        func run() async throws {
+            var upload = AddDataset(name: chosenName?.text ?? "")
+            (upload.ask, upload.column, upload.sheet) = (source.ask, source.column, source.sheet)
+            (upload.title, upload.about, upload.replace) = (title, about, replace)
+            upload.priority = urgent ? "urgent" : nil
+            let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
+                try await $0.addDataset(upload, file: source.file)
+            }
+            Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(abstract: "List the datasets.")
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            let table = TextTable("NAME", "QUESTIONS", "ROWS", "ACCOUNTS", "DONE", "FAILED", "WAITING", "TITLE")
+            try await cluster.list(.datasets, table) {
+                let counts: [Int] = [$0.rows, $0.accounts, $0.done, $0.failed, $0.waiting]
+                return [$0.name, $0.questions.joined(separator: ",")] + counts.map(String.init) + [$0.title]
+            }
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Show a dataset's progress, and why it waits.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws { try await cluster.show(.dataset(name), \.text) }
+    }
+
+    struct Export: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Write the dataset's rows with the answers beside them.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @Option(
+            name: .shortAndLong,
+            help: ArgumentHelp("Its ending chooses the format (standard output).", valueName: "file"),
+            completion: .file())
+        var output: String?
+
+        @Option(help: "The format (csv).")
+        var format: TableFormat?
+
+        @OptionGroup var verdicts: VerdictChoice
+
+        @Option(help: PointInTime.help("Keep only the rows whose verdict has changed since"))
+        var changedSince: PointInTime?
+
+        @OptionGroup var cluster: ClusterOptions
+
+        private func chosenFormat() throws -> TableFormat {
+            try .chosen(format, for: output, option: "-o", usual: cluster.json ? .ndjson : .csv)
+        }
+
+        func validate() throws {
+            guard try chosenFormat() == .xlsx, output == nil, isatty(STDOUT_FILENO) == 1 else { return }
+            throw ValidationError("A workbook cannot be shown on a terminal; give -o FILE.xlsx.")
+        }
+
+        func run() async throws {
+            let call = CheckClient.Call.exportDataset(
+                name, format: try chosenFormat().rawValue, only: verdicts.only, changedSince: changedSince?.text)
+            try await cluster.download(call, of: name, to: OutputFile(output))
+        }
+    }
+
+    struct Graph: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Write who follows whom, by the lists of the dataset's accounts.",
+            discussion: "An edge goes from the follower to the followed. GraphML opens in Gephi, igraph and networkx.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @Option(
+            name: .shortAndLong,
+            help: ArgumentHelp("Its ending chooses the format (standard output).", valueName: "file"),
+            completion: .file())
+        var output: String?
+
+        @Option(help: "The format (graphml).")
+        var format: GraphFormat?
+
+        @Option(help: PointInTime.help("The graph as it was at this time"))
+        var asOf: PointInTime?
+
+        @OptionGroup var cluster: ClusterOptions
+
+        private func chosenFormat() throws -> GraphFormat {
+            try .chosen(format, for: output, option: "-o", usual: cluster.json ? .ndjson : .graphml)
+        }
+
+        func validate() throws { _ = try chosenFormat() }
+
+        func run() async throws {
+            let call = CheckClient.Call.datasetGraph(name, format: try chosenFormat().rawValue, asOf: asOf?.text)
+            let dataset: Dataset = try await cluster.download(call, of: name, to: OutputFile(output))
+            if dataset.questions == ["dm"] {
+                Terminal.printError(
+                    "dmcheck: the dataset does not ask for lists, so edges are missing; add it again with --replace "
+                        + "--ask dm,followings")
+            }
+        }
+    }
+
+    struct Recheck: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Check the dataset's accounts again. Their answers stay until new ones come.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @Option(
+            help: ArgumentHelp("Keep the answers that are younger than this: 90s, 15m, 12h, 30d.", valueName: "age"))
+        var olderThan: LengthOfTime?
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            try await cluster.show(.recheckDataset(name, olderThanSeconds: olderThan?.seconds)) {
+                TextTable.facts([("queued again", "\($0.requeued)"), ("already under way", "\($0.running)")])
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Erase a dataset's rows and cells. Its accounts, their tasks and their results stay.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws { try await cluster.perform(.deleteDataset(name), "erased the dataset \(name)") }
+    }
+}
+
+extension ClusterOptions {
+    /// Writes a dataset's table or graph, and says so if answers are missing from it.
+    @discardableResult
+    fileprivate func download(_ call: CheckClient.Call<Done>, of name: String, to file: OutputFile) async throws
+        -> Dataset
+    {
+        let dataset: Dataset = try await StopSignals.cancelling(
+            or: CommandFailure("interrupted; the output is not whole")
+        ) {
+            try await connected { client in
+                let dataset: Dataset = try await client.send(.dataset(name))
+                try await file.write { try await client.save(call, with: $0) }
+                return dataset
+            }
+        }
+        if dataset.done < dataset.accounts {
+            Terminal.printError(
+                "dmcheck: \(dataset.done) of \(dataset.accounts) accounts are done; see \"dmcheck dataset show \(name)\""
+            )
+        }
+        return dataset
+    }
+}
+
+extension ClusterClient {
+    /// Uploads a file and shows the progress.
+    func addDataset(_ upload: AddDataset, file: String) async throws -> Verbatim<Dataset> {
+        let pieces = try FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
+        defer { Terminal.endProgress() }
+        do {
+            return try await self.upload(pieces, to: .addDataset(upload))
+        } catch ClientError.unreachable(let reason) {
+            throw CommandFailure(
+                "\(reason); the dataset is either whole or not there, so it is safe to add it again with --replace")
+        }
+    }
+
+    /// Passes the body of a streamed answer to `write`.
+    func save(_ call: CheckClient.Call<Done>, with write: ([UInt8]) async throws -> Void) async throws {
+        var pieces = try await stream(call).makeAsyncIterator()
+        while true {
+            let piece: [UInt8]?
+            do { piece = try await pieces.next() } catch {
+                throw CommandFailure(
+                    "the answer broke off and is not whole: the node stopped, the dataset was replaced, or the format "
+                        + "cannot hold it; see the node's log, and try again")
+            }
+            guard let piece else { return }
+            try await write(piece)
+        }
+    }
+}
+
+extension DatasetName {
+    /// `members-2026` for `lists/Members 2026.csv.gz`; `nil` if nothing is left of the name.
+    package init?(ofFile path: String) {
+        var base: String = URL(filePath: path).lastPathComponent.lowercased()
+        if base.hasSuffix(".gz") { base.removeLast(3) }
+        if let dot = base.lastIndex(of: "."), dot != base.startIndex { base = String(base[..<dot]) }
+        let words: [Substring] = base.folding(options: .diacriticInsensitive, locale: nil)
+            .split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
+        guard path != "-", let first = words.first?.first else { return nil }
+        var name: Substring = ((first.isLetter ? [] : ["list"]) + words).joined(separator: "-").prefix(32)
+        if name.hasSuffix("-") { name.removeLast() }
+        self.init(String(name))
+    }
+}
+
+extension Dataset {
+    /// The dataset for people, with what to do next.
+    fileprivate var text: String {
+        var facts: [(name: String, value: String)] = [("dataset", name)]
+        if title != name { facts.append(("title", title)) }
+        if !about.isEmpty { facts.append(("about", about)) }
+        facts += [
+            ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
+            ("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)"),
+        ]
+        if blocked > 0 { facts.append(("left out", "\(blocked) rows of blocked accounts")) }
+        facts += [
+            ("accounts", "\(accounts)"), ("  waiting", "\(waiting)"), ("  failed", "\(failed)"), ("  done", "\(done)"),
+        ]
+        if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
+        var advice: [String] = waitingFor
+        if failed > 0 {
+            advice.append(
+                "The rows of failed accounts have the flag failed. \"dmcheck users show NAME\" tells why an account failed."
+            )
+        }
+        if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
+        return ([TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
+    }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+import Checks
+import Node
+import Tables
+
+/// How a file is read, and what is asked about its accounts.
+struct DatasetSource: ParsableArguments {
+    @Argument(
+        help: "CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input.", completion: .file())
+    var file: String
+
+    @Option(help: ArgumentHelp("The column of accounts, if the file leaves a doubt.", valueName: "heading|number"))
+    var column: String?
+
+    @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
+    var sheet: String?
+
+    @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
+    var ask: String = Question.dm.rawValue
+
+    var questions: [Question] { Question.list(ask) ?? [] }
+
+    func validate() throws {
+        guard questions.isEmpty else { return }
+        throw ValidationError("--ask takes some of dm, followings and followers, with commas; not '\(ask)'.")
+    }
+}
+
+/// The option `--only`.
+struct VerdictChoice: ParsableArguments {
+    @Option(help: ArgumentHelp("Keep only the rows with these verdicts, such as dm,unknown.", valueName: "verdicts"))
+    var only: String?
+
+    var filter: RowFilter { RowFilter(only: only.flatMap(RowFilter.verdicts(in:))) }
+
+    func validate() throws {
+        guard let only, filter.only == nil else { return }
+        let words: String = RowFilter.verdicts.map(\.name).joined(separator: ", ")
+        throw ValidationError("--only takes some of \(words), with commas; not '\(only)'.")
+    }
+}
+
+/// A format that the ending of a file's name can choose.
+protocol FileFormat: RawRepresentable<String>, CaseIterable, ExpressibleByArgument {
+    init?(path: String)
+}
+
+extension FileFormat {
+    /// The format that is given, else the one of the file's ending, else `usual` for standard output.
+    static func chosen(_ given: Self? = nil, for path: String?, option: String, usual: Self) throws -> Self {
+        guard let path, path != "-" else { return given ?? usual }
+        let ofEnding: Self? = Self(path: path)
+        if let given, let ofEnding, given.rawValue != ofEnding.rawValue {
+            throw ValidationError("--format \(given.rawValue) does not fit the ending of '\(path)'; leave it out.")
+        }
+        guard let format = given ?? ofEnding else {
+            let endings: String = allCases.map { ".\($0.rawValue)" }.joined(separator: ", ")
+            throw ValidationError("The file of \(option) must end in one of \(endings); not '\(path)'.")
+        }
+        return format
+    }
+}
+
+extension TableFormat: FileFormat {}
+
+extension GraphFormat: FileFormat {}

@@ -1,0 +1,79 @@
+import Foundation
+
+/// Where a command writes a table or a graph: a file that appears whole or not at all, or standard output.
+struct OutputFile: Sendable {
+    /// `nil`: standard output.
+    let path: String?
+
+    /// - Throws: if the file could not be written. So a command can fail before it does any work.
+    init(_ given: String?) throws(CommandFailure) {
+        path = given == "-" ? nil : given
+        guard let path else { return }
+        var isFolder: ObjCBool = false
+        let exists: Bool = FileManager.default.fileExists(atPath: path, isDirectory: &isFolder)
+        guard !isFolder.boolValue else { throw CommandFailure("\(path) is a folder; give the name of a file") }
+        guard access(Self.target(of: path).deletingLastPathComponent().path, W_OK | X_OK) == 0,
+            !exists || access(path, W_OK) == 0
+        else { throw Self.failure(path, errno) }
+    }
+
+    /// A link stays a link: the file that it leads to is replaced.
+    private static func target(of path: String) -> URL { URL(filePath: path).absoluteURL.resolvingSymlinksInPath() }
+
+    /// Whether both paths name one file, also through links.
+    static func isSameFile(_ first: String, _ second: String) -> Bool {
+        var (one, other) = (stat(), stat())
+        guard stat(first, &one) == 0, stat(second, &other) == 0 else { return target(of: first) == target(of: second) }
+        return (one.st_dev, one.st_ino) == (other.st_dev, other.st_ino)
+    }
+
+    /// Writes what `produce` passes to its argument. If that throws, an existing file stays as it was.
+    func write<Result>(_ produce: (_ write: ([UInt8]) async throws -> Void) async throws -> Result) async throws
+        -> Result
+    {
+        guard let path else { return try await produce { Terminal.export($0) } }
+        let target: URL = Self.target(of: path)
+        let part: String = target.deletingLastPathComponent().appending(path: ".dmcheck-\(UUID().uuidString).part").path
+        var old = stat()
+        let exists: Bool = stat(target.path, &old) == 0
+        let descriptor: Int32 = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0o600 : 0o666)
+        guard descriptor >= 0 else { throw Self.failure(path, errno) }
+        defer {
+            close(descriptor)
+            unlink(part)
+        }
+        let result: Result = try await produce { bytes in
+            try Task.checkCancellation()
+            if let fault = Terminal.writeAll(bytes, to: descriptor) { throw Self.failure(path, fault) }
+        }
+        guard !exists || fchmod(descriptor, old.st_mode & 0o777) == 0, fsync(descriptor) == 0,
+            rename(part, target.path) == 0
+        else { throw Self.failure(path, errno) }
+        return result
+    }
+
+    private static func failure(_ path: String, _ code: Int32) -> CommandFailure {
+        CommandFailure("cannot write \(path): \(String(cString: strerror(code)).lowercased()); choose another place")
+    }
+}
+
+extension StopSignals {
+    /// Runs `body`, and cancels it at Ctrl-C or SIGTERM, so that it can clean up.
+    ///
+    /// - Throws: `interrupted` if it was cancelled.
+    static func cancelling<Result: Sendable>(
+        or interrupted: CommandFailure, _ body: @escaping @Sendable () async throws -> Result
+    ) async throws -> Result {
+        let signals = StopSignals()
+        let work = Task { try await body() }
+        let watcher = Task { [stops = signals.sequence] in
+            for await _ in stops { work.cancel() }
+        }
+        defer { withExtendedLifetime(signals) { watcher.cancel() } }
+        do {
+            return try await work.value
+        } catch {
+            throw work.isCancelled ? interrupted : error
+        }
+    }
+}
