@@ -27,7 +27,7 @@ struct Bench: AsyncParsableCommand {
     @Option(help: "The redis-server program. Without it, the node is not compared with Redis.")
     var redis: String?
 
-    @Flag(help: "Measure only throughput and, for one node, the latencies at half load.")
+    @Flag(help: "Measure only throughput and, for one node, the latencies at half load; or use small files.")
     var quick = false
 
     @Flag(help: "Count the node's instructions for each checked user, with callgrind.")
@@ -45,17 +45,25 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Compare throughput with and without sampled trust.")
     var trust = false
 
+    @Flag(help: "Measure dmcheck check against a stand-in for Bluesky.")
+    var check = false
+
+    @Flag(help: "Measure adding and exporting a dataset with a row for each user.")
+    var dataset = false
+
     @Flag(help: "Measure only the baselines.")
     var baselineOnly = false
 
     func validate() throws {
-        guard [cluster, relations, trust, instructions, baselineOnly].count(where: \.self) <= 1 else {
+        guard [cluster, relations, trust, instructions, check, dataset, baselineOnly].count(where: \.self) <= 1 else {
             throw ValidationError(
-                "choose only one of --cluster, --relations, --trust, --instructions and --baseline-only")
+                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset and --baseline-only"
+            )
         }
         if quick && (relations || trust || instructions) {
-            throw ValidationError("--quick goes only with the default measurement and with --cluster")
+            throw ValidationError("--quick goes only with the default measurement, --cluster, --check and --dataset")
         }
+        if check, users != nil { throw ValidationError("--check has fixed sizes; leave --users out") }
         let minimum = relations ? 5000 : 50_000
         if let users, users < minimum {
             throw ValidationError("this measurement needs at least \(minimum) users")
@@ -67,7 +75,7 @@ struct Bench: AsyncParsableCommand {
         let began = clock.now
         // One thread: the client must leave the node its share of the machine.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let users = users ?? (instructions ? Limits.countedUsers : Limits.users)
+        let users = users ?? (instructions ? Limits.countedUsers : dataset && quick ? Limits.quickRows : Limits.users)
         var run = Run(program: program, folder: folder, port: port, users: users, group: group) { text in
             let seconds = Int((clock.now - began).seconds)
             FileHandle.standardError.write(Data("[\(seconds) s] \(text)\n".utf8))
@@ -87,6 +95,10 @@ struct Bench: AsyncParsableCommand {
             try show(measured.figures, outcome)
         } else if instructions {
             try show(await InstructionsRun(run: run).measure(), .success(()))
+        } else if check {
+            try show(await CheckRun(run: run, quick: quick).measure(), .success(()))
+        } else if dataset {
+            try show(await DatasetRun(run: run).measure(), .success(()))
         } else if trust {
             try show(await TrustRun(run: run).measure(), .success(()))
         } else {

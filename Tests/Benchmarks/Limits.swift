@@ -80,4 +80,20 @@ enum Limits {
     static let usersUntilTrusted = 20_000
     /// Turns of each of two compared nodes. A turn lasts about a second with a million users.
     static let turns = 4
+
+    /// The round trip to the stand-in for Bluesky: that of a nearby data centre.
+    static let roundTrip = TimeAmount.milliseconds(30)
+    /// The most actors that Bluesky takes in one `getProfiles`.
+    static let profilesPerRequest = 25
+    /// The sizes of the files for which the goals of `check` and of datasets are given.
+    static let liveHandles = 1000
+    static let checkedRows = 100_000
+    static let checkedColumns = 20
+    static let datasetColumns = 10
+    /// Rows of the large file in a quick run: several batches and pages.
+    static let quickRows = 5000
+    /// One of so many accounts of the large file is gone. Each costs a request of its own.
+    static let goneOneIn = 500
+    /// How often a command's peak memory is read. Only what it allocates in its last interval is missed.
+    static let memoryPoll = TimeAmount.milliseconds(10)
 }
