@@ -25,6 +25,8 @@ struct UserChecker {
             present.formUnion(new)
         // Discovery adds the users of the crawl, which checks them itself.
         case (.deleteUser(let name), _) where Island.contains(name.folded): break
+        // Datasets add and check theirs too.
+        case (.deleteUser(let name), _) where DatasetModel.isMember(name): break
         case (.deleteUser(let name), .done), (.deleteUser(let name), .nameDeleted):
             if present.remove(name) == nil {
                 findings.report("I5: \(name) existed when it was deleted, but was never added")

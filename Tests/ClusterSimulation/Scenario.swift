@@ -17,6 +17,8 @@ package struct Scenario {
     package var samplesTrust = false
     /// Whether lists are reported, users discovered and liars reverted, next to the other work.
     package var crawls = false
+    /// Whether datasets are added, replaced, exported, rechecked and deleted, next to the other work.
+    package var hasDatasets = false
     /// The duration of the phase with new work and failures.
     package var length = Duration.seconds(60)
     package var failures = FailureMix()
@@ -85,6 +87,12 @@ package struct RunCounters: Hashable, Sendable {
     package var forbiddenCalls = 0
     /// Volunteers that sampled trust has quarantined.
     package var quarantines = 0
+    /// Exports of datasets that were read to their end and compared.
+    package var exports = 0
+    /// Uploads that were given up, with or without a word to the catalog.
+    package var abandonedUploads = 0
+    /// Datasets and uploads that the catalog has dropped.
+    package var droppedDatasets = 0
 
     init() {}
 }
@@ -227,6 +235,15 @@ extension Scenario {
     package static var trust: Scenario {
         var scenario = Scenario.rough
         scenario.samplesTrust = true
+        return scenario
+    }
+
+    /// Datasets, under the same failures.
+    package static var datasets: Scenario {
+        var scenario = Scenario.rough
+        scenario.hasDatasets = true
+        scenario.volunteers = 3
+        scenario.users = 20
         return scenario
     }
 

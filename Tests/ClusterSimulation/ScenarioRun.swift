@@ -17,6 +17,7 @@ final class ScenarioRun {
     private let flood: Flood
     private let volunteers: [Volunteer]
     private let crawl: SimulatedCrawl?
+    private let datasets: SimulatedDatasets?
     private let caller: Caller
 
     init(_ scenario: Scenario, seed: UInt64) throws {
@@ -46,6 +47,7 @@ final class ScenarioRun {
         }
         reader = Reader(caller: caller, userOperator: userOperator, findings: findings)
         crawl = scenario.crawls ? SimulatedCrawl(caller: caller, seed: seed) : nil
+        datasets = scenario.hasDatasets ? SimulatedDatasets(caller: caller, cluster: cluster) : nil
         auditor.watch(cluster)
         scenario.trace?.follow(cluster)
         scenario.fingerprint?.follow(cluster)
@@ -101,6 +103,7 @@ final class ScenarioRun {
         for volunteer in volunteers { cluster.add(volunteer, after: cluster.draw(0...500)) }
         cluster.add(adversary)
         crawl?.start(in: cluster)
+        datasets?.start()
         if scenario.failures.flood > 0 { cluster.add(flood) }
         let clients = volunteers.map(\.id)
         let end = cluster.time + scenario.length
@@ -109,6 +112,7 @@ final class ScenarioRun {
             guard cluster.steps.isMultiple(of: 500) else { continue }
             try cluster.auditClients(clients, auditor)
             cluster.auditPlacement()
+            try datasets?.auditCounts()
         }
     }
 
@@ -126,6 +130,7 @@ final class ScenarioRun {
         try awaitReadiness()
         try awaitBalance()
         try crawl?.finish(in: cluster, within: scenario.settling)
+        try datasets?.finish(within: scenario.settling)
         let isOver = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
             auditor.auditExpiry(at: cluster.time)
@@ -143,6 +148,7 @@ final class ScenarioRun {
         try cluster.auditClients(clients, auditor, isSettled: true)
         if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
         try auditHistories()
+        try datasets?.audit(within: scenario.recovery)
         try cluster.auditReplicas(auditor, scenario.fingerprint)
         try auditOperations()
     }
@@ -209,8 +215,9 @@ final class ScenarioRun {
 
     /// I2 and I7: every acknowledged result supports a verdict of its user, unless the user was deleted.
     private func auditResults() throws {
+        let everDeleted = userOperator.everDeleted.union(datasets?.everDeleted ?? [])
         for volunteer in volunteers {
-            for result in volunteer.acknowledged where !userOperator.everDeleted.contains(result.name) {
+            for result in volunteer.acknowledged where !everDeleted.contains(result.name) {
                 let verdicts = try cluster.user(result.name)?.verdicts ?? []
                 if !verdicts.contains(where: { $0.leases.contains(result.lease) && $0.verdict == result.verdict }) {
                     // If the user has other verdicts, a recheck has overwritten this one.
@@ -280,7 +287,7 @@ extension ClusterView {
 /// These read the state machines directly, without a request, so they do not affect the run.
 extension SimulatedCluster {
     /// The running replica of the shard that has applied the most entries.
-    private func machine(_ shard: ShardID) -> (any SimulatedShard)? {
+    func machine(_ shard: ShardID) -> (any SimulatedShard)? {
         nodes.compactMap { $0.process?.appliers[shard]?.machine }.max { $0.appliedIndex < $1.appliedIndex }
     }
 

@@ -163,6 +163,13 @@ struct ScenarioTests {
         if seed == 11_001 { #expect(result.counters.quarantines == 1) }
     }
 
+    @Test("every export of a dataset has each row once, in order", arguments: Seeds.some(2, from: 12_001))
+    func datasets(seed: UInt64) throws {
+        let counters = try run(.datasets, seed: seed, atLeast: Floor(grants: 10, reports: 30)).counters
+        print("datasets, seed \(seed): \(counters)")
+        #expect(counters.exports >= 5 && counters.droppedDatasets + counters.abandonedUploads >= 2, "seed \(seed)")
+    }
+
     /// Seed 9002 is a regression test: three peers reject a clock that is ahead, and two of them then leave. The node
     /// trusted its clock again, became leader and stamped entries with a future time.
     @Test("all failures together", arguments: Seeds.some(8, from: 9001))

@@ -90,6 +90,11 @@ package enum PlantedFault: String, CaseIterable, Sendable {
     case revertTooLittle
     /// An undo is acknowledged and not carried out.
     case ignoreUndo
+
+    // Datasets
+
+    /// A shard stores only the first half of the rows of a command.
+    case loseRows
 }
 
 extension PlantedFault {

@@ -33,6 +33,8 @@ struct Saboteur {
         case (.revertTooLittle, .revert(var work)):
             work.from = now.adding(seconds: -1)
             return .revert(work)
+        case (.loseRows, .dataset(.store(let id, let rows))):
+            return .dataset(.store(id, rows.dropLast(rows.count / 2)))
         case (_, .inbox(let source, let first, let events)):
             return .inbox(source: source, first: first, events: events.map(change))
         default: return command

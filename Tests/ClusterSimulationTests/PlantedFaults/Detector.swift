@@ -29,7 +29,7 @@ struct Detector {
 }
 
 extension PlantedFault {
-    /// The rule of the crawl that must find the fault. A crawl that only fails to end does not count.
+    /// The rule of the workload that must find the fault. One that only fails to end does not count.
     var rule: String? {
         switch self {
         case .acceptPartsAgain: "exactly once"
@@ -38,6 +38,7 @@ extension PlantedFault {
         case .deleteInOneShard: "deletion"
         case .loseDiscoveries, .forgetDepth: "discovery"
         case .revertTooLittle, .ignoreUndo: "revert"
+        case .loseRows: "datasets: in an export"
         default: nil
         }
     }
@@ -56,6 +57,7 @@ extension PlantedFault {
         case .acceptPartsAgain, .loseEarlierParts, .completeOnGiveBack, .keepRelationsOpen, .loseIncoming,
             .deleteInOneShard, .loseDiscoveries, .forgetDepth, .revertTooLittle, .ignoreUndo:
             .random("crawl", .shortened(.crawl))
+        case .loseRows: .random("datasets", .shortened(.datasets))
         case .forgetRenewals: .random("silence", .shortened(.silence))
         case .trustOwnClock: .random("clocks", .shortened(.clocks))
         case .forgetCancel: .schedule("cancelBeforeGrant") { try $0.cancelBeforeGrant() }
