@@ -25,6 +25,13 @@ enum Limits {
     /// Enough parallel requests to hit the rate limit on two busy cores, while leaving connections for others.
     static let floodAtOnce = 24
 
+    /// So few datasets that most uploads replace one.
+    static let datasets = 3
+    /// Rows of a file. The larger ones need several reads of the shards for an export.
+    static let datasetRows = 20...400
+    /// The pause between calls about datasets, in seconds. An upload writes to every shard, and must not crowd out leases.
+    static let datasetPause = 0.3...1.2
+
     /// The share of their throughput that clients must keep during a flood. About 0.8 is normal; the margin is for a
     /// busy machine.
     static let shareInFlood = 0.2

@@ -6,6 +6,7 @@ package enum Checker {
     package static func violations(of history: History) -> [Violation] {
         let book = LeaseBook(history)
         let crawl: [Violation] = history.final.crawl?.violations.map { Violation($0) } ?? []
+        let datasets: [Violation] = history.final.datasets?.violations ?? []
         return LiveLeases.check(book, settings: history.settings)
             + AcknowledgedWrites.check(history)
             + Registrations.check(history)
@@ -21,6 +22,7 @@ package enum Checker {
             + VerdictHistory.check(history.final)
             + Digests.check(history)
             + crawl
+            + datasets
             + IsolatedNodes.check(history)
             + InternalErrors.check(history.calls)
             + EnoughWork.check(history.calls, book)

@@ -26,6 +26,8 @@ package struct Violation: Codable, Sendable, Hashable {
         case relations
         /// A verdict differs from what it would be if a reverted client had never reported.
         case revert
+        /// An export does not have each row of its file once and in order, or an acknowledged dataset is gone.
+        case datasets
         /// A node without a majority acknowledged a write.
         case lone = "minority"
         /// A node exited unexpectedly, failed to restart, or answered with 500 or a malformed body; or nothing was

@@ -84,6 +84,9 @@ enum Body {
         var users: [String]
     }
 
+    /// A file in CSV, which is sent as it is.
+    struct Table: Encodable { var lines: [String] }
+
     struct Counts: Decodable {
         var unmarked: Int
         var pending: Int

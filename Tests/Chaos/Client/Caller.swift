@@ -64,7 +64,10 @@ struct Caller: Sendable {
         request.method = method
         request.headers.add(name: "authorization", value: "Bearer \(token)")
         if let key { request.headers.add(name: "idempotency-key", value: key) }
-        if let body, let bytes = try? JSONEncoder().encode(body) {
+        if let table = body as? Body.Table {
+            request.headers.add(name: "content-type", value: "text/csv")
+            request.body = .bytes(ByteBuffer(string: table.lines.joined(separator: "\n")))
+        } else if let body, let bytes = try? JSONEncoder().encode(body) {
             request.headers.add(name: "content-type", value: "application/json")
             request.body = .bytes(ByteBuffer(bytes: bytes))
         }

@@ -84,6 +84,10 @@ extension Run {
         let watch = Task { await cluster.watch() }
         let crawl = CrawlLoad(operate: operate, seed: seed)
         let load = Task { await work(operate, cluster, runRecord.recorder, board, crawl) }
+        let datasets = Task {
+            var load = DatasetLoad(operate: operate, board: board, seed: seed)
+            return await load.run()
+        }
         let injector = Injector(
             cluster: cluster, operate: operate, board: board, tools: tools, size: size, recorder: runRecord.recorder,
             journal: runRecord.faults, undoActions: undoActions)
@@ -100,21 +104,25 @@ extension Run {
         await drain(operate, injector, crawl)
         board.stop()
         await load.value
+        datasets.cancel()
+        let ledger = await DatasetLoad.finish(datasets.value, operate)
         for answer in board.wrongAnswers { await cluster.incident(answer) }
         runLog.say("the work is finished; reading the final state")
-        await read(operate, runRecord, crawl.record)
+        await read(operate, runRecord, crawl.record, ledger)
         watch.cancel()
         await watch.value
         try await operate.caller.http.shutdown()
     }
 
-    private func read(_ operate: Operator, _ runRecord: RunRecord, _ crawl: CrawlRecord) async {
+    private func read(_ operate: Operator, _ runRecord: RunRecord, _ crawl: CrawlRecord, _ ledger: DatasetLedger) async
+    {
         let calls = runRecord.recorder.all
         let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
         let clients = Set(calls.compactMap(\.client))
         do {
             var final = try await FinalStateReader(operate: operate).read(users: users, clients: clients)
             final.crawl = crawl
+            final.datasets = ledger
             runRecord.setFinalState(final)
         } catch {
             runLog.incident("the final state was not read: \(error)")

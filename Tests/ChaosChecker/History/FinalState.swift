@@ -78,6 +78,7 @@ package struct FinalState: Codable, Sendable {
     package var shards: [String: [Replica]] = [:]
     /// `nil` in runs that older programs saved.
     package var crawl: CrawlRecord?
+    package var datasets: DatasetLedger?
 
     package init() {}
 
@@ -91,6 +92,7 @@ package struct FinalState: Codable, Sendable {
         waiting = try container.decode(Int.self, forKey: .waiting)
         shards = try container.decode([String: [Replica]].self, forKey: .shards)
         crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
+        datasets = try container.decodeIfPresent(DatasetLedger.self, forKey: .datasets)
     }
 
     /// Whether every replica has reported its digest, and those of each shard are at the same index.

@@ -22,6 +22,7 @@ package struct Coverage: Sendable {
         }
         let (relations, tally) = (final.crawl?.relations ?? 0, final.crawl?.tally ?? CrawlTally())
         let lists = "\(tally.listsInParts) lists in parts, \(tally.abandonedLists) abandoned"
+        let (exports, uploads) = (final.datasets?.exports ?? 0, final.datasets?.acknowledged ?? 0)
         extents = [
             .i1: Extent(compared: live, text: "\(live) of \(book.leases.count) leases"),
             .i2: Extent(compared: written, text: "\(written) acknowledged calls"),
@@ -37,6 +38,7 @@ package struct Coverage: Sendable {
             .relations: Extent(
                 compared: relations, text: "\(relations) relations, \(lists), \(tally.deletions) deletions"),
             .revert: Extent(compared: tally.reverts, text: "\(tally.reverts) reverts, \(tally.undos) undone"),
+            .datasets: Extent(compared: exports, text: "\(exports) exports, \(uploads) acknowledged uploads"),
             .lone: Extent(compared: alone, text: "\(alone) writes"),
             .run: Extent(compared: calls.count, text: "\(calls.count) calls"),
         ]
