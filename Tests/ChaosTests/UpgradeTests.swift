@@ -14,6 +14,8 @@ final class UpgradeTests {
 
     private var oldStateVersion = 0
     private var lastClient = 100
+    /// Rows of `/v1/export` with a verdict, from the time when all nodes were old.
+    private var oldResults: [JSON] = []
 
     @Test("nodes of both versions serve together, and the new features work on the old data afterwards")
     func rollingUpgrade() async throws {
@@ -33,6 +35,7 @@ final class UpgradeTests {
             try await cluster.replace(5, with: .new)
             try await checkUpgraded(cluster, heldLease: heldLease)
             try await checkNewFeatures(cluster)
+            try await checkDatasets(cluster)
             print(
                 "the upgrade from state version \(oldStateVersion) works: \(cluster.imported) users were checked "
                     + "meanwhile, and all digests are equal")
@@ -56,6 +59,10 @@ final class UpgradeTests {
         for version in [MixedCluster.Version.old, .old, .new] { try cluster.startVolunteer(version) }
         try await cluster.importUsers()
         try await node.eventually("/v1/counts") { $0["done"].int ?? 0 > 0 }
+        oldResults = try await rows(of: "/v1/export?service=dmcheck&format=ndjson", at: node).filter {
+            $0["verdict"].string != nil
+        }
+        try #require(!oldResults.isEmpty)
         return held
     }
 
@@ -64,6 +71,9 @@ final class UpgradeTests {
             try await checkOldCalls(at: node)
             // These features came with state version 3.
             if node.version == .new, oldStateVersion < 3 { try await checkNewFeaturesAreRefused(at: node) }
+            if node.version == .new, oldStateVersion < StateVersion.datasets {
+                try await checkDatasetsAreRefused(at: node)
+            }
         }
         let node = try #require(cluster.nodes.last)
         try await node.call(.GET, "/v1/cluster") { $0["stateVersion"].int == oldStateVersion }
@@ -122,6 +132,39 @@ final class UpgradeTests {
         }
         try await node.call(.GET, "/v1/services/followers", status: [404])
         for path in ["/dashboard/users/early", "/dashboard/clients/1"] { try await node.call(.GET, path) }
+    }
+
+    private func checkDatasetsAreRefused(at node: Member) async throws {
+        let calls: [(HTTPMethod, String, String?)] = [
+            (.PUT, "/people", "screenName\nrefused\n"), (.GET, "", nil), (.GET, "/people/export", nil),
+            (.DELETE, "/people", nil),
+        ]
+        for (method, path, file) in calls {
+            try await node.call(method, "/v1/datasets\(path)", csv: file, status: [409]) {
+                $0["detail"].string?.contains("finish the upgrade") == true
+            }
+        }
+        try await node.call(.GET, "/v1/users/refused", status: [404])
+    }
+
+    /// A dataset shows what the old nodes have stored, and has nothing checked again.
+    private func checkDatasets(_ cluster: MixedCluster) async throws {
+        let file = "screenName\n" + oldResults.map { "\($0["screenName"].string ?? "")\n" }.joined()
+        try await cluster.node(5).call(.PUT, "/v1/datasets/people?replace=true", csv: file, status: [200, 201]) {
+            $0["done"].int == oldResults.count && $0["waiting"] == 0
+        }
+        try await cluster.replace(2, with: .new)
+        func answers(_ rows: [JSON]) -> [[JSON]] { rows.map { [$0["screenName"], $0["verdict"]] } }
+        for node in cluster.nodes {
+            let table = try await rows(of: "/v1/datasets/people/export?format=ndjson", at: node)
+            try #require(answers(table) == answers(oldResults), "the export at \(node.name)")
+        }
+        try await cluster.node(5).eventually("/v1/counts") { $0["done"].int == cluster.imported }
+        try await checkDigests(at: cluster.node(5))
+    }
+
+    private func rows(of export: String, at node: Member) async throws -> [JSON] {
+        try await node.call(.GET, export).text.split(separator: "\n").map { try JSON(text: String($0)) }
     }
 
     private func checkDigests(at node: Member) async throws {

@@ -126,7 +126,8 @@ extension MixedCluster {
         /// Calls as the operator, or as `client`. Like any client, it repeats a call while a shard has no leader.
         @discardableResult
         func call(
-            _ method: HTTPMethod, _ path: String, _ body: JSON? = nil, as client: Int? = nil, status: Set<Int> = [200],
+            _ method: HTTPMethod, _ path: String, _ body: JSON? = nil, csv: String? = nil, as client: Int? = nil,
+            status: Set<Int> = [200],
             sourceLocation: SourceLocation = #_sourceLocation, expecting isRight: (JSON) -> Bool = { _ in true }
         ) async throws -> Answer {
             let token = client.map { "\($0).\(Self.secret)" } ?? api.operatorToken
@@ -134,7 +135,12 @@ extension MixedCluster {
             let headers = [("idempotency-key", UUID().uuidString), ("connection", "close")]
             let caller = PersistentCaller([api])
             let answer = try await caller.answered(sourceLocation: sourceLocation) {
-                try await $0.call(method, path, token: token, body: body, headers: headers)
+                guard let csv else {
+                    return try await $0.call(method, path, token: token, body: body, headers: headers)
+                }
+                return try await $0.raw(
+                    method, path, token: token, body: ByteBuffer(string: csv),
+                    headers: headers + [("content-type", "text/csv")])
             }
             let isExpected = caller.silences == 0 && status.contains(answer.status) && isRight(answer.json)
             let got = "\(answer.status) after \(caller.silences) failed connections: \(answer.text.prefix(2000))"
