@@ -19,7 +19,7 @@ struct MixedListTests {
             #expect(try await node.counts()["pending"].int == 1)
             #expect(try await node.counts()["unmarked"].int == 0)
             #expect(try await node.counts(service: bluesky)["unmarked"].int == 3)
-            #expect(try await node.api.operate(.GET, "/v1/users?state=unmarked").json["items"] == [])
+            #expect(try await node.api.operate(.GET, "/v1/users?state=unmarked&service=dmcheck").json["items"] == [])
 
             let some: JSON = ["service": .string(bluesky), "users": ["ann", "Ann.Example", "no.example"]]
             let marked = try await node.api.operate(.POST, "/v1/marks", some).json

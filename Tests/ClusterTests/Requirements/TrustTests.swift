@@ -15,7 +15,8 @@ struct TrustTests {
                 ["screenName": "a b", "verdict": "dm"], ["screenName": "a", "verdict": "listed"],
                 ["screenName": "a.example", "verdict": "dm"], ["screenName": "a"],
             ]
-            let added = try await node.api.operate(.POST, "/v1/known", ["users": .array(known + bad)]).json
+            let body: JSON = ["service": "dmcheck", "users": .array(known + bad)]
+            let added = try await node.api.operate(.POST, "/v1/known", body).json
             #expect(added["added"].int == 10)
             let reasons = added["invalid"].array.map { $0["reason"] }
             #expect(reasons == ["invalidScreenName", "invalidVerdict", "unsuitable", "malformedRow"])
