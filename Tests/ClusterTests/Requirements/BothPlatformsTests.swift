@@ -122,7 +122,7 @@ struct BothPlatformsTests {
     @Test("known answers go to the service of their platform")
     func knownAnswers() async throws {
         try await TestNode.run(shards: 2) { node in
-            #expect(try await node.api.operate(.DELETE, "/v1/users/no.example?block=true").status == 204)
+            #expect(try await node.api.operate(.DELETE, "/v1/users/no.example?block=true").status == 404)
             let users: [JSON] = ["ann", "a.example", "no.example", "b.example"].map {
                 ["screenName": .string($0), "verdict": "dm"]
             }
