@@ -256,7 +256,8 @@ let package = Package(
             ],
             swiftSettings: strict
         ),
-        .testTarget(name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Node"], swiftSettings: strict),
+        .testTarget(
+            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Checks", "Node"], swiftSettings: strict),
         .target(
             name: "FuzzedDecoders",
             dependencies: [

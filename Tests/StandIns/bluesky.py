@@ -1,11 +1,15 @@
 """A stand-in for Bluesky's public API on loopback: python3 bluesky.py ACCOUNTS PORT
 
 ACCOUNTS is a JSON list of {handle, did, setting, follows}, read again for every request. The setting is a value of
-allowIncoming, or "unset", or "takenDown". Any other account does not exist.
+allowIncoming, or "unset", or "takenDown". A request that names a "broken" account fails, and one that names a "silent"
+account gets no answer. Any other account does not exist. Every request is logged when it arrives.
+
+It also answers X's look-up by names, for the same accounts. There, a "friend" follows the checker and lets it write.
 """
 
 import json
 import sys
+import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlsplit
 
@@ -45,11 +49,40 @@ def answer(method, query, accounts):
     return 200, page
 
 
+def answer_as_x(query, accounts):
+    def user(number, account):
+        return {
+            "id": str(1000 + number),
+            "username": account["handle"],
+            "receives_your_dm": account["setting"] in ("all", "friend"),
+            "connection_status": ["followed_by"] if account["setting"] == "friend" else [],
+        }
+
+    names = query["usernames"][0].split(",")
+    ordered = sorted(accounts, key=lambda one: one["handle"])
+    return 200, {"data": [user(number, one) for number, one in enumerate(ordered) if one["handle"] in names]}
+
+
 class Handler(BaseHTTPRequestHandler):
+    def log_request(self, *_):
+        pass
+
     def do_GET(self):
+        print(self.path, flush=True)
         url = urlsplit(self.path)
         with open(sys.argv[1], encoding="utf-8") as file:
-            status, body = answer(url.path.removeprefix("/xrpc/app.bsky."), parse_qs(url.query), json.load(file))
+            accounts = json.load(file)
+        query = parse_qs(url.query)
+        named = {name for names in query.values() for name in names}
+        settings = {one["setting"] for one in accounts if named & {one["handle"], one["did"]}}
+        if "silent" in settings:
+            threading.Event().wait()
+        if "broken" in settings:
+            status, body = 500, {"error": "InternalServerError"}
+        elif url.path == "/2/users/by":
+            status, body = answer_as_x(query, accounts)
+        else:
+            status, body = answer(url.path.removeprefix("/xrpc/app.bsky."), query, accounts)
         data = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/json")

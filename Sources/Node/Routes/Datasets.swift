@@ -36,7 +36,7 @@ extension Endpoints {
                 let record: DatasetRecord = try await access(call).record(named: DatasetName(path: operation.name))
                 let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
-            },
+            }.withOptionalBody,
             Route(DeleteDataset.self) { operation, call in
                 try await access(call).remove(DatasetName(path: operation.name))
                 return Done()

@@ -87,7 +87,7 @@ struct DatasetRouteTests {
             try await put(node, "people")
             let volunteer = try await node.registered(1)
             try await check(node, volunteer, open: ["open_door"])
-            #expect(try await node.api.operate(.POST, "/v1/datasets/people/rechecks", [:]).json["requeued"] == 3)
+            #expect(try await node.api.operate(.POST, "/v1/datasets/people/rechecks").json["requeued"] == 3)
             try await check(node, volunteer, open: ["open_door", "shut_door"])
             func names(_ query: String) async throws -> [JSON] {
                 var (found, cursor): ([JSON], String?) = ([], "")

@@ -143,6 +143,7 @@ final class NodeResponder: ForwardedCallResponding {
         var call = admitted
         do {
             switch body {
+            case .bytes([]) where route.isBodyOptional: break
             case .bytes(let bytes): call.json = try route.body.parse(bytes, MediaType(exchange.request.contentType))
             case .rows(let rows): call.rows = rows
             case .refused(let problem): throw MalformedCall(problem)

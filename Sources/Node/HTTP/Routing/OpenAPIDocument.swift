@@ -96,7 +96,7 @@ extension Route {
             let content = Object(body.mediaTypes) {
                 ($0, ["schema": $0 == "application/json" ? schema.described : .string])
             }
-            return ["required": true, "content": content]
+            return ["required": !isBodyOptional, "content": content]
         }
     }
 

@@ -23,6 +23,8 @@ package struct Route: Sendable {
     package var access: Audience
     package var query: [QueryParameter] = []
     package var body: Body = .none
+    /// Whether a call may leave its JSON body out.
+    var isBodyOptional: Bool = false
     /// Whether a repeat is safe only with the same `Idempotency-Key`.
     var takesIdempotencyKey = false
     package var replies: [Success]
@@ -83,6 +85,15 @@ extension Route {
         }
         if Operation.Answer.self is any Paged.Type { self.query += [.limit, .cursor] }
         if mayReadStale { self.query.append(.consistency) }
+    }
+}
+
+extension Route {
+    /// The same route for an operation whose fields are all optional.
+    var withOptionalBody: Route {
+        var route: Route = self
+        route.isBodyOptional = true
+        return route
     }
 }
 

@@ -38,6 +38,13 @@ struct CommandLines {
             users show one_\(mark)
             users show one_\(mark) --as-of 2026-01-01T00:00:00Z
             users show one_\(mark) --events
+            dataset add \(users) --ask dm,followings --title Club --urgent
+            dataset add \(users) --replace
+            dataset list
+            dataset show users-\(mark)
+            dataset recheck users-\(mark)
+            dataset recheck users-\(mark) --older-than 30d
+            dataset delete users-\(mark)
             users delete three_\(mark)
             client list
             client show \(client)
@@ -88,6 +95,13 @@ struct CommandLines {
             users show nobody
             users delete nobody
             users add \(scratch)/missing.csv
+            dataset add \(scratch)/missing.csv
+            dataset add \(users) --column nothing
+            dataset show nothing
+            dataset export nothing
+            dataset graph nothing
+            dataset recheck nothing
+            dataset delete nothing
             client show 42
             client activity 42
             client unregister 42
@@ -130,6 +144,8 @@ struct CommandLines {
             """
             users mark
             users list --limit 0
+            dataset add - --ask dm
+            dataset export nothing -o out.xls
             client show
             client unregister
             service set dmcheck bucketSize=ten
