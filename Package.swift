@@ -214,7 +214,9 @@ let package = Package(
         ),
         .testTarget(
             name: "ClusterSimulationTests",
-            dependencies: ["Checks", "ClusterSimulation", "Coding", "Coordinator", "HashRing", "PlantedFaults"],
+            dependencies: [
+                "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "PlantedFaults",
+            ],
             swiftSettings: strict),
         .testTarget(
             name: "WireTests", dependencies: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],

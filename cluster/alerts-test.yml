@@ -100,6 +100,40 @@ tests:
               description: "A node renews its certificate 30 days before it expires, so renewal has failed. Check the node's log and clock."
               runbook: a-certificate-has-expired
 
+  - name: moves make no progress, and only the leader knows of the stalled replica
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_replicas_stalled{job="dmcheck", instance="a"}'
+        values: '0 1 1 0 1x10 0x10'
+      - series: 'dmcheck_replicas_stalled{job="dmcheck", instance="b"}'
+        values: '0x25'
+      - series: 'dmcheck_shards_moving{job="dmcheck", instance="a", stage="copying"}'
+        values: '3x25'
+      - series: 'dmcheck_shards_moving{job="dmcheck", instance="a", stage="leading"}'
+        values: '2x25'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: DmcheckReplicaStalled
+      - eval_time: 10m
+        alertname: DmcheckReplicaStalled
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: 1 replicas are behind their leader and come no closer
+              description: "Their nodes answer. `dmcheck shard list` names them, and the leader's log says why a copy fails."
+              runbook: a-move-makes-no-progress
+      - eval_time: 20m
+        alertname: DmcheckReplicaStalled
+      - eval_time: 10m
+        alertname: DmcheckMoveUnfinished
+      - eval_time: 20m
+        alertname: DmcheckMoveUnfinished
+        exp_alerts:
+          - exp_labels: {severity: ticket, stage: leading}
+            exp_annotations:
+              summary: 2 shards stay at the stage leading, which takes seconds
+              runbook: a-move-makes-no-progress
+
   - name: waiting users and nobody at work
     interval: 1m
     input_series:

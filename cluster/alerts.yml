@@ -50,6 +50,25 @@ groups:
           summary: "{{ $value }} shards cannot move: a node that they need is not alive"
           runbook: one-node-is-lost
 
+      - alert: DmcheckReplicaStalled
+        expr: max(dmcheck_replicas_stalled) > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} replicas are behind their leader and come no closer"
+          description: "Their nodes answer. `dmcheck shard list` names them, and the leader's log says why a copy fails."
+          runbook: a-move-makes-no-progress
+
+      - alert: DmcheckMoveUnfinished
+        expr: max by (stage) (dmcheck_shards_moving{stage=~"joint|leading|removing"}) > 0
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} shards stay at the stage {{ $labels.stage }}, which takes seconds"
+          runbook: a-move-makes-no-progress
+
       - alert: DmcheckPeerLinksMissing
         expr: dmcheck_peer_links < on() group_left() (count(up{job="dmcheck"} == 1) - 1)
         for: 5m

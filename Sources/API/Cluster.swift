@@ -107,8 +107,10 @@ public struct Cluster: Model {
         @Field(.oneOf(["adding", "copying", "joint", "leading", "removing", "waiting"])) public var stage = ""
         /// 0 to 100 while copying.
         public var percent: Int?
+        /// For how long the move has made no progress; `nil` unless it has stalled.
+        public var stalledSeconds: Int?
 
-        package static let schemaNote = "percent: while copying"
+        package static let schemaNote = "percent: while copying; stalledSeconds: if it makes no progress"
         package init() {}
     }
 
@@ -122,9 +124,12 @@ public struct Cluster: Model {
         public var applied = 0
         /// The digest of its contents, if requested.
         public var digest: String?
+        /// For how long it has been behind its leader and come no closer; `nil` unless it has stalled.
+        public var stalledSeconds: Int?
 
         package static let schemaNote =
-            "applied: index of the last entry applied; digest: of its contents, if requested"
+            "applied: index of the last entry applied; digest: of its contents, if requested; "
+            + "stalledSeconds: if it is behind and makes no progress"
         package init() {}
     }
 

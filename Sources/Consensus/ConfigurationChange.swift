@@ -103,6 +103,7 @@ extension RaftGroup {
     mutating func applyConfigurations(now: Duration) {
         while let first = unappliedConfigurations.first, first <= applied {
             unappliedConfigurations.removeFirst()
+            formerConfigurations.append((configuration, first))
             if case .configuration(let change)? = log.entry(at: first)?.payload { activate(change, now: now) }
         }
     }

@@ -78,6 +78,12 @@ package struct ReplicatedLog: Sendable {
         return entries[offset(of: index)]
     }
 
+    /// The bytes of the entries after `index`, or `nil` outside of `base.index...last`. Linear in their number.
+    package func cost(after index: LogIndex) -> Int? {
+        guard index >= base.index, index <= last else { return nil }
+        return entries[offset(of: index.next)...].reduce(0) { $0 + $1.cost }
+    }
+
     mutating func append(_ entry: Entry) {
         entries.append(entry)
     }

@@ -23,6 +23,10 @@ package struct RaftGroup: Sendable {
     package internal(set) var configuration: Configuration
     /// The indices of configuration entries that are not applied yet, in order.
     package internal(set) var unappliedConfigurations: [LogIndex] = []
+    /// The configurations that entries of the log have replaced since the start, in order. A snapshot that was begun
+    /// before a change needs the one of its time.
+    var formerConfigurations: [(configuration: Configuration, replacedAt: LogIndex)] = []
+    let appliedAtStart: LogIndex
     /// The snapshot that is being installed and is not on disk yet.
     var installing: Snapshot?
     /// The snapshot to include in the next write.
@@ -76,6 +80,7 @@ package struct RaftGroup: Sendable {
         vote = rules.restoredVote(from: restored.hardState)
         commit = min(max(restored.hardState.commit, restored.applied), log.last)
         applied = restored.applied
+        appliedAtStart = restored.applied
         handedOut = restored.applied
         configuration = restored.configuration
         durability = Durability(written: restored.hardState)

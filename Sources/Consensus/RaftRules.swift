@@ -41,6 +41,7 @@ package protocol RaftRules: Sendable {
     func mayRead(commit: LogIndex, firstOfTerm: LogIndex) -> Bool
     func readNeedsQuorum(isOnlyVoter: Bool) -> Bool
 
+    func maySnapshot(at index: LogIndex, applied: LogIndex) -> Bool
     func isNewer(_ snapshot: Snapshot, commit: LogIndex) -> Bool
     func isRedundant(_ snapshot: Snapshot, in log: ReplicatedLog) -> Bool
 
@@ -185,6 +186,9 @@ extension RaftRules {
     package func readNeedsQuorum(isOnlyVoter: Bool) -> Bool { !isOnlyVoter }
 
     // MARK: Snapshots
+
+    /// A snapshot stays valid when later entries are applied. Otherwise a busy group could never be copied.
+    package func maySnapshot(at index: LogIndex, applied: LogIndex) -> Bool { index <= applied }
 
     /// A snapshot never moves the commit index back.
     package func isNewer(_ snapshot: Snapshot, commit: LogIndex) -> Bool { snapshot.mark.index > commit }

@@ -71,5 +71,7 @@ extension RaftGroup {
     package mutating func compact(through index: LogIndex) {
         guard installing == nil else { return }
         log.compact(through: min(index, applied, log.durable))
+        let base = log.base.index
+        formerConfigurations.removeAll { $0.replacedAt <= base }
     }
 }

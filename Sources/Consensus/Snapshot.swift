@@ -35,10 +35,13 @@ extension RaftGroup {
         snapshotRequests.append(SnapshotRequest(to: leader.progress[position].id, atLeast: atLeast))
     }
 
-    /// The metadata for a snapshot at `index`, or `nil` if `index` is not the last applied index.
+    /// The metadata for a snapshot at `index`. It is `nil` if the entry is not applied yet, is compacted, or was applied
+    /// before this replica started.
     package func snapshot(at index: LogIndex) -> Snapshot? {
-        guard index == applied, let term = log.term(at: index) else { return nil }
-        return Snapshot(mark: LogMark(index: index, term: term), configuration: configuration)
+        guard rules.maySnapshot(at: index, applied: applied), index >= appliedAtStart, let term = log.term(at: index)
+        else { return nil }
+        let active = formerConfigurations.first { $0.replacedAt > index }?.configuration ?? configuration
+        return Snapshot(mark: LogMark(index: index, term: term), configuration: active)
     }
 
     /// The message that tells `follower` to install `snapshot`. Deliver it after the snapshot's last byte.

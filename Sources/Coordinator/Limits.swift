@@ -226,6 +226,20 @@ package enum Limits {
     static let memberWatchInterval = Duration.milliseconds(500)
     /// Entries kept for a lagging follower, so that a short absence needs no snapshot.
     static let entriesKeptForFollowers: UInt64 = 20_000
+    /// The most log that a leader holds for a replica that gets a snapshot. The log is in memory. A shard that writes
+    /// 1 MB a second has 18 minutes for its copy.
+    static let bytesHeldForCopy: Int = 1 << 30
+    /// Announcement intervals for which that log is held if the replica takes none of it: two minutes, enough for a
+    /// restart.
+    static let heldChecks: Int = 133
+    /// A replica has stalled if it comes no closer to its leader for this many intervals: about 30 seconds.
+    static let catchUpChecks: Int = 34
+    /// Replaces `catchUpChecks` during one copy: half an hour, in which 20 GB cross a link of 100 Mbit/s.
+    static let copyChecks: Int = 2000
+    /// The intervals between a failed copy to a stalled replica and the next one: about ten seconds.
+    static let copyRestChecks: Int = 11
+    /// How often a snapshot is offered to a node that is receiving another one. Each offer costs a handshake.
+    static let snapshotOfferRetry: Duration = .milliseconds(500)
 
     /// The timeout and polling interval for leadership transfers at shutdown.
     static let handoverTimeout = Duration.seconds(3)

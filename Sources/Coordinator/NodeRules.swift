@@ -8,6 +8,8 @@ package protocol NodeRules: RaftRules, ShardRules {
     func outcome(beforeCommitOf command: Command) -> Outcome?
     func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool
     func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
+    var entriesKeptForFollowers: UInt64 { get }
+    var bytesHeldForCopy: Int { get }
 }
 
 /// The correct rules, with none replaced.
@@ -29,4 +31,10 @@ extension NodeRules {
     {
         registry.apply(command, at: stamp)
     }
+
+    /// A follower that lags a little needs no snapshot.
+    package var entriesKeptForFollowers: UInt64 { Limits.entriesKeptForFollowers }
+
+    /// The entries after a snapshot stay in the log until its receiver has them (I13).
+    package var bytesHeldForCopy: Int { Limits.bytesHeldForCopy }
 }

@@ -109,7 +109,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .applied(let shard, let batch): handleApplied(batch, of: shard)
         case .answered(let id, let result): answer(id, result)
         case .checkpointed(let shard, let index):
-            if has(shard) { groups[shard.index + 1].handleCheckpoint(at: index, in: &agenda) }
+            if has(shard) { groups[shard.index + 1].handleCheckpoint(at: index, rules: rules, in: &agenda) }
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
         case .peer(let node, let message): handleMessage(message, from: node)
@@ -123,8 +123,8 @@ struct NodeState: ClusterFacts, Sendable {
             if has(shard) { groups[shard.index + 1].handleOpened(summary, in: &agenda) }
         case .snapshotTaken(let transfer, let index):
             snapshots.handleSnapshotTaken(transfer, index: index, groups: &groups, peers: peers, in: &agenda)
-        case .snapshotSent(let transfer, let isReceived):
-            snapshots.handleSent(transfer, isReceived: isReceived, groups: &groups, peers: peers, in: &agenda)
+        case .snapshotSent(let transfer, let result):
+            snapshots.handleSent(transfer, result, groups: &groups, peers: peers, in: &agenda)
         case .snapshotReceived(let node, let header, let path):
             receivedSnapshot(header, at: path, from: node)
         }
@@ -163,6 +163,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .announcement: announceAll()
         case .succession(let key): groups[key.position].campaignIfLeaderless(in: &agenda)
         case .rebalancing(let key): rebalance(key)
+        case .snapshotOffer: snapshots.offer(groups: &groups, peers: peers, in: &agenda)
         case .gossip: peers.tickGossip(registry: registry, in: &agenda)
         case .memberWatch:
             MemberWatch(registry: registry, identity: identity).run(&groups[0], peers: &peers, in: &agenda)

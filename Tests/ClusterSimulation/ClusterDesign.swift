@@ -12,6 +12,8 @@ package struct ClusterDesign: Sendable {
     package var operators: [(name: String, secret: SecretHash)] = []
     /// Whether the founding operators are revoked when the founding node is removed, as the real first operator is.
     package var operatorsGoWithFounder = false
+    /// The rules of every node, unless a fault is planted.
+    package var rules: any NodeRules = StandardNodeRules()
 
     package init() {}
 
@@ -80,6 +82,11 @@ package struct Latencies: Sendable {
     package var linkTimeout = 1_000...3_000
     /// The transfer of a snapshot.
     package var transfer = 5...500
+    /// The copy of a large shard's file, during which entries are applied. A node then also turns a snapshot away while
+    /// it receives another. `nil` stands for shards so small that a copy takes no time.
+    package var copy: ClosedRange<Int>?
+    /// Whether some copies and transfers fail without a cause.
+    package var snapshotsFailByChance = true
 
     package init() {}
 }

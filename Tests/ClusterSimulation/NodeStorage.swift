@@ -26,6 +26,8 @@ struct Applier {
     var jobs: [Job] = []
     /// Whether a turn is scheduled.
     var isBusy = false
+    /// Whether the file is being copied. It has no checkpoints meanwhile.
+    var isFrozen = false
 }
 
 /// The stand-in for a node's storage threads: the log writer and the shard appliers.
@@ -197,12 +199,29 @@ extension SimulatedNode {
         switch job {
         case .apply(let entries): return .applied(shard, try apply(entries, to: machine, of: shard))
         case .query(let id, let query, let moment): return .answered(id, try machine.query(query, at: moment))
-        case .takeSnapshot(let transfer):
-            if diskFailure != nil || cluster.random.oneIn(20) { return .snapshotTaken(transfer, index: nil) }
-            process?.snapshots[transfer] = try machine.contents()
-            return .snapshotTaken(transfer, index: LogIndex(machine.appliedIndex))
+        case .takeSnapshot(let transfer): return try takeSnapshot(transfer, of: machine, shard)
         case .open, .drop: return nil
         }
+    }
+
+    /// Returns the result, unless the copy takes time.
+    private func takeSnapshot(_ transfer: TransferID, of machine: any SimulatedShard, _ shard: ShardID) throws -> Input?
+    {
+        if diskFailure != nil || !hasRoomForSnapshot || cluster.failsByChance(oneIn: 20) {
+            return .snapshotTaken(transfer, index: nil)
+        }
+        cluster.counters.copies += 1
+        process?.snapshots[transfer] = try machine.contents()
+        let (index, generation) = (LogIndex(machine.appliedIndex), process?.appliers[shard]?.generation)
+        guard let span = cluster.latencies.copy else { return .snapshotTaken(transfer, index: index) }
+        process?.appliers[shard]?.isFrozen = true
+        schedule(after: cluster.draw(span)) { node in
+            node.process?.appliers[shard]?.isFrozen = false
+            let applier = node.process?.appliers[shard]
+            let isSameFile = applier?.machine != nil && applier?.generation == generation
+            node.feed([.snapshotTaken(transfer, index: isSameFile ? index : nil)])
+        }
+        return nil
     }
 
     /// Applies the entries one at a time, so that the auditor sees the events of each.
@@ -242,7 +261,8 @@ extension SimulatedNode {
         schedule(after: cluster.draw(cluster.latencies.checkpoint)) { node in
             let shards = node.process?.appliers.keys.sorted() ?? []
             for shard in shards {
-                guard let machine = node.process?.appliers[shard]?.machine else { continue }
+                guard let applier = node.process?.appliers[shard], !applier.isFrozen, let machine = applier.machine
+                else { continue }
                 try node.commit(shard, durably: true)
                 node.feed([.checkpointed(shard, durable: LogIndex(machine.appliedIndex))])
             }

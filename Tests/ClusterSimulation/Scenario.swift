@@ -66,6 +66,8 @@ package struct Scenario {
 
 /// Counts of what happened in a run. Tests use them to check that a scenario exercises what it should.
 package struct RunCounters: Hashable, Sendable {
+    /// Copies of a shard's file that were started.
+    package var copies = 0
     /// Snapshot transfers that were started.
     package var transfers = 0
     /// Requests that were forwarded.

@@ -162,6 +162,9 @@ package final class SimulatedCluster {
         .milliseconds(Int.random(in: milliseconds, using: &random))
     }
 
+    /// Decides whether a step of a snapshot fails without a cause.
+    func failsByChance(oneIn times: Int) -> Bool { latencies.snapshotsFailByChance && random.oneIn(times) }
+
     // MARK: Actors
 
     /// Adds an actor, which takes its first step after `delay`.

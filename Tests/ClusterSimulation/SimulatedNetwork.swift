@@ -167,23 +167,30 @@ final class SimulatedNetwork {
     ) {
         guard let target = cluster.node(peer), let boot = target.process?.boot, canConnect(node, target) else {
             return node.schedule(after: cluster.draw(cluster.latencies.dialing)) {
-                $0.feed([.snapshotSent(transfer, false)])
+                $0.feed([.snapshotSent(transfer, .failed)])
+            }
+        }
+        if cluster.latencies.copy != nil, let end = target.process?.receivesUntil, end > cluster.time {
+            return node.schedule(after: cluster.draw(cluster.latencies.message)) {
+                $0.feed([.snapshotSent(transfer, .busy)])
             }
         }
         cluster.counters.transfers += 1
-        node.schedule(after: cluster.draw(cluster.latencies.transfer)) { [unowned self] node in
+        let span = cluster.draw(cluster.latencies.transfer)
+        target.process?.receivesUntil = cluster.time + span
+        node.schedule(after: span) { [unowned self] node in
             guard reaches(node, target), target.process?.boot == boot, target.diskFailure == nil,
-                !cluster.random.oneIn(12)
+                target.hasRoomForSnapshot, !cluster.failsByChance(oneIn: 12)
             else {
-                return node.feed([.snapshotSent(transfer, false)])
+                return node.feed([.snapshotSent(transfer, .failed)])
             }
             let path = nextPath()
             target.process?.received[path] = contents
             target.feed([.snapshotReceived(from: node.identity.node, header, path: path)])
             // The acknowledgement may get lost.
-            let isAcknowledged = !cluster.random.oneIn(20)
+            let isAcknowledged = !cluster.failsByChance(oneIn: 20)
             node.schedule(after: cluster.draw(cluster.latencies.message)) {
-                $0.feed([.snapshotSent(transfer, isAcknowledged)])
+                $0.feed([.snapshotSent(transfer, isAcknowledged ? .received : .failed)])
             }
         }
     }

@@ -19,6 +19,8 @@ package final class SimulatedNode {
     /// Whether the node operator has switched it off.
     var isSwitchedOff = false
     var diskFailure: DiskFailure?
+    /// Whether its disk has room for one more shard file, which it needs to take or receive a snapshot.
+    package var hasRoomForSnapshot = true
     /// The files whose reads and writes do not return until this is cleared.
     package var hanging: Files? { didSet { startWaitingJobs() } }
     /// Whether its files were damaged and it has not started successfully since.
@@ -83,7 +85,7 @@ package final class SimulatedNode {
         guard let found = try restore(into: &appliers) else { return }
         let origin = cluster.draw(0...100_000_000)
         let now = Moment(monotonic: cluster.time + origin, wall: clock.reading(after: cluster.time))
-        let rules: any NodeRules = cluster.fault ?? StandardNodeRules()
+        let rules: any NodeRules = cluster.fault ?? cluster.design.rules
         let coordinator = Coordinator(found, rules: rules, now: now, using: &cluster.random)
         process = NodeProcess(boot: boots, coordinator: coordinator, origin: origin)
         process?.appliers = appliers
@@ -279,6 +281,8 @@ struct NodeProcess {
     var snapshots: [TransferID: [UInt8]] = [:]
     /// Received snapshots, by path.
     var received: [String: [UInt8]] = [:]
+    /// The true time until which it is receiving a snapshot.
+    var receivesUntil = Duration.zero
     /// Whether the process is stopped, as by `kill -STOP`.
     var isPaused = false
     /// The events that became due during the pause.

@@ -115,6 +115,17 @@ struct ScenarioTests {
         #expect(result.counters.removals == 2, "seed \(seed)")
     }
 
+    @Test("copies take time while nodes crash, join and leave", arguments: Seeds.some(2, from: 8101))
+    func slowCopies(seed: UInt64) throws {
+        var scenario = Scenario.crashes
+        scenario.length = .seconds(30)
+        scenario.changes = [.add, .remove]
+        scenario.latencies.copy = 100...1_000
+        scenario.latencies.transfer = 200...2_000
+        let result = try run(scenario, seed: seed, atLeast: Floor(grants: 10, reports: 50))
+        #expect(result.counters.transfers > 4, "seed \(seed)")
+    }
+
     @Test("a node that knows no current member returns with a join token", arguments: Seeds.some(4, from: 8501))
     func absence(seed: UInt64) throws {
         _ = try run(.absence, seed: seed, atLeast: Floor(grants: 30, reports: 150))

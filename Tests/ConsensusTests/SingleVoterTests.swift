@@ -43,6 +43,28 @@ struct SingleVoterTests {
         #expect(group.status.isEstablished)
     }
 
+    @Test("a snapshot of an earlier index has the configuration of that index")
+    func earlierSnapshot() throws {
+        var group = makeGroup()
+        func settle() {
+            while let ready = group.takeReady() {
+                if let persist = ready.persist { group.persisted(persist.id, now: .zero) }
+                if let last = ready.committed.last { group.applied(through: last.index, now: .zero) }
+            }
+        }
+        group.campaign(now: .zero)
+        settle()
+        for learner in [ReplicaID(2), ReplicaID(3)] {
+            try group.changeConfiguration(ConfigurationChange(.addLearner(learner)), now: .zero)
+            settle()
+        }
+        // The entries: the leader's first, then a configuration and its seal, twice.
+        func learners() -> [Int?] { (1...6).map { group.snapshot(at: LogIndex($0))?.configuration.learners.count } }
+        #expect(learners() == [0, 1, 1, 2, 2, nil])
+        group.compact(through: LogIndex(3))
+        #expect(learners() == [nil, nil, 1, 2, 2, nil])
+    }
+
     @Test("commits a proposal once it is on disk, and reads without a quorum round")
     func commitsWhenDurable() throws {
         var group = makeGroup()

@@ -29,6 +29,16 @@ struct RecordedFramesTests {
         #expect(Set(recorded).subtracting(try lines()) == [])
     }
 
+    @Test("stalls and the program's version follow the rest of a report", arguments: ["", "1.2"], 0...2)
+    func additions(version: String, stalls: Int) throws {
+        let stall = NodeReport.Stall(group: .shard(shard), replica: ReplicaID(3), seconds: 40)
+        let report = NodeReport(
+            replicas: [], clockOffsetMilliseconds: 1, programVersion: version,
+            stalls: Array(repeating: stall, count: stalls))
+        let message = PeerMessage.answer(CallID(rawValue: 1), .report(report))
+        #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")
+    }
+
     @Test("record this version", .enabled(if: ProcessInfo.processInfo.environment["DMCHECK_RECORD"] != nil))
     func record() throws {
         try (lines().joined(separator: "\n") + "\n").write(to: Self.file, atomically: true, encoding: .utf8)

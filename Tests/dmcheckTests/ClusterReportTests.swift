@@ -61,6 +61,19 @@ struct ClusterReportTests {
         #expect(report.shards.contains("to n3: copying 37 %"))
     }
 
+    @Test("a stalled move says for how long, and whose log has the cause")
+    func stalled() throws {
+        let copying = #"{"to":"n2","stage":"copying","percent":0,"stalledSeconds":75}"#
+        var cluster = try cluster(
+            [member("n1"), member("n2")], [shard(5, leader: "n1", on: ["n1", "n2"], move: copying)], balanced: false)
+        cluster.shards[0].replicas[1].stalledSeconds = 75
+        #expect(
+            ClusterReport(cluster).summary == [
+                "stalled: shard 5 on n2 has made no progress for 1 min 15 s; see the log of n1",
+                "moving: shard 5 to n2: copying 0 %, stalled", "healthy, not balanced",
+            ])
+    }
+
     @Test("a waiting shard shows the node that it waits for")
     func waits() throws {
         let cluster = try cluster(

@@ -91,6 +91,12 @@ package struct ClusterView: Hashable, Sendable {
             self.target = target
             self.move = move
         }
+
+        /// For how long the move has made no progress. Learners are promoted together, so any of them can hold it up.
+        package var moveStalledSeconds: Int? {
+            guard let move else { return nil }
+            return replicas.filter { $0.role == .learner || $0.node == move.to }.compactMap(\.stalledSeconds).max()
+        }
     }
 
     /// A change of a shard's replicas that is under way, or waits.
@@ -129,11 +135,16 @@ package struct ClusterView: Hashable, Sendable {
         package var applied: UInt64
         /// Its contents' digest, when asked for.
         package var digest: [UInt8]?
-        package init(node: NodeID, role: ReplicaRole, applied: UInt64, digest: [UInt8]? = nil) {
+        /// For how long it has come no closer to its leader, if it has stalled.
+        package var stalledSeconds: Int?
+        package init(
+            node: NodeID, role: ReplicaRole, applied: UInt64, digest: [UInt8]? = nil, stalledSeconds: Int? = nil
+        ) {
             self.node = node
             self.role = role
             self.applied = applied
             self.digest = digest
+            self.stalledSeconds = stalledSeconds
         }
     }
 

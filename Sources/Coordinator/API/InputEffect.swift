@@ -95,12 +95,20 @@ package enum Input: Sendable {
 
     /// A shard's file is open and empty, or is the snapshot that was installed.
     case opened(ShardID, ShardSummary)
-    /// A snapshot was taken at `index`; `nil` if it failed. Directly follows the batch that reached this index.
+    /// A snapshot was taken at `index`; `nil` if it failed. Later entries may have been applied meanwhile.
     case snapshotTaken(TransferID, index: LogIndex?)
     /// A snapshot was received by its target, or could not be sent.
-    case snapshotSent(TransferID, Bool)
+    case snapshotSent(TransferID, TransferResult)
     /// A peer's snapshot of a shard has arrived and lies at `path`.
     case snapshotReceived(from: NodeID, SnapshotHeader, path: String)
+}
+
+/// How an attempt to send a snapshot has ended.
+package enum TransferResult: Sendable {
+    case received
+    /// The target is receiving another snapshot. Nothing was sent.
+    case busy
+    case failed
 }
 
 /// An action for the runtime. Effects are executed in order, and the coordinator never blocks on one.
@@ -144,7 +152,7 @@ package enum Effect: Sendable {
     case dropShard(ShardID)
     /// Take a snapshot after all earlier `apply` effects.
     case takeSnapshot(TransferID, ShardID)
-    /// Send the snapshot that was taken.
+    /// Send the snapshot that was taken. Its file stays until ``dropSnapshot(_:)``.
     case sendSnapshot(TransferID, to: NodeID, SnapshotHeader)
     /// Discard the snapshot that was taken.
     case dropSnapshot(TransferID)
@@ -214,6 +222,8 @@ package enum Alarm: Hashable, Sendable {
     case clockSkewed(milliseconds: Int)
     /// The disk does not answer. Another replica leads the group meanwhile, if one can.
     case diskStalled(GroupKey)
+    /// The node is reachable, but its replica has come no closer to this leader for so many seconds (I13).
+    case catchUpStalled(GroupKey, NodeID, seconds: Int)
     /// A member has been dead for so long that its replicas are being replaced.
     case memberLost(NodeID)
     /// The disk lost log entries, up to this index, that this node had acknowledged. The node must stop and never

@@ -152,6 +152,7 @@ extension CallAnswer: Coded {
         case .drained: writer.put(Tag.drained)
         case .report(let report):
             writer.put(Tag.report, report)
+            if report.hasAdditions { writer.put(report.stalls) }
             writer.raw(Array(report.programVersion.utf8))
         case .lost(let loss): writer.put(Tag.lost, loss)
         case .notLeader(let node): writer.put(Tag.notLeader, node)
@@ -169,7 +170,11 @@ extension CallAnswer: Coded {
         case .drained: self = .drained
         case .report:
             var report = try reader.take(NodeReport.self)
-            report.programVersion = try String(validating: reader.rest(), as: UTF8.self).orMalformed()
+            if !reader.atEnd {
+                report.stalls = try reader.take()
+                report.programVersion = try String(validating: reader.rest(), as: UTF8.self).orMalformed()
+                guard report.hasAdditions else { throw .malformed("additions to a report") }
+            }
             self = .report(report)
         case .lost: self = try .lost(reader.take())
         case .notLeader: self = try .notLeader(reader.take(NodeID?.self))

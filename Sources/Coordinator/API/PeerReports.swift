@@ -141,6 +141,23 @@ package struct NodeReport: Sendable, PackedRecord {
         }
     }
 
+    /// A replica that comes no closer to the reporting leader.
+    package struct Stall: Hashable, Sendable, PackedRecord {
+        package var group: GroupKey
+        package var replica: ReplicaID
+        /// The time without progress.
+        package var seconds: Int
+        package init(group: GroupKey, replica: ReplicaID, seconds: Int) {
+            self.group = group
+            self.replica = replica
+            self.seconds = seconds
+        }
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(group: coder.next(\.group), replica: coder.next(\.replica), seconds: coder.next(\.seconds))
+        }
+    }
+
     /// In order of groups.
     package var replicas: [Replica]
     /// How far its clock is from its peers' median.
@@ -148,11 +165,17 @@ package struct NodeReport: Sendable, PackedRecord {
     /// The version of its program; empty if it is not known. It is no part of the packed form: ``CallAnswer`` writes it
     /// behind the report.
     package var programVersion: String
-    package init(replicas: [Replica], clockOffsetMilliseconds: Int, programVersion: String = "") {
+    /// They are written behind the report too.
+    package var stalls: [Stall]
+    package init(replicas: [Replica], clockOffsetMilliseconds: Int, programVersion: String = "", stalls: [Stall] = []) {
         self.programVersion = programVersion
         self.replicas = replicas
         self.clockOffsetMilliseconds = clockOffsetMilliseconds
+        self.stalls = stalls
     }
+
+    /// Whether anything is written behind the report. Programs before ``StateVersion/datasets`` refuse that.
+    var hasAdditions: Bool { !programVersion.isEmpty || !stalls.isEmpty }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let offset = try coder.next { Int64($0.clockOffsetMilliseconds) }

@@ -40,6 +40,8 @@ enum TimedWork: Sendable {
     case succession(GroupKey)
     /// Take the group's next rebalancing step.
     case rebalancing(GroupKey)
+    /// Offer the finished snapshot to its receiver again.
+    case snapshotOffer
     /// Tick the membership protocol.
     case gossip
     /// Check the members, if this node leads the registry.

@@ -22,6 +22,7 @@ struct HostedGroup: Sendable {
     var summary: ShardSummary?
     var rebalancing = Rebalancing()
     var disk = DiskWatch()
+    var catchUps: CatchUps = CatchUps()
     var leaderState = LeaderState.following
 
     /// Commands that ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.

@@ -28,6 +28,12 @@ struct Snapshots: Sendable {
     /// Whether an applier is copying a shard's file.
     var isTaking: Bool { current != nil && current?.index == nil }
 
+    /// Where the snapshot for a replica of the group at `position` is.
+    func copy(of position: Int, to replica: ReplicaID) -> CatchUps.Copy {
+        if let current, current.position == position, current.replica == replica { return .running }
+        return waiting.contains { $0.position == position && $0.replica == replica } ? .queued : .none
+    }
+
     // MARK: Sending
 
     /// Queues a snapshot of the shard at `position` for a follower that needs compacted entries.
@@ -35,8 +41,7 @@ struct Snapshots: Sendable {
         _ position: Int, to replica: ReplicaID, at node: NodeID, groups: inout [HostedGroup], peers: Peers,
         in agenda: inout Agenda
     ) {
-        let known = [current].compactMap(\.self) + waiting
-        if !known.contains(where: { $0.position == position && $0.replica == replica }) {
+        if copy(of: position, to: replica) == .none {
             lastID += 1
             waiting.append(Transfer(id: TransferID(rawValue: lastID), position: position, replica: replica, node: node))
         }
@@ -48,39 +53,57 @@ struct Snapshots: Sendable {
         while current == nil, !waiting.isEmpty {
             let transfer = waiting.removeFirst()
             guard groups[transfer.position].leads, peers.isConnected(transfer.node),
+                groups[transfer.position].catchUps.mayCopy(to: transfer.replica),
+                let applied = groups[transfer.position].raft?.applied,
                 case .shard(let shard) = groups[transfer.position].key
             else {
                 groups[transfer.position].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
                 continue
             }
             current = transfer
+            groups[transfer.position].catchUps.beginCopy(to: transfer.replica, through: applied)
             agenda.emit(.takeSnapshot(transfer.id, shard))
         }
     }
 
-    /// Sends a finished snapshot file with its Raft metadata.
     mutating func handleSnapshotTaken(
         _ id: TransferID, index: LogIndex?, groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda
     ) {
-        guard let transfer = current, transfer.id == id else { return }
-        guard let index, let raft = groups[transfer.position].raft, raft.isLeader,
-            let snapshot = raft.snapshot(at: index), case .shard(let shard) = groups[transfer.position].key
-        else {
-            agenda.emit(.dropSnapshot(id))
-            return handleSent(id, isReceived: false, groups: &groups, peers: peers, in: &agenda)
-        }
+        guard current?.id == id else { return }
         current?.index = index
-        let header = SnapshotHeader(shard: shard, message: raft.snapshotMessage(snapshot, to: transfer.replica))
-        agenda.emit(.sendSnapshot(id, to: transfer.node, header))
+        offer(groups: &groups, peers: peers, in: &agenda)
+    }
+
+    /// Sends the finished snapshot file with its Raft metadata, if the follower still needs it.
+    mutating func offer(groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda) {
+        guard let transfer = current else { return }
+        guard let index = transfer.index,
+            let header = groups[transfer.position].snapshotHeader(at: index, for: transfer.replica)
+        else { return end(transfer, through: nil, groups: &groups, peers: peers, in: &agenda) }
+        agenda.emit(.sendSnapshot(transfer.id, to: transfer.node, header))
     }
 
     mutating func handleSent(
-        _ id: TransferID, isReceived: Bool, groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda
+        _ id: TransferID, _ result: TransferResult, groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda
     ) {
         guard let transfer = current, transfer.id == id else { return }
+        switch result {
+        case .received: end(transfer, through: transfer.index, groups: &groups, peers: peers, in: &agenda)
+        case .failed: end(transfer, through: nil, groups: &groups, peers: peers, in: &agenda)
+        // A new node gets snapshots from all leaders at once. Each keeps its file until its turn.
+        case .busy: agenda.schedule(.snapshotOffer, after: Limits.snapshotOfferRetry)
+        }
+    }
+
+    /// Deletes the file and starts the next transfer. `index` is `nil` unless the follower has the snapshot.
+    private mutating func end(
+        _ transfer: Transfer, through index: LogIndex?, groups: inout [HostedGroup], peers: Peers,
+        in agenda: inout Agenda
+    ) {
         current = nil
-        groups[transfer.position].snapshotEnded(
-            to: transfer.replica, through: isReceived ? transfer.index : nil, in: &agenda)
+        agenda.emit(.dropSnapshot(transfer.id))
+        groups[transfer.position].catchUps.endCopy(to: transfer.replica, through: index)
+        groups[transfer.position].snapshotEnded(to: transfer.replica, through: index, in: &agenda)
         beginNext(groups: &groups, peers: peers, in: &agenda)
     }
 
@@ -136,6 +159,14 @@ struct Snapshots: Sendable {
 }
 
 extension HostedGroup {
+    /// The header of a shard's snapshot; `nil` unless this node leads and the follower waits for a snapshot.
+    fileprivate func snapshotHeader(at index: LogIndex, for replica: ReplicaID) -> SnapshotHeader? {
+        guard let raft, raft.status.followers.contains(where: { $0.id == replica && $0.needsSnapshot }),
+            let snapshot = raft.snapshot(at: index), case .shard(let shard) = key
+        else { return nil }
+        return SnapshotHeader(shard: shard, message: raft.snapshotMessage(snapshot, to: replica))
+    }
+
     mutating func snapshotEnded(to replica: ReplicaID, through index: LogIndex?, in agenda: inout Agenda) {
         raft?.snapshotSent(to: replica, through: index, now: agenda.now.monotonic)
         touch(in: &agenda)

@@ -58,6 +58,7 @@ extension ClusterView.Shard {
         let holders = node.registry.replicas(of: key)
         // Digests are comparable only at the same index, so older ones are omitted.
         let index = withDigest ? holders.compactMap { survey.replica(of: key, on: $0.node)?.digest?.index }.max() : nil
+        let stalls = leader.flatMap { survey.reports[$0.node]?.stalls } ?? []
         let replicas = holders.compactMap { holder -> ClusterView.Replica? in
             // Without a leader the configuration is unknown. Show all replicas from the registry.
             guard configuration?.contains(holder.id) ?? true else { return nil }
@@ -65,7 +66,8 @@ extension ClusterView.Shard {
             let digest = found?.digest.flatMap { $0.index == index ? $0.bytes : nil }
             return ClusterView.Replica(
                 node: holder.node, role: configuration?.isVoter(holder.id) ?? true ? .voter : .learner,
-                applied: found?.applied ?? 0, digest: digest)
+                applied: found?.applied ?? 0, digest: digest,
+                stalledSeconds: stalls.first { $0.group == key && $0.replica == holder.id }?.seconds)
         }
         self.init(
             id: shard, leader: leader?.node, term: leader?.term ?? 0,
@@ -126,6 +128,10 @@ extension Coordinator {
 }
 
 extension HostedGroup {
+    var stalls: [NodeReport.Stall] {
+        catchUps.stalled.map { NodeReport.Stall(group: key, replica: $0.replica, seconds: $0.seconds) }
+    }
+
     /// This node's replica and its leadership; `nil` if it has no replica.
     var report: NodeReport.Replica? {
         guard let raft else { return nil }

@@ -51,6 +51,7 @@ extension NodeState {
     mutating func stepDown(at position: Int) {
         let term = groups[position].leaderState.leadership?.term
         groups[position].leaderState = .following
+        groups[position].catchUps = CatchUps()
         let key = groups[position].key
         groups[position].noteEndOfLeadership(of: term, in: &agenda)
         let (proposals, questions) = groups[position].takeUnsent()

@@ -79,6 +79,7 @@ extension NodeState {
         agenda.schedule(.announcement, after: Limits.announcementInterval)
         watchClock()
         watchDisk()
+        watchCatchUps()
         announce(groups.indices.compactMap(lead), to: peers.nodes)
     }
 
@@ -118,13 +119,15 @@ extension NodeState {
     var report: NodeReport {
         NodeReport(
             replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset),
-            programVersion: identity.programVersion)
+            programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
     }
 
-    /// The report in a form that a peer can read. Older programs refuse one with a version behind it.
+    /// The report in a form that a peer can read. Older programs refuse one with a version or stalls behind it.
     func report(for peer: NodeID) -> NodeReport {
         var report = report
-        if registry.member(peer)?.stateVersion ?? 0 < StateVersion.datasets { report.programVersion = "" }
+        if registry.member(peer)?.stateVersion ?? 0 < StateVersion.datasets {
+            (report.programVersion, report.stalls) = ("", [])
+        }
         return report
     }
 

@@ -128,6 +128,26 @@ extension NodeState {
         }
     }
 
+    /// Checks the replicas that are behind in the groups led here. Runs once in each ``Limits/announcementInterval``.
+    mutating func watchCatchUps() {
+        for position in groups.indices where groups[position].leads {
+            guard let status = groups[position].raft?.status else { continue }
+            let key = groups[position].key
+            groups[position].catchUps.keep(only: status.configuration)
+            for follower in status.followers {
+                let copy = snapshots.copy(of: position, to: follower.id)
+                guard copy != .none || !follower.isCaughtUp || groups[position].catchUps.follows(follower.id) else {
+                    continue
+                }
+                let node = registry.node(of: follower.id, in: key)
+                let seconds = groups[position].catchUps.check(
+                    follower, in: status, copy: copy, isReachable: node.map(peers.isConnected) ?? false,
+                    kept: rules.entriesKeptForFollowers)
+                if let node, let seconds { agenda.raise(.catchUpStalled(key, node, seconds: seconds)) }
+            }
+        }
+    }
+
     /// Handles a received snapshot file. If Raft accepts it, it is installed atomically; otherwise it is discarded.
     mutating func receivedSnapshot(_ header: SnapshotHeader, at path: String, from node: NodeID) {
         guard let position = position(of: header.shard), registry.member(node) != nil,

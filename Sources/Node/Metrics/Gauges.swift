@@ -81,6 +81,7 @@ struct StateGauges: Sendable {
 struct ClusterGauges: Sendable {
     private let withoutLeader: Gauge
     private let underReplicated: Gauge
+    private let stalled: Gauge
     private let moving: [(gauge: Gauge, stage: ClusterView.Move.Stage)]
     private let members: [(gauge: Gauge, health: ClusterView.Health)]
     private let led: Gauge
@@ -92,6 +93,7 @@ struct ClusterGauges: Sendable {
         registry.gauge("dmcheck_build_info", ("version", ProgramVersion.text)).record(1)
         withoutLeader = registry.gauge("dmcheck_shards_without_leader")
         underReplicated = registry.gauge("dmcheck_underreplicated_shards")
+        stalled = registry.gauge("dmcheck_replicas_stalled")
         led = registry.gauge("dmcheck_shards_led")
         clockOffset = registry.gauge("dmcheck_clock_offset_seconds")
         let stages: [ClusterView.Move.Stage] = [.adding, .copying, .joint, .leading, .removing, .waiting]
@@ -104,6 +106,7 @@ struct ClusterGauges: Sendable {
     func show(_ cluster: ClusterView, by node: String) {
         withoutLeader.record(cluster.shards.count { $0.leader == nil })
         underReplicated.record(cluster.underReplicated)
+        stalled.record(cluster.shards.flatMap(\.replicas).count { $0.stalledSeconds != nil })
         for (gauge, stage) in moving { gauge.record(cluster.shards.count { $0.move?.stage == stage }) }
         for (gauge, health) in members { gauge.record(cluster.members.count { $0.health == health }) }
         guard let own = cluster.members.first(where: { "\($0.id)" == node }) else { return }

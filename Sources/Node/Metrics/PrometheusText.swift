@@ -97,6 +97,7 @@ private enum MetricHelp {
         "dmcheck_peer_join_requests_total": "Join requests that this node received.",
         "dmcheck_peer_links": "Links to other nodes that are open.",
         "dmcheck_peer_refused_total": "Peer messages that could not be decoded.",
+        "dmcheck_replicas_stalled": "Replicas on reachable nodes that are behind their leader and come no closer.",
         "dmcheck_results_agreed": "Compared results that agreed.",
         "dmcheck_results_compared": "Results that were compared with other clients or known answers.",
         "dmcheck_shards_led": "Shards that this node leads.",

@@ -87,7 +87,7 @@ struct FileSender: Sendable {
             peerConnections.metrics.filesOut.increment()
             await peerConnections.endOutgoingFile()
         } catch {
-            peerConnections.metrics.filesFailed.increment()
+            if error != .busy { peerConnections.metrics.filesFailed.increment() }
             await peerConnections.endOutgoingFile()
             throw error
         }

@@ -103,6 +103,7 @@ extension Cluster.Shard {
                 $0.role = replica.role.rawValue
                 $0.applied = Int(clamping: replica.applied)
                 $0.digest = replica.digest?.hex
+                $0.stalledSeconds = replica.stalledSeconds
             }
         }
         target = shard.target.map(name)
@@ -111,6 +112,7 @@ extension Cluster.Shard {
                 $0.to = move.to.map(name)
                 $0.stage = move.stage.rawValue
                 $0.percent = move.percent
+                $0.stalledSeconds = shard.moveStalledSeconds
             }
         }
     }

@@ -155,17 +155,16 @@ final class ClusterNetwork: PeerEvents, Sendable {
         }
     }
 
-    /// Sends a snapshot; returns whether the other side has it.
-    func send(_ path: String, header: [UInt8], to name: NodeName) async -> Bool {
+    /// Sends a snapshot.
+    func send(_ path: String, header: [UInt8], to name: NodeName) async -> TransferResult {
         do {
             try await peers.sendFile(header: header, path: path, to: name)
-            return true
+            return .received
         } catch FileTransferError.busy {
-            // Another transfer is in progress. Raft retries later.
-            return false
+            return .busy
         } catch {
             logger.warning("a snapshot could not be sent", metadata: ["node": "\(name)", "error": "\(error)"])
-            return false
+            return .failed
         }
     }
 

@@ -193,9 +193,8 @@ package actor CoordinatorHost: RequestPerforming {
         let path = folder.outgoing(transfer)
         let (name, bytes) = (node.description, header.encoded())
         Task { [network] in
-            let isReceived = await network.send(path, header: bytes, to: name)
-            discard(path)
-            post(.snapshotSent(transfer, isReceived))
+            let result = await network.send(path, header: bytes, to: name)
+            post(.snapshotSent(transfer, result))
         }
     }
 

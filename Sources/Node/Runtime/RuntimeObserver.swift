@@ -84,6 +84,10 @@ package final class RuntimeObserver: Sendable {
     /// A shard's file was checkpointed.
     func checkpointed() { state.withLock { $0.shardCheckpoints += 1 } }
 
+    func snapshotFailed(of shard: ShardID, _ error: any Error) {
+        logger.warning("a snapshot could not be taken", metadata: ["shard": "\(shard)", "error": "\(error)"])
+    }
+
     /// Storage counters since the process started (requirement N7).
     var storeFigures: StoreFigures {
         state.withLock { state in
@@ -115,6 +119,10 @@ package final class RuntimeObserver: Sendable {
             logger.error(
                 "disk stalled: this node hands leadership to another replica if possible",
                 metadata: ["group": "\(group)"])
+        case .catchUpStalled(let group, let node, let seconds):
+            logger.error(
+                "a replica makes no progress: check the disks of both nodes and the network between them",
+                metadata: ["group": "\(group)", "node": "\(node)", "seconds": "\(seconds)"])
         case .memberLost(let node):
             logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])
         case .storeFault(let shard):

@@ -97,7 +97,8 @@ actor ShardApplier {
     /// Takes a snapshot for a transfer. A failure is not fatal: the disk may be full only briefly, and Raft retries.
     private func snapshot(_ transfer: TransferID, into path: String) {
         Task {
-            let index = try? await snapshot(into: path)
+            var index: UInt64?
+            do { index = try await snapshot(into: path) } catch { observer.snapshotFailed(of: shard, error) }
             post?(.snapshotTaken(transfer, index: index.map { LogIndex($0) }))
         }
     }

@@ -63,6 +63,7 @@ package struct ClusterReport: Sendable {
                 lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it cannot lead")
             }
         }
+        lines += cluster.shards.flatMap(stalls)
         if cluster.underReplicated > 0 {
             lines.append("under-replicated: \(cluster.underReplicated) of \(cluster.shards.count) shards")
         }
@@ -130,6 +131,16 @@ package struct ClusterReport: Sendable {
         }
         let direction = move.to.map { "to \($0): " } ?? ""
         return direction + move.stage + (move.percent.map { " \($0) %" } ?? "")
+            + (move.stalledSeconds == nil ? "" : ", stalled")
+    }
+
+    /// One line for each of the shard's replicas that is behind and comes no closer.
+    private func stalls(of shard: Cluster.Shard) -> [String] {
+        shard.replicas.compactMap { replica in
+            guard let seconds = replica.stalledSeconds else { return nil }
+            return "stalled: shard \(shard.id) on \(replica.node) has made no progress for "
+                + "\(Wording.duration(seconds: Double(seconds))); see the log of \(shard.leader ?? "its leader")"
+        }
     }
 
     /// The shard's current and target nodes that are not alive.
