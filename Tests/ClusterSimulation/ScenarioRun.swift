@@ -148,7 +148,11 @@ final class ScenarioRun {
         try cluster.auditClients(clients, auditor, isSettled: true)
         if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
         try auditHistories()
-        try datasets?.audit(within: scenario.recovery)
+        if let datasets {
+            // Silent uploads expire after a quarter of an hour. Simulating idle volunteers for so long would be slow.
+            for volunteer in volunteers { volunteer.isStopped = true }
+            try datasets.audit(within: scenario.recovery)
+        }
         try cluster.auditReplicas(auditor, scenario.fingerprint)
         try auditOperations()
     }

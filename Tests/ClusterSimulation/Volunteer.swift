@@ -52,6 +52,8 @@ final class Volunteer: SimulatedActor {
     private(set) var acknowledged: [(name: ScreenName, lease: LeaseID, verdict: Verdict)] = []
     /// When set, it only takes leases and reports them in full.
     var isSteady = false
+    /// When set, it makes no more calls.
+    var isStopped = false
     /// When set, every verdict that it reports is wrong.
     var lies = false
     /// The network that it calls from.
@@ -92,6 +94,7 @@ final class Volunteer: SimulatedActor {
     // MARK: Choosing the next action
 
     func act(as number: Int, in cluster: SimulatedCluster) {
+        guard !isStopped else { return }
         defer {
             cluster.wake(
                 number, after: .milliseconds(Int.random(in: 5...(isSteady ? 60 : 400), using: &cluster.random)))
