@@ -2,7 +2,7 @@
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .graph, .revert: break
+        case .graph, .revert, .datasetDropped: break
         case .trustChanged(let client, let status):
             for id in [client] + status.allies where status.isQuarantined {
                 if let start = try reputations.startOfCollusion(of: id) { try requeueUnconfirmed(of: id, since: start) }
