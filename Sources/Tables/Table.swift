@@ -60,6 +60,8 @@ package struct TableLayout: Hashable, Sendable {
     package var accountColumn: Int
     /// The sheets of a workbook besides the one that was read.
     package var otherSheets: Int
+    /// Whether an account was read from a cell's link, which the cells do not keep.
+    package var hasLinks: Bool = false
 
     package init(headings: [String], accountColumn: Int, otherSheets: Int = 0) {
         self.headings = headings

@@ -104,6 +104,10 @@ struct ColumnTests {
         ("Twitter accounts,\nPartei,Kennung\nGreen,@old_gate\nBlue,@wet_stone", "old_gate wet_stone"),
         ("old_gate\nwet_stone\n\nuser", "old_gate wet_stone user"),
         ("Name,Twitter\nAnn,", "-"),
+        ("Name,Bluesky\nAnn,a.example\nBob,bob\nCy,TBD\nDi,@di\nEd,x.com/ed", "a.example - - - ed"),
+        ("Name,Twitter\nAnn,old_gate\nJo,john.smith\nBob,wet_stone", "old_gate - wet_stone"),
+        ("handle_x,n\na.example,1\nb.example,2", "a.example b.example"),
+        ("handle,notes\na.example,\"tags\nred,green\nblue,pink\nfoo,bar\"", "a.example"),
     ]
 
     @Test("titles, headings and totals are no accounts", arguments: ColumnTests.chosenFiles)
@@ -127,6 +131,9 @@ struct ColumnTests {
         ),
         (#"["old_gate","@wet_stone",null]"#, "old_gate wet_stone -"),
         (#"[["Name","Twitter"],["Ann","old_gate"]]"#, "old_gate"),
+        (#"{"url":"https://bsky.app/profile/a.example","followers":["b.example"]}"#, "a.example"),
+        (#"{"author_handle":"a.example","data":{"handle":"b.example"}}"#, "a.example"),
+        (#"{"url":"https://example.org/users","data":[{"handle":"b.example"}]}"#, "b.example"),
         (#"{"name":"Ann","twitter":"old_gate","data":[1],"n":NaN}"#, "old_gate"),
     ]
 

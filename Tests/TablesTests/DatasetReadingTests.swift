@@ -60,6 +60,32 @@ struct DatasetReadingTests {
                     verdict: "dm", checkedAt: "2026-01-02", changedAt: "2026-01-01", previousVerdict: "non_dm"))
     }
 
+    @Test("an answer table's ids are not given to accounts that it may not be about")
+    func earlierOfOthers() async throws {
+        let added = "accountID,currentName,verdict,checkedAt,changedAt,previousVerdict,flags"
+        let two = "handle,assistant,\(added)\na.bsky.social,b.bsky.social,did:plc:a,,dm,,,,"
+        #expect(try await Table(two, column: "assistant").accounts == "b.bsky.social")
+        let label = "Profile,\(added)\nAlice,did:plc:a,,dm,,,,\n@b.example,did:plc:b,,dm,,,,"
+        #expect(try await Table(label, column: "1").accounts == "- b.example:did:plc:b")
+    }
+
+    @Test(
+        "the owner's columns stay, wherever the added ones are moved",
+        arguments: [
+            ("flags,handle,followers,accountID,currentName,verdict,checkedAt,changedAt,previousVerdict", "followers"),
+            ("flags,handle,changedAt,accountID,currentName,followings,checkedAt", "changedAt"),
+            ("verdict,handle,n,accountID,currentName,followings,checkedAt,changedAt,previousVerdict,flags", "n"),
+        ])
+    func earlierMoved(header: String, own: String) async throws {
+        #expect(try await Table(header + "\n,a.example,5").layout.headings == ["handle", own])
+    }
+
+    @Test("a column of user names does not win over a column of Bluesky handles")
+    func userNames() async throws {
+        let error = await #expect(throws: TableError.self) { try await Table("username,Bluesky\njdoe,@j.bsky.social") }
+        #expect(error?.description.contains("two columns") == true)
+    }
+
     @Test("rows come in batches, in order")
     func batches() async throws {
         let table = try await Table("handle\n" + (1...4500).map { "a\($0)\n" }.joined())

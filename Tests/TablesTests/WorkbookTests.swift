@@ -42,7 +42,7 @@ struct WorkbookTests {
         let table = try await Table(Self.workbook())
         #expect(table.accounts == "old_gate:48934800 wet_stone lone_pine")
         #expect(table.rows.map(\.line) == [3, 5, 6])
-        #expect(table.layout.otherSheets == 1)
+        #expect(table.layout.otherSheets == 1 && table.layout.hasLinks)
         #expect(
             table.rows.first?.cells == [
                 Cell(""), Cell("old_gate"), Cell("48934800", kind: .number), Cell("2026-03-01", kind: .date),

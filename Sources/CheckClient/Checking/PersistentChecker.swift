@@ -15,6 +15,8 @@ package actor PersistentChecker: Checker {
     }
 
     private static let strikesPerAccount: Int = 5
+    /// A request that fails after this time has hung. Two of them use up an account's strikes.
+    private static let hanging: (time: Duration, strikes: Int) = (.seconds(10), 3)
     /// The first pause after a failure. It doubles four times at most.
     private static let firstPause: Duration = .milliseconds(250)
     /// Without an account to test the platform with, it counts as down after this many failures in a row.
@@ -93,12 +95,14 @@ package actor PersistentChecker: Checker {
             let heard = HeardLines()
             var failure = PlatformFailure.temporary("the platform's answer leaves the account out")
             var isLeftOut: Bool = false
+            let began: Duration = clock.now()
             do {
                 try await request(attempt.users, heard.hear)
                 isLeftOut = true
             } catch let error as PlatformFailure {
                 failure = error
             }
+            let strikes: Int = clock.now() - began < Self.hanging.time ? 1 : Self.hanging.strikes
             attempt.users = unanswered(of: attempt.users, after: heard.all)
             guard !attempt.users.isEmpty else { continue }
             // The platform may have charged for them. So the volunteer asks again, and counts that against its limit.
@@ -111,7 +115,7 @@ package actor PersistentChecker: Checker {
                 queue += [attempt.users[..<half], attempt.users[half...]].map { Attempt(users: Array($0)) }
                 continue
             }
-            if isPlatformUp { attempt.strikes += 1 }
+            if isPlatformUp { attempt.strikes += strikes }
             attempt.notBefore = clock.now() + Self.pause(after: attempt.strikes)
             guard attempt.strikes >= Self.strikesPerAccount else {
                 queue.append(attempt)
@@ -173,7 +177,7 @@ package actor PersistentChecker: Checker {
             // Only the lines matter: a failure leaves none.
             try? await base.check([witness]) { _ = heard.hear($0) }
             isUp = heard.all.contains { if case .result = $0 { true } else { false } }
-            if isUp { failuresInARow = 0 }
+            if isUp { (failuresInARow, stuckSince) = (0, nil) }
         }
         if failuresInARow > 0 { try await clock.sleep(Self.pause(after: isUp ? 1 : failuresInARow)) }
         return isUp

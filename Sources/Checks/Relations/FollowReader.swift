@@ -95,7 +95,9 @@ struct FollowReader {
         if cursor.list == 0 {
             rowsRead += owner.lists * Limits.rowsPerListHistory
             let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: store)
-            guard let latest = findings.decisions.last(where: { $0.row.list != nil }), let list = latest.row.list
+            // A list that can no longer be read stays as it was last seen, but it ends with its account.
+            guard let latest = findings.decisions.last(where: { $0.row.list != nil || $0.row.verdict == .nonexistent }),
+                let list = latest.row.list
             else { return true }
             (cursor.list, cursor.at) = (list.number, latest.at)
             pieces.append(FollowPiece(owner: name, direction: direction, at: latest.at, names: []))

@@ -44,11 +44,13 @@ package struct DatasetRows: Sendable {
     ///
     /// - Parameter inspect: sees every row before the filter, and may change it.
     package consuming func writeTable(
-        _ format: TableFormat, keeping filter: RowFilter, inspect: (inout AnswerRow) -> Void = { _ in },
+        _ format: TableFormat, sheet: String? = nil, keeping filter: RowFilter,
+        inspect: (inout AnswerRow) -> Void = { _ in },
         to write: ([UInt8]) async throws -> Void
     ) async throws {
         let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
-        let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
+        let writer = try TableWriter(
+            format, headings: table.headings, sheet: sheet, scratchFolder: access.environment.scratchFolder)
         while let rows = try await next() {
             let kept: [[Cell]] = rows.compactMap { _, row in
                 var row = row

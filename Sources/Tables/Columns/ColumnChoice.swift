@@ -196,13 +196,39 @@ struct ColumnChoice {
 
     /// Columns for two platforms side by side are two columns, however well each is headed.
     private func refuseOtherPlatform(than best: Column) throws(TableError) {
-        guard let platform = best.heading.platform else { return }
+        guard let platform = best.heading.platform ?? platformByCells(of: best) else { return }
         let other = columns.first { column in
             column.heading.platform != nil && column.heading.platform != platform
                 && (isHeadedAsAccounts(column) || column.shape.isCertain
-                    || column.shape.filled == 0 && column.meaning >= .account)
+                    || column.shape.filled == 0 && column.meaning >= .account && best.heading.platform != nil)
         }
         if let other { throw twoColumns(best, other) }
+    }
+
+    /// The platform of a column such as `username`, whose heading names none. Earlier releases read such a column
+    /// whatever stood beside it, and a list of users still does.
+    private func platformByCells(of column: Column) -> Platform? {
+        guard purpose == .dataset, column.heading.folded != "screenname" else { return nil }
+        let found: Set<Platform> = platforms(in: column)
+        return found.count == 1 ? found.first : nil
+    }
+
+    /// The platform to which a column's heading confines its names. `X` can mean other things, as in `handle_x`, so
+    /// the cells must agree with it.
+    func platform(of names: Int) -> Platform? {
+        guard let own = columns.first(where: { $0.index == names }) else { return nil }
+        guard own.heading.platform == .x else { return own.heading.platform }
+        let found: [Platform] = rows.compactMap { ScreenName(typed: $0.account(at: names))?.platform }
+        return found.count { $0 == .x } * 2 >= found.count ? .x : nil
+    }
+
+    /// Whether another column holds other accounts of the same platform.
+    func hasRival(of names: Int) -> Bool {
+        guard let own = columns.first(where: { $0.index == names }) else { return false }
+        return columns.contains { other in
+            (isHeadedAsAccounts(other) || other.isCertain) && !isRepeated(other, in: own)
+                && !platforms(in: other).isDisjoint(with: platforms(in: own))
+        }
     }
 
     // MARK: Ids

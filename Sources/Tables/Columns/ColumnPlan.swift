@@ -1,3 +1,5 @@
+import Checks
+
 /// What each column of a file means. Positions count the file's columns, the added ones of an answer table included.
 struct ColumnPlan {
     /// Where the rows come from.
@@ -14,10 +16,14 @@ struct ColumnPlan {
     /// The number of columns.
     let count: Int
     let names: Int
+    /// The platform that the heading of the names stands for.
+    let platform: Platform?
     private(set) var ids: Int?
     /// Whether a value that is no id makes its row invalid in a list of users.
     private(set) var areIDsStrict: Bool = false
     let added: AddedColumns?
+    /// Whether the added columns are surely about these names. An answer table does not say which column was checked.
+    let areAnswersOwn: Bool
     /// The line of the first row below the titles and the header.
     let firstLine: Int
 
@@ -69,6 +75,8 @@ struct ColumnPlan {
         self.count = count
         self.added = added
         names = try choice.names(wanted: options.column)
+        platform = choice.platform(of: names)
+        areAnswersOwn = added != nil && !choice.hasRival(of: names)
         firstLine = rows.first?.line ?? .max
         if let found = try choice.ids(beside: names, isWanted: options.column != nil) {
             (ids, areIDsStrict) = found
@@ -95,16 +103,25 @@ struct AddedColumns {
             guard let found = position(name) else { return nil }
             positions[name] = found
         }
-        let span = (positions.values.min() ?? 0)...(positions.values.max() ?? 0)
-        for name in ["changedAt", "previousVerdict"] { positions[name] = position(name) }
         // A question that was not asked has no column. Then a column of that name is the owner's, and stands apart.
-        for name in ["verdict", "followings", "followers"] {
-            guard let found = position(name) else { continue }
-            let isMoved =
-                name == "verdict" && position("followings") == nil && position("followers") == nil
-                && rows.allSatisfy { Self.verdicts.contains($0[found]) }
-            if header[found] != name || span.contains(found) || isMoved { positions[name] = found }
+        func take(_ names: [String], after first: String, before last: String, orIf isMoved: (String, Int) -> Bool) {
+            let places: [Int] = names.compactMap(position)
+            for name in names {
+                guard let found = position(name) else { continue }
+                let start: Int? = (0..<found).last { !places.contains($0) }
+                let end: Int? = (found..<header.count).first { !places.contains($0) }
+                if header[found] != name || start == positions[first] || end == positions[last] || isMoved(name, found)
+                {
+                    positions[name] = found
+                }
+            }
         }
+        take(["verdict", "followings", "followers"], after: "currentName", before: "checkedAt") { name, found in
+            name == "verdict" && position("previousVerdict") != nil
+                && rows.allSatisfy { Self.verdicts.contains($0[found]) }
+        }
+        let hasVerdict: Bool = positions["verdict"] != nil
+        take(["changedAt", "previousVerdict"], after: "checkedAt", before: "flags") { _, _ in hasVerdict }
         self.positions = positions
         all = Set(positions.values)
     }

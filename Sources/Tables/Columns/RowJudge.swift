@@ -51,6 +51,7 @@ struct RowJudge {
         case .success(let user): row.user = user
         case .failure(let invalid): row.invalid = invalid
         }
+        if !record.links.isEmpty, record.account(at: plan.names) != record[plan.names] { layout.hasLinks = true }
         if let added = plan.added {
             row.cells = row.cells.indices.filter { !added.all.contains($0) }.map { row.cells[$0] }
             takeEarlierAnswer(of: record, added, into: &row)
@@ -121,7 +122,9 @@ struct RowJudge {
         // In a text, a separator too many may have moved the name.
         let isMoved = extra > 0 && plan.origin == .text
         if isMoved, !isLenient && plan.header != nil || !isInPlace(record, extra: extra) { return malformed }
-        guard let name = ScreenName(typed: text), !isPlaceholder(text, name), !isHeader(record, name) else {
+        guard let name = ScreenName(typed: text), !isPlaceholder(text, name), !isHeader(record, name),
+            isOfColumn(text, name)
+        else {
             return invalid(.invalidScreenName, text)
         }
         guard !isMoved, let place = filled(plan.ids, or: otherIDs, in: record) else {
@@ -163,6 +166,12 @@ struct RowJudge {
         name.folded.utf8.count <= 4 && AccountCell.isPlaceholder(text.withoutBlanks)
     }
 
+    /// Under `Bluesky`, `alice` is a handle without its domain, and not a stranger's account on X.
+    private func isOfColumn(_ text: String, _ name: ScreenName) -> Bool {
+        guard let platform = plan.platform, platform != name.platform else { return true }
+        return CellShape(text) == .address || name.folded.hasSuffix(".bsky.social")
+    }
+
     private func isHeader(_ record: Record, _ name: ScreenName) -> Bool {
         guard headingNames.contains(name) else { return false }
         let own = record[plan.names].withoutBlanks
@@ -188,10 +197,17 @@ struct RowJudge {
     }
 
     private func takeEarlierAnswer(of record: Record, _ added: AddedColumns, into row: inout TableRow) {
-        guard let user = row.user else { return }
+        guard let user = row.user, plan.areAnswersOwn else { return }
         if case .known(let id) = AccountCell.Identifier(added.accountID(in: record)) {
-            // The answer was about the account in another column.
-            guard id.platform == user.screenName.platform else { return }
+            guard id.platform == user.screenName.platform else {
+                // The answer was about the account in another column, or about a link of which only the label is left.
+                let text: String = record.account(at: plan.names)
+                if plan.platform == nil, CellShape(text) == .word {
+                    row.user = nil
+                    row.invalid = InvalidRow(line: record.line, value: text, reason: .invalidScreenName)
+                }
+                return
+            }
             row.user?.accountID = id
         }
         row.earlier = added.answer(in: record)

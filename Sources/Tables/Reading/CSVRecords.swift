@@ -126,6 +126,8 @@ private struct CSVJoiner {
     private struct OpenRecord {
         var lines: [Line] = []
         var size: Int = 0
+        /// The platform of the account on its first line.
+        var platform: Platform?
         /// The lines inside the quotation marks, and how many of them are rows on their own.
         var inside: Int = 0
         var rows: Int = 0
@@ -182,7 +184,10 @@ private struct CSVJoiner {
         }
         let (cells, isOpen) = fields.cells(of: line.bytes)
         if isOpen, line.number > lastBroken {
-            open = OpenRecord(lines: [line], size: line.bytes.count)
+            let name: ScreenName? = plan.flatMap {
+                $0.names < cells.count ? ScreenName(typed: cells[$0.names].text) : nil
+            }
+            open = OpenRecord(lines: [line], size: line.bytes.count, platform: name?.platform)
         } else {
             try receive(Record(line: line.number, cells: cells, fault: isOpen ? fault(.unclosedQuote) : nil))
         }
@@ -228,8 +233,10 @@ private struct CSVJoiner {
         let cells = fields.cells(of: line.bytes).cells
         guard cells.count == plan.count, !cells.contains(where: { $0.text.utf8.first == .space }) else { return false }
         let id = plan.ids.map { cells[$0].text } ?? ""
-        return ScreenName(typed: cells[plan.names].text) != nil
-            && AccountCell.Identifier(id) != .invalid(.invalidAccountID)
+        guard let name = ScreenName(typed: cells[plan.names].text) else { return false }
+        // Any word is a name on X. Below a Bluesky handle it is only a word.
+        if open.platform == .bluesky, name.platform == .x, !CellShape(cells[plan.names].text).isCertain { return false }
+        return AccountCell.Identifier(id) != .invalid(.invalidAccountID)
     }
 }
 

@@ -195,7 +195,9 @@ struct JSONRecords {
             else { return members.allSatisfy { Self.emptyPageKeys.contains($0.key) } ? [] : nil }
             let isRow = members.contains { member in
                 guard !isNested(member) else { return false }
-                return Heading(member.key).meaning >= .account || member.key == "checkedAt"
+                let meaning: Heading.Meaning = Heading(member.key).meaning
+                return meaning >= .account || meaning == .phrase || member.key == "checkedAt"
+                    || CellShape(JSONScanner.cell(of: bytes, in: member.range).text).isCertain
                     || member.key == collector.options.column
                     || member.key == "name" && (value.isElement || shape == .lines)
             }

@@ -14,7 +14,7 @@ final class WorkbookWriter {
     /// In characters. A date in a narrower column is shown as `###`.
     private static let columnWidth: Double = 20
 
-    init(headings: [String], scratchFolder: String) throws(TableError) {
+    init(headings: [String], sheet name: String, scratchFolder: String) throws(TableError) {
         let file = try ScratchFile.create(in: scratchFolder)
         var options = lxw_workbook_options()
         options.constant_memory = 1
@@ -24,7 +24,7 @@ final class WorkbookWriter {
             options.tmpdir = .init(folder.baseAddress)
             return workbook_new_opt(file.path, &options)
         }
-        guard let workbook, let sheet = workbook_add_worksheet(workbook, "Answers") else {
+        guard let workbook, let sheet = workbook_add_worksheet(workbook, name) else {
             let failure = ScratchFile.failure(in: scratchFolder)
             lxw_workbook_free(workbook)
             close(file.descriptor)

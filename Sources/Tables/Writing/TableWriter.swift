@@ -24,11 +24,14 @@ package final class TableWriter {
     private let keys: [String]
     private let workbook: WorkbookWriter?
 
-    package init(_ format: TableFormat, headings: [String], scratchFolder: String) throws {
+    /// - Parameter sheet: the name of a workbook's sheet.
+    package init(_ format: TableFormat, headings: [String], sheet: String? = nil, scratchFolder: String) throws {
         self.format = format
         width = headings.count
         keys = format == .ndjson ? Self.keys(for: headings) : []
-        workbook = format == .xlsx ? try WorkbookWriter(headings: headings, scratchFolder: scratchFolder) : nil
+        workbook =
+            format == .xlsx
+            ? try WorkbookWriter(headings: headings, sheet: sheet ?? "Answers", scratchFolder: scratchFolder) : nil
         if format == .csv || format == .tsv { header = try add([headings.map { Cell($0) }]) }
     }
 

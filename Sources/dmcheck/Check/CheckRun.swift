@@ -28,6 +28,10 @@ struct CheckRun: Sendable {
         guard !command.writesOverInput || input.layout.otherSheets == 0 else {
             throw ValidationError("\(source.file) has other sheets, which would be lost; give -o another file.")
         }
+        guard !command.writesOverInput || !input.layout.hasLinks else {
+            throw ValidationError(
+                "the accounts of \(source.file) are links, which would be lost; give -o another file.")
+        }
         if !command.json { Terminal.printError(CheckSummary.choice(in: input.layout)) }
         let terms: [String] =
             source.questions.map(\.rawValue) + [
@@ -132,7 +136,7 @@ struct CheckRun: Sendable {
         }
         try await table.write { write in
             try await DatasetRows(of: record, with: access).writeTable(
-                format, keeping: command.verdicts.filter,
+                format, sheet: command.writesOverInput ? source.sheet : nil, keeping: command.verdicts.filter,
                 inspect: { row in
                     if let name = row.answer?.user.screenName, row.flags.contains(.notChecked),
                         failed.contains(name.folded)

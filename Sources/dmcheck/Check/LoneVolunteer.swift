@@ -25,6 +25,7 @@ final class LoneVolunteer: Sendable {
     let checker: PersistentChecker
     private let terms: PlatformTerms
     private let limit: Int?
+    private let readsLists: Bool
     private let isQuiet: Bool
     private let socket: String
     private let state: Mutex<State> = Mutex(State())
@@ -47,6 +48,7 @@ final class LoneVolunteer: Sendable {
         checker = PersistentChecker(base, terms: terms) { api.hasAnswered }
         self.platform = platform
         self.socket = socket
+        readsLists = command.source.questions.contains { $0 != .dm }
         isQuiet = command.json
     }
 
@@ -100,7 +102,12 @@ final class LoneVolunteer: Sendable {
             Terminal.endProgress()
             Terminal.printError("\(title): \(reason)")
         }
-        if case .limitReached = notice { keep("--limit is reached; the same command checks the next accounts on X") }
+        if case .limitReached = notice {
+            keep(
+                readsLists
+                    ? "--limit is reached; each name in a list counts too, so go on with a limit above the longest list"
+                    : "--limit is reached; the same command checks the next accounts on X")
+        }
         if case .rowRefused = notice { keep("\(notice)") }
         if case .listGivenBack = notice { keep("\(notice)") }
     }

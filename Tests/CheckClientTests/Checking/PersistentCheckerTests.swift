@@ -11,7 +11,12 @@ struct PersistentCheckerTests {
         let requests = Mutex(0)
         let failure: @Sendable ([String], Duration) -> PlatformFailure?
 
-        init(_ failure: @escaping @Sendable ([String], Duration) -> PlatformFailure?) { self.failure = failure }
+        let failureTakes: Duration
+
+        init(failureTakes: Duration = .zero, _ failure: @escaping @Sendable ([String], Duration) -> PlatformFailure?) {
+            self.failureTakes = failureTakes
+            self.failure = failure
+        }
 
         var now: Duration { time.withLock { $0 } }
         var results: [CheckResult] {
@@ -32,7 +37,10 @@ struct PersistentCheckerTests {
 
         func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {
             requests.withLock { $0 += 1 }
-            if let failure = failure(users.map(\.screenName), now) { throw failure }
+            if let failure = failure(users.map(\.screenName), now) {
+                time.withLock { $0 += failureTakes }
+                throw failure
+            }
             for user in users {
                 let isFriend = user.screenName == "friend" ? true : nil
                 say(.result(CheckResult(screenName: user.screenName, verdict: .dm, followsChecker: isFriend)))
@@ -53,6 +61,19 @@ struct PersistentCheckerTests {
         #expect(await checker.failed == bad)
         #expect(world.results.map(\.screenName).sorted() == names.dropLast(count).sorted())
         #expect(world.now < .seconds(60))
+    }
+
+    @Test("accounts whose requests hang are set aside, and the others are checked", arguments: [1, 8])
+    func hanging(count: Int) async throws {
+        let bad = Set(names.suffix(count))
+        let world = World(failureTakes: .seconds(15)) { names, _ in
+            names.contains(where: bad.contains) ? .temporary("no answer") : nil
+        }
+        let checker = world.checker()
+        try await world.run(checker, names)
+        #expect(await checker.failed == bad)
+        #expect(world.results.count == names.count - count)
+        #expect(world.now < .seconds(180 * count))
     }
 
     @Test("an outage of a minute costs no account", arguments: [1, 25])
