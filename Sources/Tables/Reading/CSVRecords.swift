@@ -266,7 +266,7 @@ private struct CSVFields {
                 var end = close ?? first
                 while end < bytes.count, bytes[end] != separator { end += 1 }
                 let text =
-                    close.map { Self.quoted(bytes, first..<end, close: $0) }
+                    close.map { Self.quoted(bytes, start..<end, marks: (first, $0)) }
                     ?? String(cell: UnsafeBufferPointer(rebasing: bytes[start..<end]))
                 cells.append(Cell(FormulaGuard.removed(from: text)))
                 start = end + 1
@@ -288,12 +288,14 @@ private struct CSVFields {
         return nil
     }
 
-    private static func quoted(_ bytes: UnsafeBufferPointer<UInt8>, _ cell: Range<Int>, close: Int) -> String {
+    private static func quoted(_ bytes: UnsafeBufferPointer<UInt8>, _ cell: Range<Int>, marks: (open: Int, close: Int))
+        -> String
+    {
         // With text after the closing mark, the marks are the writer's own: `"Red" Smith`.
-        guard bytes[(close + 1)..<cell.upperBound].allSatisfy({ $0 <= .space }) else {
+        guard bytes[(marks.close + 1)..<cell.upperBound].allSatisfy({ $0 <= .space }) else {
             return String(cell: UnsafeBufferPointer(rebasing: bytes[cell]))
         }
-        let text = UnsafeBufferPointer(rebasing: bytes[(cell.lowerBound + 1)..<close])
+        let text = UnsafeBufferPointer(rebasing: bytes[(marks.open + 1)..<marks.close])
         guard text.contains(.quote) else { return String(cell: text) }
         var isDoubled = false
         let plain = text.filter { byte in

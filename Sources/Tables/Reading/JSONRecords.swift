@@ -114,7 +114,8 @@ struct JSONRecords {
             return JSONScanner.isValue(bytes, in: bytes.indices) ? [.init(key: "account", range: bytes.indices)] : nil
         }
         guard let items else {
-            if shape == .lines { return try refuse(value, line: line, .malformedRow) }
+            let isLong = collector.options.purpose == .users && value.bytes.count > TableLimits.lineBytes
+            if shape == .lines { return try refuse(value, line: line, isLong ? .lineTooLong : .malformedRow) }
             throw TableError("row \(line) is not valid JSON; correct it, or save the file again")
         }
         if isObject, mayBePage, let rows = rows(ofPage: items, value) {
@@ -149,10 +150,12 @@ struct JSONRecords {
         // Most objects have the keys of the first one, in the same order.
         if items.count <= collector.keys.count, zip(items, collector.keys).allSatisfy({ $0.key == $1 }) { return cells }
         guard Set(items.map(\.key)).count == items.count else { return nil }
+        // A list of users tells a missing name from an empty one.
+        let missing = Cell("", kind: collector.options.purpose == .users ? .json : .text)
         var row: [Cell] = []
         for (item, cell) in zip(items, cells) {
             guard let column = try column(for: item.key, line: line) else { continue }
-            if column >= row.count { row += repeatElement(Cell(""), count: column + 1 - row.count) }
+            if column >= row.count { row += repeatElement(missing, count: column + 1 - row.count) }
             row[column] = cell
         }
         return row
