@@ -76,8 +76,12 @@ package struct EarlierAnswer: Hashable, Sendable {
     package var checkedAt: String
     package var changedAt: String
     package var previousVerdict: String
+    /// If it is not empty, the answer may be about another column. It counts only for the account with this id.
+    package var onlyForID: String
 
-    package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String) {
+    package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String, onlyForID: String = "")
+    {
+        self.onlyForID = onlyForID
         self.verdict = verdict
         self.checkedAt = checkedAt
         self.changedAt = changedAt

@@ -133,6 +133,7 @@ struct ColumnTests {
         (#"[["Name","Twitter"],["Ann","old_gate"]]"#, "old_gate"),
         (#"{"url":"https://bsky.app/profile/a.example","followers":["b.example"]}"#, "a.example"),
         (#"{"author_handle":"a.example","data":{"handle":"b.example"}}"#, "a.example"),
+        (#"{"query":"@old_gate","data":[{"username":"wet_stone"}]}"#, "wet_stone"),
         (#"{"url":"https://example.org/users","data":[{"handle":"b.example"}]}"#, "b.example"),
         (#"{"name":"Ann","twitter":"old_gate","data":[1],"n":NaN}"#, "old_gate"),
     ]

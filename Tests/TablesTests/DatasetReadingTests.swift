@@ -65,6 +65,8 @@ struct DatasetReadingTests {
         let added = "accountID,currentName,verdict,checkedAt,changedAt,previousVerdict,flags"
         let two = "handle,assistant,\(added)\na.bsky.social,b.bsky.social,did:plc:a,,dm,,,,"
         #expect(try await Table(two, column: "assistant").accounts == "b.bsky.social")
+        let domain = try await Table("handle,assistant,\(added)\na.bsky.social,b.example,did:plc:b,,dm,,,,")
+        #expect(domain.accounts == "a.bsky.social" && domain.rows.first?.earlier?.onlyForID == "did:plc:b")
         let label = "Profile,\(added)\nAlice,did:plc:a,,dm,,,,\n@b.example,did:plc:b,,dm,,,,"
         #expect(try await Table(label, column: "1").accounts == "- b.example:did:plc:b")
     }
@@ -78,6 +80,11 @@ struct DatasetReadingTests {
         ])
     func earlierMoved(header: String, own: String) async throws {
         #expect(try await Table(header + "\n,a.example,5").layout.headings == ["handle", own])
+    }
+
+    @Test("the lines of an address are no accounts on X")
+    func address() async throws {
+        #expect(try await Table("handle,name,address\nann_x,Ann,\"Flat 2\nLeeds,Yorkshire,UK\"").accounts == "ann_x")
     }
 
     @Test("a column of user names does not win over a column of Bluesky handles")

@@ -10,12 +10,12 @@ package actor PersistentChecker: Checker {
     private struct Attempt {
         var users: [UserReference]
         var notBefore: Duration = .zero
-        /// How often this request of one user has failed while the platform worked.
+        /// How often it has failed as a request of one user while the platform worked. A hang counts for more.
         var strikes: Int = 0
     }
 
     private static let strikesPerAccount: Int = 5
-    /// A request that fails after this time has hung. Two of them use up an account's strikes.
+    /// A request that fails after this time has hung. An account is set aside after two of them.
     private static let hanging: (time: Duration, strikes: Int) = (.seconds(10), 3)
     /// The first pause after a failure. It doubles four times at most.
     private static let firstPause: Duration = .milliseconds(250)
@@ -34,6 +34,10 @@ package actor PersistentChecker: Checker {
     private var witness: UserReference?
     /// When the platform first failed after the last progress.
     private var stuckSince: Duration?
+    /// Whether the platform has answered about the witness after the last failure.
+    private var hasWitnessAnswered: Bool = false
+    /// Whether all accounts of a call were set aside after the last progress.
+    private var hasDroppedCall: Bool = false
     private var failuresInARow: Int = 0
     private var refusalsInARow: Int = 0
     /// The accounts for which the platform kept failing, in lower case.
@@ -108,11 +112,17 @@ package actor PersistentChecker: Checker {
             // The platform may have charged for them. So the volunteer asks again, and counts that against its limit.
             if isLeftOut, terms.centsPerUser > 0 { return }
             try Task.checkCancellation()
-            try giveUpIfHopeless(after: failure, on: attempt.users + queue.flatMap(\.users))
+            let left: [UserReference] = attempt.users + queue.flatMap(\.users)
+            guard try isWorthTrying(after: failure, on: left) else {
+                for user in left { await say(.skipped(screenName: user.screenName)) }
+                return
+            }
             let isPlatformUp: Bool = try await isPlatformUp()
             if attempt.users.count > 1 {
                 let half: Int = attempt.users.count / 2
-                queue += [attempt.users[..<half], attempt.users[half...]].map { Attempt(users: Array($0)) }
+                queue += [attempt.users[..<half], attempt.users[half...]].map {
+                    Attempt(users: Array($0), strikes: strikes - 1)
+                }
                 continue
             }
             if isPlatformUp { attempt.strikes += strikes }
@@ -134,8 +144,8 @@ package actor PersistentChecker: Checker {
             case .result(let result):
                 witness = users.first { $0.screenName == result.screenName } ?? witness
                 left.removeAll { $0.screenName == result.screenName }
-                stuckSince = nil
-            case .step(.page): (left, stuckSince) = ([], nil)
+                (stuckSince, hasDroppedCall) = (nil, false)
+            case .step(.page): (left, stuckSince, hasDroppedCall) = ([], nil, false)
             case .step(.account): (left, witness) = ([], users.first)
             case .skipped(let name):
                 failed.insert(name.lowercased())
@@ -148,7 +158,11 @@ package actor PersistentChecker: Checker {
     }
 
     /// Throws what the volunteer has to handle: a rate limit, a failure that may cost money, or the end.
-    private func giveUpIfHopeless(after failure: PlatformFailure, on users: [UserReference]) throws(PlatformFailure) {
+    ///
+    /// - Returns: `false` if these users have failed, and others may still be answered.
+    private func isWorthTrying(after failure: PlatformFailure, on users: [UserReference]) throws(PlatformFailure)
+        -> Bool
+    {
         let stuck: Duration = clock.now() - (stuckSince ?? clock.now())
         stuckSince = stuckSince ?? clock.now()
         switch failure {
@@ -162,9 +176,12 @@ package actor PersistentChecker: Checker {
             if refusalsInARow > 0 { (refusalsInARow, stuckSince) = (0, clock.now()) }
             guard clock.now() - (stuckSince ?? .zero) < Self.patience else {
                 if hasReachedPlatform() { failed.formUnion(users.map { $0.screenName.lowercased() }) }
-                throw .permanent(reason, mayBeCharged: mayBeCharged)
+                guard hasWitnessAnswered, !hasDroppedCall else { throw .permanent(reason, mayBeCharged: mayBeCharged) }
+                (hasDroppedCall, stuckSince) = (true, nil)
+                return false
             }
             if mayBeCharged, terms.centsPerUser > 0 { throw failure }
+            return true
         }
     }
 
@@ -177,7 +194,8 @@ package actor PersistentChecker: Checker {
             // Only the lines matter: a failure leaves none.
             try? await base.check([witness]) { _ = heard.hear($0) }
             isUp = heard.all.contains { if case .result = $0 { true } else { false } }
-            if isUp { (failuresInARow, stuckSince) = (0, nil) }
+            hasWitnessAnswered = isUp
+            if isUp { failuresInARow = 0 }
         }
         if failuresInARow > 0 { try await clock.sleep(Self.pause(after: isUp ? 1 : failuresInARow)) }
         return isUp

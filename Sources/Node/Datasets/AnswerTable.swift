@@ -33,7 +33,7 @@ package struct AnswerRow: Sendable {
     package var lastChange: (at: Timestamp?, from: Verdict?) {
         let own: (at: Timestamp?, from: Verdict?) =
             answer?.previousVerdict == nil ? (nil, nil) : (answer?.since, answer?.previousVerdict)
-        guard let earlier, let answer else { return own }
+        guard let earlier, let answer, ["", answer.user.accountID?.text].contains(earlier.onlyForID) else { return own }
         let stated: (at: Timestamp?, from: Verdict?) =
             (Timestamp(earlier.changedAt), Verdict(name: earlier.previousVerdict))
         guard let seed = Verdict(name: earlier.verdict) ?? (stated.at == nil ? stated.from : nil) else { return own }

@@ -29,12 +29,14 @@ package struct DatasetAccess: Sendable {
     func perform(_ request: Request, patiently: Bool = true) async throws -> Response {
         var attemptsLeft: Int = patiently ? Self.attempts : 1
         let end: ContinuousClock.Instant = .now + Self.pause * Self.attempts
+        var mayBeApplied: Bool = false
         while true {
             do {
                 return try await environment.perform(request, stale: stale)
             } catch let refusal as Refusal where refusal.isPassing {
                 attemptsLeft -= 1
-                guard attemptsLeft > 0, .now < end else { throw refusal }
+                mayBeApplied = mayBeApplied || refusal == refusal.afterAChange
+                guard attemptsLeft > 0, .now < end else { throw mayBeApplied ? refusal.afterAChange : refusal }
                 try await Task.sleep(for: Self.pause)
             }
         }
@@ -131,7 +133,8 @@ package struct DatasetAccess: Sendable {
     }
 
     func remove(_ name: DatasetName) async throws {
-        try await erase(try await step(.remove(name), patiently: false).dropped)
+        let dropped: DatasetID? = try await step(.remove(name), patiently: false).dropped
+        do { try await erase(dropped) } catch let refusal as Refusal { throw refusal.afterAChange }
     }
 
     func erase(_ id: DatasetID?) async throws {
@@ -153,6 +156,13 @@ extension DatasetStep {
 }
 
 extension Refusal {
+    /// The refusal as a call gives it whose earlier request may have changed something.
+    var afterAChange: Refusal {
+        if case .unavailable(_, let seconds) = self { return .unavailable(.unknown, retryAfterSeconds: seconds) }
+        if case .timeout = self { return .timeout(.unknown) }
+        return self
+    }
+
     /// Whether the same request may succeed in a moment.
     fileprivate var isPassing: Bool {
         switch self {

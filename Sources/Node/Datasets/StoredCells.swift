@@ -34,6 +34,6 @@ extension EarlierAnswer: PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             verdict: coder.next(\.verdict), checkedAt: coder.next(\.checkedAt), changedAt: coder.next(\.changedAt),
-            previousVerdict: coder.next(\.previousVerdict))
+            previousVerdict: coder.next(\.previousVerdict), onlyForID: coder.next(\.onlyForID))
     }
 }

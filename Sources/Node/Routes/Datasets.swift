@@ -68,7 +68,11 @@ extension Endpoints {
         } catch let refusal as Refusal {
             throw Problem(refusal, trace: call.trace.traceID).closing()
         }
-        return Answer(hasReplaced ? 200 : 201, try await summary(of: name, call, patiently: true))
+        do {
+            return Answer(hasReplaced ? 200 : 201, try await summary(of: name, call, patiently: true))
+        } catch let refusal as Refusal {
+            throw refusal.afterAChange
+        }
     }
 
     private func summary(of name: DatasetName, _ call: Call, patiently: Bool) async throws -> Dataset {

@@ -222,11 +222,14 @@ struct ColumnChoice {
         return found.count { $0 == .x } * 2 >= found.count ? .x : nil
     }
 
-    /// Whether another column holds other accounts of the same platform.
+    /// Whether another column may hold other accounts of the same platform.
     func hasRival(of names: Int) -> Bool {
         guard let own = columns.first(where: { $0.index == names }) else { return false }
         return columns.contains { other in
-            (isHeadedAsAccounts(other) || other.isCertain) && !isRepeated(other, in: own)
+            let mayHoldAccounts: Bool =
+                isHeadedAsAccounts(other) || other.isCertain
+                || !other.heading.isAboutOthers && other.shape[.domain, .plain] * 2 > other.shape.filled
+            return mayHoldAccounts && !isRepeated(other, in: own)
                 && !platforms(in: other).isDisjoint(with: platforms(in: own))
         }
     }

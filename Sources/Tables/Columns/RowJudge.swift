@@ -197,8 +197,15 @@ struct RowJudge {
     }
 
     private func takeEarlierAnswer(of record: Record, _ added: AddedColumns, into row: inout TableRow) {
-        guard let user = row.user, plan.areAnswersOwn else { return }
-        if case .known(let id) = AccountCell.Identifier(added.accountID(in: record)) {
+        guard let user = row.user else { return }
+        let identifier: AccountCell.Identifier = AccountCell.Identifier(added.accountID(in: record))
+        guard plan.areAnswersOwn else {
+            guard case .known(let id) = identifier else { return }
+            row.earlier = added.answer(in: record)
+            row.earlier?.onlyForID = id.text
+            return
+        }
+        if case .known(let id) = identifier {
             guard id.platform == user.screenName.platform else {
                 // The answer was about the account in another column, or about a link of which only the label is left.
                 let text: String = record.account(at: plan.names)

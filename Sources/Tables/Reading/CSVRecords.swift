@@ -135,6 +135,8 @@ private struct CSVJoiner {
 
     private enum Step { case isOpen, isWhole, isBroken }
 
+    private static let addressLines: Int = 5
+
     private let fields: CSVFields
     private let limit: Int
     /// `nil` while the columns are not known.
@@ -223,6 +225,8 @@ private struct CSVJoiner {
     private var enclosesRows: Bool {
         // An answer table was written by a program.
         guard let plan, plan.added == nil, open.rows * 2 > open.inside else { return false }
+        // Any word is a name on X, so without ids the lines of an address look like rows.
+        if purpose == .dataset, open.platform == .x, plan.ids == nil, open.rows <= Self.addressLines { return false }
         // A line or two of a real cell can look like rows. Then the first line must be a whole row too.
         guard open.rows <= 2 else { return true }
         return fields.cells(of: open.lines[0].bytes).cells.count == plan.count && open.rows + plan.count > 3

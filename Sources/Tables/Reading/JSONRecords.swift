@@ -200,7 +200,7 @@ struct JSONRecords {
                 guard !isNested(member) else { return false }
                 let meaning: Heading.Meaning = Heading(member.key).meaning
                 return meaning >= .account || meaning == .phrase || member.key == "checkedAt"
-                    || CellShape(JSONScanner.cell(of: bytes, in: member.range).text).isCertain
+                    || meaning > .name && CellShape(JSONScanner.cell(of: bytes, in: member.range).text).isCertain
                     || member.key == collector.options.column
                     || member.key == "name" && (value.isElement || shape == .lines)
             }

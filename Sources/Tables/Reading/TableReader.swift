@@ -28,28 +28,27 @@ package enum TableReader {
         while beginning.count < zipSignature.count, !hasEnded {
             if let chunk = try await next() { beginning += chunk } else { hasEnded = true }
         }
-        var first: [UInt8]? = beginning
-        func rest() async throws -> [UInt8]? {
-            if let chunk = first.take() { return chunk }
-            return hasEnded ? nil : try await next()
-        }
+        // No closure gives the beginning back: optimised by Swift 6.3, its captured variable is released twice.
         if beginning.starts(with: gzipSignature) {
             guard mayBePacked else { throw TableError("it is compressed with gzip twice; unpack it first") }
-            let file = try await spool(rest, options)
+            let file = try await spool(beginning, hasEnded: hasEnded, next, options)
             try await Gzip(file).verify()
             let gzip = try Gzip(file)
             return try await read(options, mayBePacked: false, from: { try gzip.next() }, each: each)
         }
         if beginning.starts(with: zipSignature) {
-            return try await Workbook(try await spool(rest, options)).read(options, each: each)
+            let file: ScratchFile = try await spool(beginning, hasEnded: hasEnded, next, options)
+            return try await Workbook(file).read(options, each: each)
         }
         var table = try TextTable(options)
-        while let chunk = try await rest() {
+        var waiting: [UInt8]? = beginning
+        while let chunk = waiting {
             for start in stride(from: 0, to: chunk.count, by: TableLimits.pieceBytes) {
                 try table.push(chunk[start...].prefix(TableLimits.pieceBytes))
                 while let rows = try table.nextRows() { try await each(table.layout, rows) }
             }
             try Task.checkCancellation()
+            waiting = hasEnded ? nil : try await next()
         }
         try table.end()
         while let rows = try table.nextRows() { try await each(table.layout, rows) }
@@ -57,11 +56,14 @@ package enum TableReader {
     }
 
     /// Keeps an archive in a file, so that it can be checked as a whole before its first row is used.
-    private static func spool(_ next: () async throws -> [UInt8]?, _ options: ReadingOptions) async throws
+    private static func spool(
+        _ beginning: [UInt8], hasEnded: Bool, _ next: () async throws -> [UInt8]?, _ options: ReadingOptions
+    ) async throws
         -> ScratchFile
     {
         let file = try ScratchFile(in: options.scratchFolder)
-        while let chunk = try await next() {
+        try file.append(beginning)
+        while !hasEnded, let chunk = try await next() {
             try file.append(chunk)
             try TableLimits.check(unpacked: file.size, packed: file.size)
         }

@@ -62,7 +62,7 @@ struct CheckCrew: Sendable {
             + (command.depth > 0 ? ", and with --depth many times that" : "")
         guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1, command.source.file != "-" else {
             throw ValidationError(
-                "\(cost); to agree, give --limit N, the most accounts to pay for: --limit \(max(1, reads))")
+                "\(cost); to agree, give --limit N, the most accounts to read, also in lists: --limit \(max(1, reads))")
         }
         while true {
             _ = Terminal.writeAll(Array("dmcheck: \(cost). Go on? [y/n] ".utf8), to: STDERR_FILENO)

@@ -63,7 +63,7 @@ struct PersistentCheckerTests {
         #expect(world.now < .seconds(60))
     }
 
-    @Test("accounts whose requests hang are set aside, and the others are checked", arguments: [1, 8])
+    @Test("accounts whose requests hang are set aside, and the others are checked", arguments: [1, 3])
     func hanging(count: Int) async throws {
         let bad = Set(names.suffix(count))
         let world = World(failureTakes: .seconds(15)) { names, _ in
@@ -73,7 +73,18 @@ struct PersistentCheckerTests {
         try await world.run(checker, names)
         #expect(await checker.failed == bad)
         #expect(world.results.count == names.count - count)
-        #expect(world.now < .seconds(180 * count))
+        #expect(world.now < .seconds(180))
+    }
+
+    @Test("a platform that fails for every new account is given up, however many there are")
+    func partialOutage() async throws {
+        let world = World(failureTakes: .seconds(1)) { names, _ in names == ["first"] ? nil : .temporary("500") }
+        let checker = world.checker()
+        try await world.run(checker, ["first"])
+        await #expect(throws: PlatformFailure.permanent("500")) {
+            for name in names { try await world.run(checker, [name, name + "b"]) }
+        }
+        #expect(world.now < .seconds(200))
     }
 
     @Test("an outage of a minute costs no account", arguments: [1, 25])
