@@ -10,6 +10,8 @@ struct CheckSummary: Encodable, Sendable {
     private(set) var rows: Int = 0
     private(set) var invalid: Int = 0
     private(set) var notChecked: Int = 0
+    /// A result that has another id than its row is refused, in every run.
+    private var uncheckedWithID: Int = 0
     private(set) var failed: Int = 0
     private(set) var listSkipped: Int = 0
     private(set) var byVerdict: [String: Int] = [:]
@@ -38,6 +40,9 @@ struct CheckSummary: Encodable, Sendable {
         rows += 1
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
         if row.flags.contains(.invalid) { invalid += 1 }
+        if row.flags.contains(.notChecked), row.answer?.user.accountID != nil, row.answer?.checkedAt == nil {
+            uncheckedWithID += 1
+        }
         if row.flags.contains(.listSkipped) { listSkipped += 1 }
         if row.flags.contains(.failed) { failed += 1 } else if row.flags.contains(.notChecked) { notChecked += 1 }
     }
@@ -50,7 +55,8 @@ struct CheckSummary: Encodable, Sendable {
             (notChecked, "flagged notChecked"), (failed, "flagged failed"),
         ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
         let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
-        let reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
+        var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
+        if uncheckedWithID > 0 { reasons.append("if a name has passed to another account, empty the id in its row") }
         throw CommandFailure(([(missing + lists).joined(separator: ", ")] + reasons).joined(separator: "; "))
     }
 
