@@ -60,6 +60,17 @@ extension String {
     private static let windowsLetters: [UInt16] = Array(
         "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".utf16)
 
+    /// Whether one letter has thousands of accents. Comparing such a text takes quadratic time.
+    var hasEndlessMarks: Bool {
+        let most: Int = 2000
+        guard utf8.count > 2 * most else { return false }
+        var marks: Int = 0
+        return unicodeScalars.contains { scalar in
+            marks = scalar.isASCII || !scalar.properties.isGraphemeExtend ? 0 : marks + 1
+            return marks > most
+        }
+    }
+
     var isDigits: Bool { !isEmpty && utf8.allSatisfy(\.isDigit) }
 
     /// Whether the text is a decimal number, such as `-5`, `+0.25` or `1e-3`.

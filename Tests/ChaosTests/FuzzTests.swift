@@ -79,12 +79,13 @@ struct FuzzTests {
     }
 
     /// All calls that the node lists. Parameters name nothing that exists. The client id is malformed, because
-    /// registering needs no token.
+    /// registering needs no token. So is a dataset's name, because any word is a list of accounts.
     private static func calls(of api: API) async throws -> [Fuzzer.Call] {
         guard case .object(let paths) = try await api.call(.GET, "/openapi.json").json["paths"] else { return [] }
         return paths.sorted { $0.key < $1.key }.flatMap { path, item -> [Fuzzer.Call] in
             guard case .object(let methods) = item else { return [] }
-            let target = path.replacing("{id}", with: "09").replacing(/\{[a-zA-Z]+\}/, with: "nobody")
+            let target = path.replacing("{id}", with: "09").replacing("datasets/{name}", with: "datasets/NO_BODY")
+                .replacing(/\{[a-zA-Z]+\}/, with: "nobody")
             return methods.keys.sorted().map { Fuzzer.Call(method: $0.uppercased(), target: target) }
         }
     }

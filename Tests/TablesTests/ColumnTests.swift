@@ -129,7 +129,7 @@ struct ColumnTests {
             "[\n {\"handle\":\"a.example\",\"did\":\"did:plc:a\"},\n {\"handle\":\"b.example\"},\n]",
             "a.example:did:plc:a b.example"
         ),
-        (#"["old_gate","@wet_stone",null]"#, "old_gate wet_stone -"),
+        (#"["old_gate","@wet_stone","N/A"]"#, "old_gate wet_stone -"),
         (#"[["Name","Twitter"],["Ann","old_gate"]]"#, "old_gate"),
         (#"{"url":"https://bsky.app/profile/a.example","followers":["b.example"]}"#, "a.example"),
         (#"{"author_handle":"a.example","data":{"handle":"b.example"}}"#, "a.example"),

@@ -195,10 +195,14 @@ private struct ReportRow {
 
     /// Reads an array of words, or one text with spaces between them.
     private static func words(in value: JSONValue) -> [String]? {
-        if let text = value.string { return text.split(separator: " ").map(String.init) }
+        // No known word has other characters, and comparing them can take quadratic time.
+        func isPlain(_ word: String) -> Bool { word.utf8.allSatisfy { $0 < 0x80 } }
+        if let text = value.string {
+            return text.utf8.split(separator: UInt8(ascii: " ")).compactMap { String($0) }.filter(isPlain)
+        }
         guard value.kind == .array else { return nil }
         let words = value.elements.compactMap(\.string)
-        return words.count == value.count ? words : nil
+        return words.count == value.count ? words.filter(isPlain) : nil
     }
 }
 

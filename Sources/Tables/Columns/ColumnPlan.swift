@@ -30,6 +30,10 @@ struct ColumnPlan {
     /// Finds the header and the columns from the first rows of a text or a sheet.
     init(rows sample: [Record], origin: Origin, _ options: ReadingOptions) throws(TableError) {
         guard !sample.isEmpty else { throw .empty }
+        let top: ArraySlice<Record> = sample.prefix(TableLimits.titleRows + 1)
+        if let odd = top.first(where: { $0.cells.contains(where: \.text.hasEndlessMarks) }) {
+            throw TableError("a letter on line \(odd.line) has thousands of accents; remove it")
+        }
         let found = HeaderSearch(sample).find(column: options.column)
         var header = found.header.map { sample[$0].cells.map(\.text) }
         // Some programs fill every row up to the last column that they have.

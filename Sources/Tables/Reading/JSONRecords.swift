@@ -113,7 +113,7 @@ struct JSONRecords {
             if isObject || bytes.first == .openBracket { return JSONScanner.items(of: bytes, in: bytes.indices) }
             return JSONScanner.isValue(bytes, in: bytes.indices) ? [.init(key: "account", range: bytes.indices)] : nil
         }
-        guard let items else {
+        guard let items, !items.contains(where: \.key.hasEndlessMarks) else {
             let isLong = collector.options.purpose == .users && value.bytes.count > TableLimits.lineBytes
             if shape == .lines { return try refuse(value, line: line, isLong ? .lineTooLong : .malformedRow) }
             throw TableError("row \(line) is not valid JSON; correct it, or save the file again")

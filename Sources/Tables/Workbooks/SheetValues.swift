@@ -113,13 +113,7 @@ enum SheetText {
 
     /// Escapes what the library would lose or misread.
     static func escaped(_ text: String) -> String {
-        // The library writes a text between `<r>` and `</r>` as XML. So such a text is given as the XML for itself.
-        if text.utf8.starts(with: "<r>".utf8), text.utf8.reversed().starts(with: "</r>".utf8.reversed()) {
-            var xml: [UInt8] = []
-            xml.append(xml: withUnitsEscaped(text))
-            return #"<r><t xml:space="preserve">\#(String(decoding: xml, as: UTF8.self))</t></r>"#
-        }
-        return text.utf8.contains { $0 == UInt8(ascii: "_") || $0 == 0 || $0 == 0xEF } ? withUnitsEscaped(text) : text
+        text.utf8.contains { $0 == UInt8(ascii: "_") || $0 == 0 || $0 == 0xEF } ? withUnitsEscaped(text) : text
     }
 
     private static func withUnitsEscaped(_ text: String) -> String {

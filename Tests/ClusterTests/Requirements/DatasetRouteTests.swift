@@ -14,7 +14,7 @@ struct DatasetRouteTests {
         lines"
         Cy,,none
         Ann again,open_door,Zürich
-        Di,writer.example.com,
+        Di,writer.bsky.social,
 
         """
 
@@ -65,14 +65,14 @@ struct DatasetRouteTests {
             #expect([added.json["accountColumn"], added.json["title"]] == ["Twitter", "The club"])
             #expect(added.json["waitingFor"].array.count == 2)
 
-            try await check(node, node.registered(1), open: ["open_door", "writer.example.com"])
+            try await check(node, node.registered(1), open: ["open_door", "writer.bsky.social"])
             #expect(
                 try await lines(node, "/v1/datasets/people/export") == [
                     "Name,Twitter,Note,accountID,currentName,verdict,checkedAt,changedAt,previousVerdict,flags",
                     "Ann,@Open_Door,'=1+1,,,dm,TIME,,,", "Bob,https://x.com/shut_door,\"two",
                     "lines\",,,non_dm,TIME,,,",
                     "Cy,,none,,,,,,,invalid", "Ann again,open_door,Zürich,,,dm,TIME,,,",
-                    "Di,writer.example.com,,,,dm,TIME,,,",
+                    "Di,writer.bsky.social,,,,dm,TIME,,,",
                 ])
             let shown = try await node.api.operate(.GET, "/v1/datasets").json["items"][0]
             #expect([shown["done"], shown["byVerdict"], shown["waitingFor"]] == [3, ["dm": 2, "non_dm": 1], []])

@@ -143,7 +143,7 @@ struct CallTests {
                 #expect(try JSONDocument(parsing: Array(line.utf8)).root["verdict"]?.kind == .null)
             }
             let csv = try #require(try await server.send("GET", "/v1/export?format=csv", token: token))
-            #expect(csv.text.split(separator: "\r\n").last == "user5,,pending,,false,,")
+            #expect(csv.text.split(separator: "\r\n").last == "user5,,pending,,false,,,,")
         }
     }
 

@@ -27,7 +27,7 @@ struct ResultFieldTests {
         try await TestServer.run { server in
             server.coordinator.details.withLock { $0["motto"] = .text("a\"b") }
             let answer = try await server.send("GET", path, token: StandInCoordinator.operatorToken)
-            #expect(answer?.text.contains(#","motto":"a\"b"}"#) == true)
+            #expect(answer?.text.contains(#","motto":"a\"b""# + (path == "/v1/export" ? #","flags":"# : "}")) == true)
         }
     }
 
