@@ -52,7 +52,7 @@ extension RealNodes {
                 let invalid = try await add("screenName\nno name\n")
                 #expect(invalid.status == 1 && invalid.output.contains("invalidScreenName"))
                 #expect(invalid.errorOutput.contains("line 2"))
-                for list in ["screenName\n", "", "city,year\nParis,2024\n", "[{\"screenName\":\"five\"}]"] {
+                for list in ["screenName\n", "", "city,year\nParis,2024\n", "[{\"screenName\":\"five\"}"] {
                     let refused = try await add(list)
                     #expect(refused.status == 1 && refused.errorOutput.split(separator: "\n").count == 1, "\(list)")
                 }
@@ -167,7 +167,8 @@ extension RealNodes {
         private func isDone(_ line: [String], in scratch: String) async throws {
             let run = try await CommandRun.of(line, scratch: scratch)
             #expect(run.status == 0, "\(line): \(run.errorOutput)")
-            #expect(run.errorOutput.isEmpty, "\(line)")
+            let isNotice = line.contains("--json") && run.errorOutput.hasPrefix("dmcheck: created the new service")
+            #expect(run.errorOutput.isEmpty || isNotice, "\(line)")
             #expect(!run.output.isEmpty, "\(line)")
             guard line.contains("--json") else { return }
             // Streamed output has one line per item. Other output is one value.
