@@ -59,10 +59,10 @@ struct DatasetRouteTests {
     @Test("a spreadsheet goes in, and comes out with the answers of both platforms beside its rows")
     func table() async throws {
         try await TestNode.run { node in
-            let added = try await put(node, "people?title=The%20club")
+            let added = try await put(node, "people?title=Z%C3%BCrich+A%2B%20club")
             #expect(added.status == 201, "\(added.text)")
             #expect(["rows", "invalid", "accounts", "waiting"].map { added.json[$0] } == [5, 1, 3, 3])
-            #expect([added.json["accountColumn"], added.json["title"]] == ["Twitter", "The club"])
+            #expect([added.json["accountColumn"], added.json["title"]] == ["Twitter", "Zürich A+ club"])
             #expect(added.json["waitingFor"].array.count == 2)
 
             try await check(node, node.registered(1), open: ["open_door", "writer.bsky.social"])

@@ -3,7 +3,8 @@ import Cryptography
 
 /// A parsed request target: path segments and query, both percent-decoded.
 ///
-/// Non-ASCII text stays encoded. No valid name contains it, and comparing such strings can take quadratic time.
+/// Non-ASCII text stays encoded. No valid name contains it, and comparing such strings can take quadratic time. Only
+/// the parameters that hold people's own words are decoded in full, with `+` for a space as forms write it.
 ///
 /// Paths are not normalized. Dot segments, empty segments and encoded slashes have no special meaning.
 package struct RequestTarget: Equatable, Sendable {
@@ -27,7 +28,9 @@ package struct RequestTarget: Equatable, Sendable {
         }
         for pair in target.dropFirst(path.count + 1).split(separator: UInt8(ascii: "&")) {
             let sides = pair.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            guard let name = Self.decoded(sides[0]), let value = sides.count > 1 ? Self.decoded(sides[1]) : "" else {
+            guard let name = Self.decoded(sides[0]),
+                let value = sides.count > 1 ? Self.decoded(sides[1], isProse: Self.prose.contains(name)) : ""
+            else {
                 return .invalidRequest("The query holds a percent-escape that cannot be decoded.")
             }
             guard !query.contains(where: { $0.name == name }) else {
@@ -41,19 +44,20 @@ package struct RequestTarget: Equatable, Sendable {
 
     /// Maximum number of query parameters; more than any route has.
     private static let parameters = 16
+    private static let prose: [String] = ["about", "column", "q", "sheet", "title"]
 
     package static func == (left: RequestTarget, right: RequestTarget) -> Bool {
         left.segments == right.segments && left.query.elementsEqual(right.query) { $0 == $1 }
     }
 
-    private static func decoded(_ text: Slice<UnsafeBufferPointer<UInt8>>) -> String? {
+    private static func decoded(_ text: Slice<UnsafeBufferPointer<UInt8>>, isProse: Bool = false) -> String? {
         let written = String(decoding: UnsafeBufferPointer(rebasing: text), as: UTF8.self)
-        guard text.contains(UInt8(ascii: "%")) else { return written }
+        guard isProse || text.contains(UInt8(ascii: "%")) else { return written }
         var bytes: [UInt8] = []
         var rest = text
         while let byte = rest.popFirst() {
             guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
+                bytes.append(isProse && byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
                 continue
             }
             guard let high = rest.popFirst().flatMap(JSONText.hexValue),
@@ -62,7 +66,7 @@ package struct RequestTarget: Equatable, Sendable {
             bytes.append(high << 4 | low)
         }
         guard let decoded = String(validating: bytes, as: UTF8.self) else { return nil }
-        return bytes.allSatisfy { $0 < 0x80 } ? decoded : written
+        return isProse || bytes.allSatisfy { $0 < 0x80 } ? decoded : written
     }
 }
 
