@@ -105,10 +105,7 @@ struct UsersAddCommand: AsyncParsableCommand {
 
     /// Advice to run this command again with another option.
     private func repeating(with option: String) -> String {
-        let words = CommandLine.arguments.dropFirst().map { word in
-            let isPlain = !word.isEmpty && word.allSatisfy { $0.isLetter || $0.isNumber || "-_./:@=,+".contains($0) }
-            return isPlain ? word : "'\(word.replacing("'", with: #"'\''"#))'"
-        }
+        let words: [String] = CommandLine.arguments.dropFirst().map(\.shellWord)
         guard file.map({ UserFile(path: $0).isRegular }) ?? true, !words.contains("--") else {
             return "add the same list again with \(option)"
         }
