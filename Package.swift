@@ -17,6 +17,9 @@ let instrumentation = isFuzzing ? ["-sanitize=fuzzer,address"] : []
 
 let strict = language + (isFuzzing ? [.unsafeFlags(instrumentation)] : [])
 
+/// For tests whose own code only makes calls and compares. Optimizing it would take far longer than running it.
+let unoptimized: [SwiftSetting] = strict + [.unsafeFlags(["-Onone", "-gnone"], .when(configuration: .release))]
+
 let package = Package(
     name: "dmcheck",
     platforms: [.macOS(.v15)],
@@ -29,17 +32,18 @@ let package = Package(
             name: "PlantedFaults",
             description: "Adds the deliberate bugs that DMCHECK_PLANTED_FAULT selects. For tests only.")
     ],
+    // Ranges, so that a package that depends on `CheckClient` can choose its own versions.
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
-        .package(url: "https://github.com/apple/swift-configuration", exact: "1.4.0", traits: ["JSON"]),
-        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
-        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
-        .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
+        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: ["JSON"]),
+        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     ],
     targets: [
         // System libraries, which are only linked.
@@ -164,6 +168,10 @@ let package = Package(
         .target(
             name: "PlantedFaults", dependencies: ["Checks", "Consensus", "Coordinator", "HashRing", "ShardStore"],
             path: "Tests/PlantedFaults", swiftSettings: strict),
+        // Compiled as another package would compile it: it sees only public names.
+        .target(
+            name: "ReleasedNames", dependencies: ["CheckClient"], path: "Tests/Releases/Names", packageAccess: false,
+            swiftSettings: unoptimized),
         .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: strict),
         .target(name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/CrawlModel", swiftSettings: strict),
         .target(name: "ChaosChecker", dependencies: ["CrawlModel"], path: "Tests/ChaosChecker", swiftSettings: strict),
@@ -191,8 +199,9 @@ let package = Package(
             path: "Tests/Chaos",
             swiftSettings: strict
         ),
-        .testTarget(name: "ChaosCheckerTests", dependencies: ["ChaosChecker", "CrawlModel"], swiftSettings: strict),
-        .testTarget(name: "ChaosScheduleTests", dependencies: ["dmcheck-chaos"], swiftSettings: strict),
+        .testTarget(
+            name: "ChaosCheckerTests", dependencies: ["ChaosChecker", "CrawlModel"], swiftSettings: unoptimized),
+        .testTarget(name: "ChaosScheduleTests", dependencies: ["dmcheck-chaos"], swiftSettings: unoptimized),
         .testTarget(
             name: "PacketFaultsTests",
             dependencies: [
@@ -200,33 +209,34 @@ let package = Package(
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
             ],
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
-        .testTarget(name: "CodingTests", dependencies: ["Coding"], swiftSettings: strict),
-        .testTarget(name: "CryptographyTests", dependencies: ["Cryptography"], swiftSettings: strict),
+        .testTarget(name: "CodingTests", dependencies: ["Coding"], swiftSettings: unoptimized),
+        .testTarget(name: "CryptographyTests", dependencies: ["Cryptography"], swiftSettings: unoptimized),
         .testTarget(name: "MembershipTests", dependencies: ["Membership"], swiftSettings: strict),
         .testTarget(
             name: "CoordinatorTests",
             dependencies: [
                 "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
             ],
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
         .testTarget(
             name: "ClusterSimulationTests",
             dependencies: [
                 "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "PlantedFaults",
             ],
-            swiftSettings: strict),
+            swiftSettings: unoptimized),
         .testTarget(
             name: "WireTests", dependencies: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
-            swiftSettings: strict),
-        .testTarget(name: "ShardStoreTests", dependencies: ["ShardStore"], swiftSettings: strict),
+            swiftSettings: unoptimized),
+        .testTarget(name: "ShardStoreTests", dependencies: ["ShardStore"], swiftSettings: unoptimized),
         .testTarget(
             name: "ChecksTests", dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore"],
-            swiftSettings: strict),
+            swiftSettings: unoptimized),
         .testTarget(
-            name: "TablesTests", dependencies: ["Checks", "CZlib", "SeededRandom", "Tables"], swiftSettings: strict),
+            name: "TablesTests", dependencies: ["Checks", "CZlib", "SeededRandom", "Tables"], swiftSettings: unoptimized
+        ),
         .testTarget(name: "HashRingTests", dependencies: ["HashRing"], swiftSettings: strict),
         .testTarget(
             name: "ConsensusTests", dependencies: ["Consensus"], resources: [.copy("Scenarios")],
@@ -245,7 +255,7 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             exclude: ["Corpus"],
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
         .testTarget(
             name: "CheckClientTests",
@@ -256,10 +266,11 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
         .testTarget(
-            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Checks", "Node"], swiftSettings: strict),
+            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Checks", "Node"], swiftSettings: unoptimized
+        ),
         .target(
             name: "FuzzedDecoders",
             dependencies: [
@@ -273,7 +284,8 @@ let package = Package(
             swiftSettings: strict
         ),
         .testTarget(
-            name: "FuzzerTests", dependencies: ["Checks", "FuzzedDecoders", "HashRing", "Node"], swiftSettings: strict),
+            name: "FuzzerTests", dependencies: ["Checks", "FuzzedDecoders", "HashRing", "Node"],
+            swiftSettings: unoptimized),
         .target(
             name: "TestSupport",
             dependencies: [
@@ -283,19 +295,21 @@ let package = Package(
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ],
             path: "Tests/TestSupport",
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
         .testTarget(
             name: "ClusterTests",
             dependencies: [
-                "Checks", "Coordinator", "LocalCluster", "Node", "TestSupport",
+                "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "ShardStore",
+                "TestSupport",
+                .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
         .testTarget(
             name: "ChaosTests",
@@ -306,7 +320,7 @@ let package = Package(
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
-            swiftSettings: strict
+            swiftSettings: unoptimized
         ),
     ]
 )

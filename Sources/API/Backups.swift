@@ -7,8 +7,16 @@ package struct BeginBackup: APIOperation {
 package struct TakeSnapshot: APIOperation {
     package static let endpoint = Endpoint<ShardSnapshot>(
         Self(), .POST, "/v1/backup/shards/{id}", "Take a snapshot of a shard, to be read within a minute",
-        access: .operator, answers: .json(201, "The snapshot"), problems: [.notFound])
+        access: .operator, answers: .json(201, "The snapshot"), problems: [.notFound, .conflict])
     @Path package var id = ""
+}
+
+package struct DownloadShard: APIOperation {
+    package static let endpoint = Endpoint<Done>(
+        Self(), .GET, "/v1/backup/shards/{id}", "A whole snapshot of a shard that this node leads", access: .operator,
+        answers: .text(ReadSnapshot.contentType, "The shard's file; Content-Length and X-Dmcheck-SHA256 describe it"),
+        problems: [.notFound, .conflict])
+    @Path package var id: String = ""
 }
 
 package struct ReadSnapshot: APIOperation {

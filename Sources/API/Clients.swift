@@ -111,7 +111,8 @@ public struct Registration: Model {
     /// What the client can do.
     public var capability: Capability?
     /// An invite, if the cluster requires one.
-    @Field(.length(1...256), note: "needed where enrollment is invite") public var invite: String? = nil
+    @Field(.length(1...4096), note: "the invite or its whole link; needed where enrollment is invite")
+    public var invite: String? = nil
 
     package init() {}
 

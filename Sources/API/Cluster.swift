@@ -11,6 +11,14 @@ package struct DrainNode: APIOperation {
     @Path package var name = ""
 }
 
+package struct UndrainNode: APIOperation {
+    package static let endpoint = Endpoint<NodeOrder>(
+        Self(), .POST, "/v1/nodes/{name}/undrain", "Give a drained node its share of the shards again",
+        access: .operator, answers: .json(202, "Accepted; /v1/cluster shows the progress"),
+        problems: [.notFound, .conflict])
+    @Path package var name: String = ""
+}
+
 package struct RemoveNode: APIOperation {
     package static let endpoint = Endpoint<NodeOrder>(
         Self(), .DELETE, "/v1/nodes/{name}", "Drain a node and remove it from the cluster", access: .operator,
@@ -46,6 +54,11 @@ extension Call {
     /// Moves everything away from a node; it stays a member.
     public static func drainNode(_ name: String) -> Self where Answer == Done {
         Call<NodeOrder>(DrainNode(name: name)).answering(Done.self)
+    }
+
+    /// Makes a drained node active again.
+    public static func undrainNode(_ name: String) -> Self where Answer == Done {
+        Call<NodeOrder>(UndrainNode(name: name)).answering(Done.self)
     }
 
     /// Drains a node and removes it from the cluster.
@@ -95,6 +108,8 @@ public struct Cluster: Model {
         @Always public var clockOffsetSeconds: Double? = nil
         /// The version of its program; `nil` if it does not answer, or is too old to say.
         public var version: String?
+        /// `true` if its disk does not answer. Its health is `suspect` then.
+        public var diskStalled: Bool?
 
         package init() {}
     }
@@ -124,12 +139,14 @@ public struct Cluster: Model {
         public var applied = 0
         /// The digest of its contents, if requested.
         public var digest: String?
+        /// `true` while that digest is being computed. Ask again; with `consistency=stale` that begins no new one.
+        public var digestPending: Bool?
         /// For how long it has been behind its leader and come no closer; `nil` unless it has stalled.
         public var stalledSeconds: Int?
 
         package static let schemaNote =
             "applied: index of the last entry applied; digest: of its contents, if requested; "
-            + "stalledSeconds: if it is behind and makes no progress"
+            + "digestPending: while it is computed; stalledSeconds: if it is behind and makes no progress"
         package init() {}
     }
 
@@ -178,14 +195,19 @@ public struct Cluster: Model {
     public var healthy = false
     /// Shards with fewer live replicas than they should have.
     public var underReplicated = 0
+    /// How many more nodes may fail, whichever they are, before a shard stops serving; `nil` from older nodes.
+    @Always public var survivesFailures: Int? = nil
 
-    package static let schemaNote = "underReplicated: shards with an unreachable voter"
+    package static let schemaNote =
+        "underReplicated: shards with an unreachable voter; survivesFailures: how many more nodes may fail"
     package init() {}
 }
 
-/// An accepted order to drain or remove a node.
+/// An accepted order to drain, undrain or remove a node.
 package struct NodeOrder: Model {
     package var name = ""
+    /// Set if the cluster will survive fewer failures without the node.
+    package var warning: String?
 
     package init() {}
 }

@@ -22,6 +22,13 @@ package struct RecheckUsers: APIOperation {
     package var olderThanSeconds: Int? = nil
 }
 
+package struct ShowJob: APIOperation {
+    package static let endpoint = Endpoint<JobStatus>(
+        Self(), .GET, "/v1/jobs/{id}", "The progress of marking or rechecking all users", access: .operator,
+        answers: .json(200, "The job"), problems: [.notFound, .conflict])
+    @Path package var id: String = ""
+}
+
 package struct CountTasks: APIOperation {
     package static let endpoint = Endpoint<Counts>(
         Self(), .GET, "/v1/counts", "Tasks of a service by state", access: .operator, answers: .json(200, "Counts"),
@@ -55,6 +62,9 @@ extension Call {
             RecheckUsers(
                 service: service, ask: ask, priority: priority, users: users, olderThanSeconds: olderThanSeconds))
     }
+
+    /// The progress of a job that ``MarkOutcome/job`` or ``RecheckOutcome/job`` has named.
+    public static func job(_ id: String) -> Self where Answer == JobStatus { Self(ShowJob(id: id)) }
 
     /// A service's task counts by state; without a service, those of the question `dm` on all platforms.
     public static func counts(service: String? = nil) -> Self where Answer == Counts {
@@ -97,6 +107,8 @@ public struct MarkOutcome: Model {
     public var unknown: [String] = []
     /// Users of another platform than the service's; `nil` from a node that knows only X.
     @Always public var unsuitable: [String]? = nil
+    /// The job that marks all unmarked users, if it has not ended yet.
+    public var job: JobStatus?
 
     package static let schemaName = "Marking"
     package static let schemaNote =
@@ -114,11 +126,28 @@ public struct RecheckOutcome: Model {
     public var unknown: [String] = []
     /// Users of another platform than the service's; `nil` from a node that knows only X.
     @Always public var unsuitable: [String]? = nil
+    /// The job that rechecks by age, if it has not ended yet. `requeued` then counts only what it has done so far.
+    public var job: JobStatus?
 
     package static let schemaName = "Recheck"
     package static let schemaNote =
         "running: tasks that were already waiting; unknown: names that were never added; "
-        + "unsuitable: users of another platform"
+        + "unsuitable: users of another platform; job: if it still runs, and requeued is not the total yet"
+    package init() {}
+}
+
+/// A job that goes over all users. It continues without its caller.
+public struct JobStatus: Model {
+    /// Its id.
+    public var id: String = ""
+    /// `running` or `done`.
+    @Field(.oneOf(["running", "done"])) public var state: String = ""
+    /// The share of the users that it has looked at, 0 to 100.
+    public var percent: Int = 0
+    /// The tasks that it has made so far.
+    public var queued: Int = 0
+
+    package static let schemaName = "Job"
     package init() {}
 }
 

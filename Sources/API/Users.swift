@@ -17,6 +17,7 @@ package struct ShowUser: APIOperation {
         answers: .json(200, "The user"), problems: [.notFound])
     @Path package var screenName = ""
     @Query(.valid(.time), note: "verdicts and relations valid then") package var asOf: String? = nil
+    @Query(note: "true: answer even if other shards than the user's are down") package var partial: Bool = false
 }
 
 package struct ListUserEvents: APIOperation {
@@ -68,6 +69,10 @@ extension Call {
     public static func user(_ screenName: String, asOf: String? = nil) -> Self where Answer == UserRecord {
         Self(ShowUser(screenName: screenName, asOf: asOf))
     }
+
+    /// The same. With `partial`, it is answered even if other shards are down; see ``UserRecord/missingShards``.
+    public static func user(_ screenName: String, asOf: String? = nil, partial: Bool) -> Self
+    where Answer == UserRecord { Self(ShowUser(screenName: screenName, asOf: asOf, partial: partial)) }
 
     /// Everything that happened to a user, in order.
     public static func userEvents(_ screenName: String) -> Self where Answer == Page<Event> {
@@ -162,6 +167,8 @@ public struct UserRecord: Model {
     @Always public var relations: [Relation]? = nil
     /// The distance from an imported user, which has depth 0.
     public var depth: Int?
+    /// The shards that did not answer, so that relations to the user may be missing; `nil` if the record is whole.
+    public var missingShards: [String]?
 
     package static let schemaName = "User"
     package init() {}

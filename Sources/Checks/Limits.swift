@@ -23,7 +23,16 @@ package enum Limits {
     static let rememberedBuckets = 64
 
     /// Buckets whose unpacked observations stay in memory until the next report, by shard.
-    static let cachedObservationBuckets = 16
+    static let cachedObservationBuckets = 24
+
+    /// A user's newest tasks that are searched one by one before the index is asked: a round of the three questions.
+    static let tasksWalked: Int = 3
+
+    /// The largest file whose digest is taken inside apply. That takes some tens of milliseconds.
+    static let digestBytesInApply: Int = 2 << 20
+
+    /// Jobs whose progress a shard remembers.
+    static let jobReports: Int = 256
 
     /// Exclusions of one client in a shard beyond which a revert adds none. Every grant to the client reads them all.
     static let exclusionsByRevert = 1000
@@ -88,6 +97,9 @@ package enum Limits {
     /// Slots that one reservation may open. Well above the default cap, for services that allow more.
     static let slotsPerReserve = 100
 
+    /// Services of a cluster, with the revoked ones. Their results stay, and all of them are in one log entry.
+    package static let servicesEver: Int = 500
+
     // MARK: Datasets
 
     /// Datasets of a cluster, with the uploads under way. Every shard keeps the counts of each in memory.
@@ -116,7 +128,7 @@ package enum Limits {
     static let comparedLists = 32
     /// Names in one row of text: about 300 bytes, so pages fill well and erasing one name rewrites little.
     static let namesPerChunk = 32
-    /// Rows read for one page of relations before a partial page is returned, and what the history of one list counts.
+    /// Rows read for one page of relations before a partial page is returned, and what reading one check counts.
     static let relationsPerScan = 2000
     static let rowsPerListHistory = 7
     /// Names that one shard's discovery has under way. It bounds the outboxes, their cache and the candidates.

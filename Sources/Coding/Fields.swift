@@ -262,3 +262,19 @@ package struct Field {
         return isAbsent ? 0 : try reader.varint()
     }
 }
+
+extension [UInt8] {
+    /// The same message with other content in the delimited fields that have this number. For migrations.
+    package func replacingFields(_ number: Int, with change: ([UInt8]) throws -> [UInt8]) throws -> [UInt8] {
+        var reader = ByteReader(self)
+        var writer = ByteWriter(capacity: count)
+        while let field = try reader.nextField() {
+            if field.number == number, field.type == .delimited {
+                writer.repeated(number, [try change(Array(self[field.content]))])
+            } else {
+                writer.raw(self[field.start..<field.content.upperBound])
+            }
+        }
+        return writer.bytes
+    }
+}

@@ -129,7 +129,7 @@ package enum Limits {
     static let operatorRetrySeconds = 600
     /// The minimum interval between writes of an operator's last use. The value only serves to find unused tokens.
     static let operatorUseSeconds = 3600
-    /// Services of a cluster: all of them are in every shard's state.
+    /// Services of a cluster that are not revoked.
     package static let services = 100
     /// Entries of the registry's log kept before they are compacted.
     static let registryEntriesKept: UInt64 = 64
@@ -220,6 +220,8 @@ package enum Limits {
     /// The maximum lag, in entries, of the target of a leadership transfer. Proposals pause until it has caught up, and
     /// this many fit in one message.
     static let transferLag: UInt64 = 64
+    /// A learner that is at most this many entries behind has its copy.
+    static let copiedLag: UInt64 = 1000
     /// The minimum interval between attempts to transfer leadership.
     static let transferRetry = Duration.seconds(2)
     /// How often the registry's leader checks the members.

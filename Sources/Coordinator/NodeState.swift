@@ -110,6 +110,10 @@ struct NodeState: ClusterFacts, Sendable {
         case .answered(let id, let result): answer(id, result)
         case .checkpointed(let shard, let index):
             if has(shard) { groups[shard.index + 1].handleCheckpoint(at: index, rules: rules, in: &agenda) }
+        case .digesting(let shard, let index):
+            if has(shard) { groups[shard.index + 1].digests.begin(at: index) }
+        case .digested(let shard, let index, let bytes):
+            if has(shard) { groups[shard.index + 1].digests.end(at: index, with: bytes) }
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
         case .peer(let node, let message): handleMessage(message, from: node)

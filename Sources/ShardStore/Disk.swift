@@ -13,6 +13,13 @@ enum Disk {
         return lstat(path, &status) == 0
     }
 
+    /// Whether the folder of `path` has that many free bytes. If that cannot be told, the write will tell.
+    static func hasRoom(for bytes: Int, beside path: String) -> Bool {
+        var found = statvfs()
+        let folder: String = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        return statvfs(folder, &found) != 0 || Double(found.f_bavail) * Double(found.f_frsize) >= Double(bytes)
+    }
+
     /// Makes a file's contents or a folder's entries durable.
     static func sync(_ path: String) throws(StoreError) {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
@@ -81,7 +88,10 @@ final class ReadableFile: Sendable {
     /// The size of the copy buffer: few system calls for little memory.
     private static let chunkBytes = 256 << 10
 
-    private let path: String
+    /// The bytes after which a copy is synced. The log's next fsync may have to wait for all that is not.
+    private static let syncBytes: Int = 16 << 20
+
+    let path: String
     private let descriptor: Int32
 
     init(_ path: String) throws(StoreError) {
@@ -91,6 +101,11 @@ final class ReadableFile: Sendable {
     }
 
     deinit { close(descriptor) }
+
+    var size: Int {
+        var status = stat()
+        return fstat(descriptor, &status) == 0 ? Int(status.st_size) : 0
+    }
 
     /// Returns exactly `count` bytes, or `nil` if the file is too short or cannot be read.
     func bytes(at offset: Int, count: Int) -> [UInt8]? {
@@ -102,19 +117,21 @@ final class ReadableFile: Sendable {
         return isComplete ? bytes : nil
     }
 
-    /// Copies the contents to a new file that only this user can access, and syncs it.
+    /// Copies a database to a new file that only this user can access, and syncs it. Unused bytes become zero.
     func copy(into target: String) throws(StoreError) {
         let output = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard output >= 0 else { throw Disk.failure(target) }
         defer { close(output) }
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 4096)
         defer { buffer.deallocate() }
+        let pages: PageLayout? = bytes(at: 0, count: PageLayout.headerBytes).flatMap { PageLayout($0, fileBytes: size) }
         var offset = 0
         while true {
             let count = pread(descriptor, buffer.baseAddress, buffer.count, off_t(offset))
             if count < 0, errno == EINTR { continue }
             guard count >= 0 else { throw Disk.failure(path) }
             if count == 0 { break }
+            pages?.clearUnusedBytes(in: UnsafeMutableRawBufferPointer(rebasing: buffer[..<count]), at: offset)
             var written = 0
             while written < count {
                 let done = write(output, buffer.baseAddress?.advanced(by: written), count - written)
@@ -123,6 +140,7 @@ final class ReadableFile: Sendable {
                 written += done
             }
             offset += count
+            guard !offset.isMultiple(of: Self.syncBytes) || fsync(output) == 0 else { throw Disk.failure(target) }
         }
         guard fsync(output) == 0 else { throw Disk.failure(target) }
     }

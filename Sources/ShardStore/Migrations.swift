@@ -10,7 +10,13 @@ package struct Migrations: Sendable {
     /// be prepared and find nothing. Its indexes of older tables are created at once, which the previous program accepts.
     private let deferredSteps: [String]
 
-    package init(applicationID: Int32, steps: [String], deferredSteps: [String] = []) {
+    /// Runs after the steps, for a change that the version number does not show. It must detect whether it is needed.
+    private let conversion: Conversion?
+
+    package typealias Conversion = @Sendable (Connection) throws(StoreError) -> Void
+
+    package init(applicationID: Int32, steps: [String], deferredSteps: [String] = [], conversion: Conversion? = nil) {
+        self.conversion = conversion
         self.applicationID = applicationID
         self.steps = steps
         self.deferredSteps = deferredSteps.map { $0.replacing(" INDEX ", with: " INDEX IF NOT EXISTS ") }
@@ -62,6 +68,7 @@ package struct Migrations: Sendable {
                 try connection.execute("PRAGMA application_id = \(applicationID)")
                 try connection.execute("PRAGMA user_version = \(steps.count)")
             }
+            try conversion?(connection)
             try createTemporaryTables(after: max(0, version - steps.count), on: connection)
             try claim?(connection)
         } catch {

@@ -131,25 +131,7 @@ package final class NodeLog {
     // MARK: Reading
 
     /// Returns all groups, ordered by number.
-    package func groups() throws(StoreError) -> [StoredGroup] {
-        let select = try connection.prepare(
-            "SELECT id, replica, term, vote, committed, base_index, base_term, configuration, generation FROM groups ORDER BY id"
-        )
-        var groups: [StoredGroup] = []
-        while try select.next() {
-            groups.append(
-                StoredGroup(
-                    group: GroupID(rawValue: UInt16(truncatingIfNeeded: select.int(0))),
-                    replica: UInt64(bitPattern: select.int(1)),
-                    hardState: LogWrite.HardState(
-                        term: UInt64(bitPattern: select.int(2)), vote: UInt64(bitPattern: select.int(3)),
-                        commit: UInt64(bitPattern: select.int(4))),
-                    baseIndex: UInt64(bitPattern: select.int(5)), baseTerm: UInt64(bitPattern: select.int(6)),
-                    configuration: select.blob(7), generation: UInt64(bitPattern: select.int(8))
-                ))
-        }
-        return groups
-    }
+    package func groups() throws(StoreError) -> [StoredGroup] { try connection.storedGroups() }
 
     /// Returns the group's records from `index` on, up to `limit` bytes of payload. The first record may exceed the
     /// limit.
@@ -186,13 +168,7 @@ package final class NodeLog {
     }
 
     /// The registry's state last written.
-    package func registryState() throws(StoreError) -> LogWrite.RegistryState? {
-        let select = try connection.prepare("SELECT applied, state FROM registry")
-        guard try select.next() else { return nil }
-        let state = LogWrite.RegistryState(applied: UInt64(bitPattern: select.int(0)), bytes: select.blob(1))
-        select.reset()
-        return state
-    }
+    package func registryState() throws(StoreError) -> LogWrite.RegistryState? { try connection.registryState() }
 
     // MARK: Writing
 

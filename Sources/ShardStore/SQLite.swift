@@ -12,14 +12,42 @@ package final class Connection {
 
     /// Opens the file, or a database in memory if `path` is `nil`. A missing file is created if `creating` is set.
     /// `batchingWrites` needs `synchronous=FULL`; see ``BatchedWrites``.
-    package init(path: String?, creating: Bool = true, batchingWrites: Bool = false) throws(StoreError) {
+    package convenience init(path: String?, creating: Bool = true, batchingWrites: Bool = false) throws(StoreError) {
         Self.configureLibrary
-        file = path ?? "a database in memory"
+        try self.init(
+            path ?? ":memory:", file: path ?? "a database in memory",
+            flags: SQLITE_OPEN_READWRITE | (creating || path == nil ? SQLITE_OPEN_CREATE : 0),
+            fileSystem: batchingWrites ? BatchedWrites.fileSystem : nil)
+    }
+
+    /// Opens a file that nobody changes meanwhile, for reading. It takes no lock and ignores the write-ahead file.
+    convenience init(unchanging path: String) throws(StoreError) {
+        let escaped: String = path.replacing("%", with: "%25").replacing("?", with: "%3F").replacing("#", with: "%23")
+        try self.init(
+            "file:\(path.hasPrefix("/") ? "//" : "")\(escaped)?immutable=1", file: path,
+            flags: SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, fileSystem: nil)
+    }
+
+    /// Opens a file that no process has open, for reading. It sees the write-ahead file, and leaves all files as they are.
+    convenience init(inspecting path: String) throws(StoreError) {
+        if Disk.exists(path + "-wal") {
+            // Without locks, SQLite keeps the index of the write-ahead file in memory and creates no file for it.
+            try self.init(path, file: path, flags: SQLITE_OPEN_READONLY, fileSystem: "unix-none")
+            try execute("PRAGMA locking_mode = EXCLUSIVE")
+            // Otherwise closing deletes an empty write-ahead file.
+            var persists: Int32 = 1
+            let code: Int32 = sqlite3_file_control(handle, "main", SQLITE_FCNTL_PERSIST_WAL, &persists)
+            guard code == SQLITE_OK else { throw failure(code) }
+        } else {
+            try self.init(unchanging: path)
+        }
+    }
+
+    private init(_ name: String, file: String, flags: Int32, fileSystem: String?) throws(StoreError) {
+        Self.configureLibrary
+        self.file = file
         var opened: OpaquePointer?
-        let flags =
-            SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
-            | (creating || path == nil ? SQLITE_OPEN_CREATE : 0)
-        let code = sqlite3_open_v2(path ?? ":memory:", &opened, flags, batchingWrites ? BatchedWrites.fileSystem : nil)
+        let code = sqlite3_open_v2(name, &opened, flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, fileSystem)
         guard code == SQLITE_OK, let opened else {
             let message = opened.map { String(cString: sqlite3_errmsg($0)) } ?? "no memory"
             sqlite3_close_v2(opened)

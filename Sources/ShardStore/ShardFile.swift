@@ -120,6 +120,19 @@ package final class ShardFile {
         guard found == "ok" else { throw .corrupt(file: connection.file, detail: found) }
     }
 
+    /// The size of the database; 0 if it is in memory.
+    package var bytesOnDisk: Int {
+        get throws(StoreError) {
+            guard path != nil else { return 0 }
+            return Int(try connection.number("PRAGMA page_count") * connection.number("PRAGMA page_size"))
+        }
+    }
+
+    /// The last entry in the file of a stopped node. It changes nothing on disk.
+    package static func appliedIndex(ofFileAt path: String) throws(StoreError) -> UInt64 {
+        UInt64(bitPattern: try Connection(inspecting: path).number("SELECT applied FROM position"))
+    }
+
     // MARK: Transactions
 
     /// Begins a transaction unless one is open.
@@ -179,12 +192,17 @@ package struct FrozenFile: Sendable {
     package let index: UInt64
     fileprivate let file: ReadableFile
 
+    /// Opens the file for reading, on any thread.
+    package func open() throws(StoreError) -> Connection { try Connection(unchanging: file.path) }
+
     /// Makes a durable copy, which is a normal shard file. Call it from any thread that may block.
     ///
     /// - Complexity: O(size of the file).
     /// - Throws: ``StoreError``. A partial copy is deleted.
     package func copy(into path: String) throws(StoreError) {
         guard !Disk.exists(path) else { throw .refused(file: path, detail: "a snapshot is written into a new file") }
+        // A copy that fills the disk would also fail the node's next write, which ends the process.
+        guard Disk.hasRoom(for: file.size + file.size / 16, beside: path) else { throw .diskFull(file: path) }
         do {
             try file.copy(into: path)
             try Disk.syncFolder(of: path)

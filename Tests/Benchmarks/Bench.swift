@@ -39,6 +39,12 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Measure a cluster of three nodes; node I has the port and 10 (I - 1) more.")
     var cluster = false
 
+    @Option(help: "With --cluster: measure the moves of one shard of this size instead, idle and under load.")
+    var shardMegabytes: Int?
+
+    @Flag(help: "Compare export and recheck after 2 checks and after 200.")
+    var history = false
+
     @Flag(help: "Measure relations: storing, discovery and reading.")
     var relations = false
 
@@ -55,12 +61,14 @@ struct Bench: AsyncParsableCommand {
     var baselineOnly = false
 
     func validate() throws {
-        guard [cluster, relations, trust, instructions, check, dataset, baselineOnly].count(where: \.self) <= 1 else {
+        let choices = [cluster, relations, trust, instructions, check, dataset, history, baselineOnly]
+        guard choices.count(where: \.self) <= 1 else {
             throw ValidationError(
-                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset and --baseline-only"
+                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset, --history and --baseline-only"
             )
         }
-        if quick && (relations || trust || instructions) {
+        if shardMegabytes != nil, !cluster { throw ValidationError("--shard-megabytes goes with --cluster") }
+        if quick && (relations || trust || instructions || history || shardMegabytes != nil) {
             throw ValidationError("--quick goes only with the default measurement, --cluster, --check and --dataset")
         }
         if check, users != nil { throw ValidationError("--check has fixed sizes; leave --users out") }
@@ -85,6 +93,11 @@ struct Bench: AsyncParsableCommand {
             if let redis {
                 print(plain(try await RedisBaseline(run: run, program: redis).measure()), "users/s in Redis")
             }
+        } else if let shardMegabytes {
+            var measured = MoveRun(run: run, megabytes: shardMegabytes)
+            try show(await measured.measure(), .success(()))
+        } else if history {
+            try show(await HistoryRun(run: run).measure(), .success(()))
         } else if cluster {
             var measured = ClusterRun(run: run)
             let outcome = await outcome { try await measured.measure(quick: quick) }

@@ -8,6 +8,7 @@ enum Limits {
     static let coolDownSeconds = 1
     static let epochSeconds = 5
     static let shards = 16
+    static let largeShards = 4
 
     /// With three nodes, this many volunteers keep two cores at most half busy.
     static let volunteers = 8

@@ -49,13 +49,14 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
     }
 
     /// Takes the verdict from the findings for `dm`, with its last change.
-    fileprivate mutating func takeVerdict(of findings: Findings) {
+    fileprivate mutating func takeVerdict(of findings: Findings) throws {
         guard let shown = findings.shown else { return }
-        (verdict, since) = (shown.row.verdict, shown.at)
-        for earlier in findings.decisions.reversed() {
-            guard earlier.row.verdict == verdict else { return previousVerdict = earlier.row.verdict }
-            since = earlier.at
+        var start: Timestamp = shown.at
+        let previous: Observation? = try findings.lastDecision { earlier in
+            if earlier.row.verdict == shown.row.verdict { start = earlier.at }
+            return earlier.row.verdict != shown.row.verdict
         }
+        (verdict, since, previousVerdict) = (shown.row.verdict, start, previous?.row.verdict)
     }
 }
 
@@ -75,11 +76,12 @@ extension TaskStore {
                 answer.checkedAt = shown.at
                 answer.user.accountID = reference.accountID ?? shown.row.account ?? answer.user.accountID
             }
-            answer.user.accountID = answer.user.accountID ?? findings.decisions.compactMap(\.row.account).last
+            answer.user.accountID =
+                try answer.user.accountID ?? findings.lastDecision { $0.row.account != nil }?.row.account
             answer.user.accountID = answer.user.accountID ?? shown.row.account
             let service: ServiceName = question.service(on: reference.screenName.platform)
             switch question {
-            case .dm: answer.takeVerdict(of: findings)
+            case .dm: try answer.takeVerdict(of: findings)
             case .followings: answer.followings = try length(of: shown, by: user, in: service)
             case .followers: answer.followers = try length(of: shown, by: user, in: service)
             }
@@ -102,11 +104,13 @@ extension TaskStore {
         let limit: Int = min(max(1, page.limit), Limits.rowsPerEntry)
         let rows: [UserRow] = try users.users(after + 1...Int64.max, limit: limit)
         let items: [AccountAnswer] = try rows.compactMap { user in
-            let services = Set(try chain(from: user.last).map { self.service(of: $0.key) })
-            guard let platform = user.name?.platform, service.map(services.contains) ?? !services.isEmpty,
+            guard let platform = user.name?.platform, user.last != nil,
+                try service.map({ try latest(of: user, service: $0) != nil }) ?? true,
                 asOf.map({ user.added <= $0 }) ?? true
             else { return nil }
-            let asked: [Question] = Question.allCases.filter { services.contains($0.service(on: platform)) }
+            let asked: [Question] = try Question.allCases.filter {
+                try latest(of: user, service: $0.service(on: platform)) != nil
+            }
             return try answer(about: user, to: asked, asOf: asOf)
         }
         return Listing(items: items, next: rows.count == limit ? rows.last?.uid.encoded() : nil)

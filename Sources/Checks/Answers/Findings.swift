@@ -1,31 +1,40 @@
 /// What clients have found about one user for one service. Reverted observations are left out as if they had never
 /// been made, unlike in the history of verdicts.
 struct Findings {
-    /// The observations that decided a verdict, oldest first.
-    private(set) var decisions: [Observation] = []
+    /// The observation that decided the latest verdict.
+    private(set) var decision: Observation?
     /// The latest conditional result, unless a verdict came after it.
     private(set) var conditional: Observation?
     /// The votes of the latest check, while they make no verdict.
     private(set) var undecided: [Observation] = []
     /// The state of the latest task.
     private(set) var state: TaskState = .unmarked
+    /// Reads the decisions, starting with `decision`.
+    private var past: DecisionReader?
 
     /// Nothing is known.
     init() {}
 
+    /// Reads back to the last check that decided.
+    ///
     /// - Parameter asOf: ignores later observations.
     init(of user: UserRow, for service: ServiceName, asOf: Timestamp? = nil, in store: TaskStore) throws {
+        var reader = try DecisionReader(of: user, for: service, asOf: asOf, in: store)
+        var checks: [Check] = []
+        while reader.pending.isEmpty, let check = try reader.readCheck() { checks.append(check) }
+        for check in checks.reversed() { take(check) { $0.counts(for: user, asOf: asOf) } }
+        // A vote that came after the verdict of its check waits for nothing.
+        if state == .done { undecided = [] }
+        past = reader
+    }
+
+    private mutating func take(_ check: Check, counting counts: (Observation) -> Bool) {
         var quorum = Quorum()
-        var continues = false
-        for task in try store.chain(from: user.last).reversed() where store.service(of: task.key) == service {
-            let status: TaskStatus = try store.status(of: task.key)
-            let observed: ObservedTask = try store.observed(status)
-            if !continues { (quorum, undecided) = (Quorum(), []) }
-            (continues, state) = (observed.isMoved, status.state)
-            for observation in observed.observations where observation.counts(for: user, asOf: asOf) {
-                if quorum.add(observation, redundancy: observed.redundancy) != nil {
-                    decisions.append(observation)
-                    (conditional, undecided) = (nil, [])
+        (undecided, state) = ([], check.state)
+        for task in check.tasks {
+            for observation in task.observations where counts(observation) {
+                if quorum.add(observation, redundancy: task.redundancy) != nil {
+                    (decision, conditional, undecided) = (observation, nil, [])
                 } else if observation.row.isConditional {
                     conditional = observation
                 } else {
@@ -33,8 +42,15 @@ struct Findings {
                 }
             }
         }
-        // A vote that came after the verdict of its check waits for nothing.
-        if state == .done { undecided = [] }
+    }
+
+    /// Searches the decisions, newest first. Of a streak of equal ones, `isWanted` may see only the newest and the oldest.
+    func lastDecision(where isWanted: (Observation) -> Bool) throws -> Observation? {
+        var reader: DecisionReader? = past
+        while let decision = try reader?.next() {
+            if isWanted(decision) { return decision }
+        }
+        return nil
     }
 
     /// Whether the undecided votes differ.
@@ -44,7 +60,7 @@ struct Findings {
     var unconfirmed: Observation? { isDisputed ? nil : undecided.last }
 
     /// The result to show: the one that counts, else one that waits for a second client.
-    var shown: Observation? { conditional ?? decisions.last ?? unconfirmed }
+    var shown: Observation? { conditional ?? decision ?? unconfirmed }
 
     /// What there is to say about the result.
     var flags: Set<AnswerFlag> {
@@ -54,6 +70,74 @@ struct Findings {
         if !undecided.isEmpty { flags.insert(isDisputed ? .disputed : .unconfirmed) }
         if shown?.row.verdict == .skipped { flags.insert(.listSkipped) }
         return flags
+    }
+}
+
+/// Reads the deciding observations of one user and service, newest first. It skips the middle of each streak.
+private struct DecisionReader {
+    private let store: TaskStore
+    private let user: UserRow
+    private let service: ServiceName
+    private let asOf: Timestamp?
+    private var checks: CheckReader
+    /// The decisions of the last check that was read and that ``next()`` has not returned, oldest first.
+    private(set) var pending: [Observation] = []
+    /// The tasks that were read since `streak` was brought up to date.
+    private var passed: Set<TaskKey> = []
+    /// The streak of the last check that was read. The outer `nil` means that it was not looked up yet.
+    private var streak: Streaks.Streak??
+    private var lastReturned: Observation?
+    /// The streak whose first check is known to be of no use.
+    private var unskippable: Int?
+
+    init(of user: UserRow, for service: ServiceName, asOf: Timestamp?, in store: TaskStore) throws {
+        self.store = store
+        self.user = user
+        self.service = service
+        self.asOf = asOf
+        checks = CheckReader(upTo: try store.latest(of: user, service: service), service: service, in: store)
+    }
+
+    mutating func readCheck() throws -> Check? {
+        guard let check = try checks.next() else { return nil }
+        take(check)
+        return check
+    }
+
+    mutating func next() throws -> Observation? {
+        while pending.isEmpty {
+            guard try skipStreak() || readCheck() != nil else { return nil }
+        }
+        lastReturned = pending.popLast()
+        return lastReturned
+    }
+
+    private mutating func take(_ check: Check) {
+        pending = decisions(of: check)
+        for task in check.tasks { passed.insert(task.key) }
+    }
+
+    private func decisions(of check: Check) -> [Observation] {
+        check.decisions { $0.counts(for: user, asOf: asOf) }.compactMap(\.last)
+    }
+
+    /// Goes on with the first check of the present streak, if nothing that could be searched for lies in between.
+    private mutating func skipStreak() throws -> Bool {
+        guard !checks.isAtEnd, let last = lastReturned else { return false }
+        var present: Streaks.Streak? = try streak ?? store.streaks.streak(of: user.uid, in: service)
+        while let ended = present, passed.contains(ended.first) {
+            present = try store.streaks.streak(of: user.uid, in: service, before: ended.number)
+        }
+        (streak, passed) = (.some(present), [])
+        guard let present, present.number != unskippable, present.matches(last.row) else { return false }
+        var beyond = CheckReader(upTo: present.first, service: service, in: store)
+        guard let check = try beyond.next(), decisions(of: check).last.map({ present.matches($0.row) }) == true else {
+            unskippable = present.number
+            return false
+        }
+        checks = beyond
+        take(check)
+        return true
     }
 }
 

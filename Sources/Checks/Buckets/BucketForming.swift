@@ -93,9 +93,14 @@ extension TaskStore {
         var found: [(client: ClientID, until: Int64)] = []
         var next = try latest(from: task.previous, service: service(of: task.key))
         var moved = true
+        var endedChecks: Int = 0
         while let key = next {
+            let isMoved: Bool = try status(of: key).outcome == .moved
+            if !isMoved { endedChecks += 1 }
+            // The previous check has inherited from all before it.
+            if endedChecks > 1, context.hasLongHistories { break }
             // A task that was moved during an earlier check has no votes that still count.
-            moved = try (moved || !context.hasVersion3) && status(of: key).outcome == .moved
+            moved = (moved || !context.hasVersion3) && isMoved
             found += exclusions.excluded(from: key, 1, at: now).filter { moved || $0.until != Exclusions.forEver }
             next = try latest(from: tasks.task(key)?.previous, service: service(of: task.key))
         }

@@ -39,7 +39,7 @@ package indirect enum Command: Hashable, Sendable {
     // The whole shard
     /// Adopts the registry's services and settings. An older version is ignored.
     case configure(DomainConfiguration)
-    /// Writes a digest of all tables into the outcome (I8).
+    /// Writes a digest of all tables into the outcome (I8). It is empty if the digest is ``ShardMachine/dueDigest``.
     case digest
     /// One bounded step (at most ``Limits/rowsPerEntry`` rows) of the oldest durable job of this shard.
     case jobStep
@@ -93,6 +93,8 @@ package indirect enum Command: Hashable, Sendable {
     case recheck([ScreenName], Marking)
     /// A durable job: rechecks every user whose current verdict is older.
     case recheckOlder(than: Timestamp, Marking)
+    /// One of the two jobs above, whose progress ``Query/job(_:)`` tells. Without a time it marks.
+    case reportedJob(JobID, Marking, olderThan: Timestamp?)
     case deleteUser(ScreenName)
     case graph(GraphCommand)
     case dataset(DatasetCommand)
@@ -121,6 +123,7 @@ extension Command {
         case .mark(let names, let marking), .recheck(let names, let marking):
             .bluesky(if: names.contains { $0.platform == .bluesky }, service: marking.service)
         case .markUnmarked(let marking), .recheckOlder(_, let marking): Needs(service: marking.service)
+        case .reportedJob(_, let marking, _): Needs(version: StateVersion.longHistories, service: marking.service)
         case .deleteUser(let name): .bluesky(if: name.platform == .bluesky)
         // The home shard must know of the client's latest results to tell a new order from a repeated one.
         case .revert, .undoRevert: Needs(version: StateVersion.relationsAndTrust, pendingEvents: true)
@@ -148,7 +151,7 @@ extension Command {
         case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
-            .release, .keepSources, .revert, .undoRevert, .graph, .dataset:
+            .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob:
             nil
         }
     }
@@ -163,7 +166,7 @@ extension ShardMachine {
             try context.configure(configuration)
             users.leases.noteAllLive()
             return .done
-        case .digest: return .digest(try digest())
+        case .digest: return .digest(try beginDigest())
         case .jobStep:
             // A step of each kind, so that a long revert does not hold up the other jobs.
             try users.jobStep()
@@ -187,6 +190,9 @@ extension ShardMachine {
         case .markUnmarked(let marking): return try users.start(.markUnmarked, marking)
         case .recheck(let names, let marking): return try users.recheck(names, marking)
         case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
+        case .reportedJob(let id, let marking, let moment):
+            guard context.hasLongHistories else { return .refused(.notConfigured) }
+            return try users.start(moment.map { .recheck(olderThan: $0) } ?? .markUnmarked, marking, as: id)
         case .deleteUser(let name): return try users.delete(name)
         case .graph(let command): return try users.graph.apply(command, in: users)
         case .dataset(let command): return try users.apply(command)
@@ -245,7 +251,7 @@ private struct CommandField: Numbered {
         case slotCancelled = 28, finishUnregister = 29, quarantine = 30, reinstate = 31, keepSources = 32
         case addUsers = 40, mark = 41, markUnmarked = 42, recheck = 43, recheckOlder = 44, deleteUser = 45
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
-        case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90
+        case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
     }
 
     func write(to writer: inout ByteWriter) {
@@ -293,6 +299,7 @@ private struct CommandField: Numbered {
         case .markUnmarked(let marking): writer.value(Tag.markUnmarked, marking)
         case .recheck(let names, let marking): writer.message(Tag.recheck, names.encodedRows(), marking)
         case .recheckOlder(let moment, let marking): writer.message(Tag.recheckOlder, moment, marking)
+        case .reportedJob(let id, let marking, let moment): writer.message(Tag.reportedJob, id, marking, moment)
         case .deleteUser(let name): writer.message(Tag.deleteUser, name)
         case .graph(let command): writer.value(Tag.graph, command)
         case .dataset(let command): writer.value(Tag.dataset, command)
@@ -351,6 +358,7 @@ private struct CommandField: Numbered {
         case .markUnmarked: command = try .markUnmarked(payload.value())
         case .recheck: command = try .recheck(payload.rows(1), payload.field(2))
         case .recheckOlder: command = try .recheckOlder(than: payload.field(1), payload.field(2))
+        case .reportedJob: command = try .reportedJob(payload.field(1), payload.field(2), olderThan: payload.field(3))
         case .deleteUser: command = try .deleteUser(payload.field(1))
         case .graph: command = try .graph(payload.value())
         case .dataset: command = try .dataset(payload.value())

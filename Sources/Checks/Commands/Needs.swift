@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// ``Needs``. It must be a version that no release has used.
-    package static let newest: UInt32 = 5
+    package static let newest: UInt32 = 6
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -18,6 +18,8 @@ package enum StateVersion {
     package static let resultFields: UInt32 = 4
     /// Added datasets, the flags of a result, the setting `direction` and the services for Bluesky's lists.
     package static let datasets: UInt32 = 5
+    /// Added the streaks of equal results and the progress of jobs. Revoked services no longer count against the limit.
+    package static let longHistories: UInt32 = 6
 }
 
 /// What a node must ensure before it sends a caller's command or query to a shard.

@@ -84,7 +84,7 @@ struct DatasetMarking {
             service.state != .revoked
         else { return .kept }
         let findings = try Findings(of: user, for: service.name, in: store)
-        if findings.state == .done, let last = findings.decisions.last, moment.map({ last.at > $0 }) ?? true {
+        if findings.state == .done, let last = findings.decision, moment.map({ last.at > $0 }) ?? true {
             return .kept
         }
         let marking = Marking(service: service.name, lane: lane)

@@ -37,7 +37,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
             case .failed: bits |= Bit.failed
             case .done: break
             }
-            if question == .dm { bits |= Int(findings.decisions.last?.row.verdict.rawValue ?? 0) }
+            if question == .dm { bits |= Int(findings.decision?.row.verdict.rawValue ?? 0) }
         }
         proxy = bits
     }

@@ -88,7 +88,8 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        try ShardSchema.migrations.runDeferredSteps(hasDatasets ? 2 : hasVersion3 ? 1 : 0, on: connection)
+        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories].count { $0 }
+        try ShardSchema.migrations.runDeferredSteps(steps, on: connection)
         try store("configuration", newer)
     }
 
@@ -104,6 +105,9 @@ final class ShardContext {
 
     /// Whether state version 5 is in force.
     var hasDatasets: Bool { configuration.stateVersion >= StateVersion.datasets }
+
+    /// Whether state version 6 is in force.
+    var hasLongHistories: Bool { configuration.stateVersion >= StateVersion.longHistories }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -11,6 +11,11 @@ package final class ShardMachine {
     /// The last entry applied, committed to the file or not.
     package private(set) var appliedIndex: UInt64
 
+    /// The entry that is being applied.
+    private(set) var applying: UInt64 = 0
+    /// A digest that an entry has asked for. The applier takes it from here and computes it on another thread.
+    package var dueDigest: DueDigest?
+
     package let file: ShardFile
     let context: ShardContext
     package let channels: Channels
@@ -71,6 +76,7 @@ package final class ShardMachine {
             var leases: [AppliedBatch.LeaseChange] = []
             for entry in entries where entry.index > appliedIndex {
                 if let bytes = entry.command {
+                    applying = entry.index
                     let outcome = try context.rules.apply(CommandEnvelope(encoded: bytes), to: self)
                     try users.graph.finishEntry(in: users)
                     try users.formDue()

@@ -9,7 +9,9 @@ enum ShardSchema {
     /// `dmcS`: marks a file as a shard's.
     static let migrations = Migrations(
         applicationID: 0x646D_6353,
-        steps: [firstTables, ShardFile.clusterColumn], deferredSteps: [version3.joined(), Datasets.schema])
+        steps: [firstTables, ShardFile.clusterColumn],
+        deferredSteps: [version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table],
+        conversion: FirstReleaseShard.convert)
 
     /// Whether the programs of all state versions have this table.
     static func isInEveryVersion(_ table: String) -> Bool { firstTables.contains("CREATE TABLE \(table)(") }

@@ -1,5 +1,4 @@
 import Coding
-import Cryptography
 import HashRing
 import ShardStore
 
@@ -41,49 +40,20 @@ extension ShardMachine {
         try self.init(file, shard: shard, keys: keys)
     }
 
-    /// A digest of all tables, with rows in key order (I8). The `position` table is left out because it depends on
-    /// commit timing, not on the log. O(size of the file).
-    func digest() throws -> [UInt8] {
-        try file.openTransaction()
-        try flush()
-        var hash = SHA256()
-        let names = try file.connection.prepare(
-            """
-            SELECT name FROM (SELECT * FROM sqlite_schema UNION ALL SELECT * FROM sqlite_temp_schema)
-            WHERE type = 'table' AND name NOT LIKE 'sqlite_%' ORDER BY name
-            """)
-        var tables: [String] = []
-        while try names.next() { tables.append(names.text(0)) }
-        for table in tables where table != "position" {
-            // An empty new table is left out, so that an older program computes the same digest.
-            guard
-                try ShardSchema.isInEveryVersion(table)
-                    || file.connection.number("SELECT EXISTS(SELECT 1 FROM \(table))") == 1
-            else { continue }
-            hash.update(Array(table.utf8))
-            // Every table is walked along its primary key: that is the order in which SQLite stores it.
-            let keys = try file.connection.prepare(
-                "SELECT name FROM pragma_table_info('\(table)') WHERE pk > 0 ORDER BY pk")
-            var order: [String] = []
-            while try keys.next() { order.append("\"\(keys.text(0))\"") }
-            let rows = try file.connection.prepare("SELECT * FROM \(table) ORDER BY \(order.joined(separator: ", "))")
-            while try rows.next() {
-                var row = ByteWriter(capacity: 256)
-                for column in 0..<rows.columns {
-                    switch rows.storageClass(column) {
-                    case .integer:
-                        row.byte(1)
-                        row.put(rows.int(column))
-                    case .null: row.byte(5)
-                    case .real, .text, .blob:
-                        row.byte(4)
-                        row.put(rows.blob(column))
-                    }
+    /// Whether the file still holds parts of a user or dataset that was deleted: rows that a job has yet to erase, or
+    /// events on their way to other shards. That ends by itself.
+    package func holdsDeletedData() throws -> Bool {
+        if try users.graph.jobs.isErasingUsers || users.datasets.hasWork { return true }
+        return try channels.heads.contains { head in
+            try channels.events(head.target, after: head.first - 1, limit: .max).events.contains { event in
+                // A backup copies the catalog first, so the other shards must have heard from it by then.
+                if case .datasetDropped = event { return true }
+                guard case .graph(.found(let findings)) = event else { return false }
+                return try findings.flatMap(\.users).contains {
+                    try users.graph.deleted.hides(users.graph.key($0.screenName))
                 }
-                hash.update(row.bytes)
             }
         }
-        return hash.finalize()
     }
 }
 

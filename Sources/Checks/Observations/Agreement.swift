@@ -18,12 +18,20 @@ struct Observation {
     }
 }
 
-/// The observations of the buckets that were read last. Without it, reading a bucket's users one by one would unpack
-/// the whole bucket for each.
+/// The observations of the buckets that were read last. Without it, reading a bucket's users one by one would read the
+/// whole bucket for each.
+///
+/// A bucket is unpacked only when it is asked for again. So a reader that needs more buckets than fit here never
+/// unpacks one in vain.
 struct ObservationCache {
+    fileprivate enum Entry {
+        case askedOnce
+        case unpacked([Int: [Observation]])
+    }
+
     /// The sum of the versions of the tables that it was read from.
     fileprivate var version = 0
-    fileprivate var buckets: [TaskKey: [Int: [Observation]]] = [:]
+    fileprivate var buckets: [TaskKey: Entry] = [:]
 }
 
 extension TaskStore {
@@ -37,16 +45,22 @@ extension TaskStore {
         return rows
     }
 
-    /// All observations of a bucket by position, oldest first, including the reverted ones.
-    func allObservations(of bucket: TaskKey) throws -> [Int: [Observation]] {
+    /// All observations of one position of a bucket, oldest first, including the reverted ones.
+    func allObservations(of bucket: TaskKey, at position: Int) throws -> [Observation] {
         let version = observations.version + revertMarks.version
         if observationCache.version != version || observationCache.buckets.count > Limits.cachedObservationBuckets {
             observationCache = ObservationCache(version: version)
         }
-        if let known = observationCache.buckets[bucket] { return known }
-        let said = try readObservations(of: bucket) { _ in true }
-        observationCache.buckets[bucket] = said
-        return said
+        switch observationCache.buckets[bucket] {
+        case .unpacked(let said): return said[position] ?? []
+        case .askedOnce:
+            let said: [Int: [Observation]] = try readObservations(of: bucket) { _ in true }
+            observationCache.buckets[bucket] = .unpacked(said)
+            return said[position] ?? []
+        case nil:
+            observationCache.buckets[bucket] = .askedOnce
+            return try readObservations(of: bucket) { $0 == position }[position] ?? []
+        }
     }
 
     /// The same for some positions, without the cache.

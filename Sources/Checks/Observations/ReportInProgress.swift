@@ -29,6 +29,8 @@ struct ReportInProgress {
     /// The rows that were stored without completing a result.
     var partialRows: [Int] = []
     var accounts: [FoundAccount] = []
+    /// The accepted rows for users that the service has checked before, as positions in `rows`.
+    var rechecks: [Int] = []
     /// Tasks that fail because enough clients reported the same differing account id.
     var failed = 0
     /// Counts of accepted rows, new verdicts and replaced verdicts, indexed by the verdict's raw value.

@@ -187,6 +187,7 @@ extension TaskStore {
         try report.comparison?.compareWithKnown(row, of: report.users.entries[position])
         guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
         let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
+        if ended != nil { report.rechecks.append(report.rows.count) }
         guard decides(&row, after: votes, &report) else {
             report.bucket[position].reported = true
             if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
@@ -219,6 +220,12 @@ extension TaskStore {
             try observations.add(bucket: lease.first, lease: lease.number, at: now, rows: rows)
             if datasets.isInUse {
                 for row in rows { datasets.noteChange(ofUser: report.users.entries[row.position].uid) }
+            }
+            for index in report.rechecks where context.hasLongHistories {
+                let row: ObservationRow = report.rows[index]
+                try streaks.note(
+                    row, on: lease.first.advanced(by: row.position), of: report.users.entries[row.position].uid,
+                    in: report.service)
             }
             totals.resultsAccepted += rows.count
             if context.keepsResultHistory { totals.history.record(rows.count, at: now) }

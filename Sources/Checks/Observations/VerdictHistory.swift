@@ -132,9 +132,28 @@ extension TaskStore {
             .sorted { ($0.element.validFrom, $0.offset) < ($1.element.validFrom, $1.offset) }.map(\.element)
     }
 
-    /// The verdict that the task `last` and the user's earlier tasks make.
+    /// The last record of ``history(of:service:only:)`` that is still valid. `last` is the service's latest task.
+    ///
+    /// A verdict that no revert has touched closes all before it, so older checks are not read.
+    func currentRecord(upTo last: TaskKey?, service: ServiceName) throws -> VerdictRecord? {
+        var checks = CheckReader(upTo: last, service: service, in: self)
+        var tasks: [ObservedTask] = []
+        while let check = try checks.next() {
+            tasks.insert(contentsOf: check.tasks, at: 0)
+            if !check.wasEverReverted, !check.decisions().isEmpty { break }
+        }
+        return VerdictHistory(tasks, service: service, only: nil).records.last { $0.validTo == nil }
+    }
+
+    /// The verdict that the task `last` and the user's earlier tasks make. It reads back to the last check that decided.
     func currentVerdict(upTo last: TaskKey?, service: ServiceName) throws -> CurrentVerdict {
-        CurrentVerdict(try observedTasks(upTo: last, service: service), service: service)
+        var checks = CheckReader(upTo: try latest(from: last, service: service), service: service, in: self)
+        var tasks: [ObservedTask] = []
+        while let check = try checks.next() {
+            tasks.insert(contentsOf: check.tasks, at: 0)
+            if !check.decisions(counting: { !$0.isReverted }).isEmpty { break }
+        }
+        return CurrentVerdict(tasks, service: service)
     }
 
     /// The task `last` and the user's earlier tasks, of one service or all, oldest first.
@@ -157,7 +176,7 @@ extension TaskStore {
     func reloaded(_ task: ObservedTask) throws -> ObservedTask {
         guard let bucket = task.bucket else { return task }
         var task = task
-        task.observations = try allObservations(of: bucket)[task.key.number - bucket.number] ?? []
+        task.observations = try allObservations(of: bucket, at: task.key.number - bucket.number)
         return task
     }
 }

@@ -48,7 +48,7 @@ extension TaskStore {
             }
             events.append(event("leased", lease.granted, [.init(name: "attempt", value: .number(lease.attempt))]))
             if let dead = lease.dead { events.append(event("leaseDead", dead)) }
-            let said = try allObservations(of: bucket.first)[position]?.filter { $0.lease == lease.id } ?? []
+            let said = try allObservations(of: bucket.first, at: position).filter { $0.lease == lease.id }
             for observation in said {
                 var details: [EventRecord.Detail] = [.init(name: "verdict", value: .text(observation.row.verdict.name))]
                 if observation.row.followsChecker { details.append(.init(name: "followsChecker", value: .flag(true))) }

@@ -37,7 +37,7 @@ extension TaskStore {
 
     /// The list item of a user for one service.
     func item(_ user: UserRow, _ reference: UserReference, service: ServiceName) throws -> UserListItem {
-        guard let key = try latest(from: user.last, service: service) else {
+        guard let key = try latest(of: user, service: service) else {
             return UserListItem(user: reference, state: .unmarked, lane: nil, attempt: 0)
         }
         let status = try status(of: key)
@@ -72,8 +72,9 @@ extension TaskStore {
         var items: [ExportRow] = []
         for user in rows {
             guard let reference = user.reference else { continue }
-            let state = try item(user, reference, service: service).state
-            let current = try history(of: user, service: service).last { $0.validTo == nil }
+            let last: TaskKey? = try latest(of: user, service: service)
+            let state: TaskState = try last.map { try status(of: $0).state } ?? .unmarked
+            let current: VerdictRecord? = try currentRecord(upTo: last, service: service)
             var row = ExportRow(
                 user: reference, state: state, verdict: current?.verdict, conditional: current?.conditional ?? false,
                 validFrom: current?.validFrom, clients: current?.clients ?? [],
@@ -143,12 +144,14 @@ extension TaskStore {
         for service in queues.counts.keys.sorted() {
             let counts = try counts(service)
             statistics.services.append(ShardStatistics.ServiceCounts(service: service, counts: counts))
-            tasks.pending += counts.pending
-            tasks.bucketed += counts.bucketed
             tasks.leased += counts.leased
             tasks.done += counts.done
             tasks.failed += counts.failed
             for count in counts.byVerdict { byVerdict[Int(count.verdict.rawValue)] += count.count }
+            // Nobody can take the tasks of a revoked service, so they do not count as waiting.
+            guard context.service(service)?.state != .revoked else { continue }
+            tasks.pending += counts.pending
+            tasks.bucketed += counts.bucketed
             tasks.oldestWaiting = [tasks.oldestWaiting, counts.oldestWaiting].compactMap { $0 }.min()
         }
         tasks.unmarked = totals.unmarked

@@ -1,4 +1,5 @@
 import Coding
+import HashRing
 
 /// Everything known of a user.
 package struct UserRecord: Hashable, Sendable, PackedRecord {
@@ -17,6 +18,8 @@ package struct UserRecord: Hashable, Sendable, PackedRecord {
     package var depth: Int?
     /// Whether the cluster has lists.
     package var mayHaveRelations = false
+    /// The shards that could not be asked for relations. The caller's node sets it.
+    package var missingShards: Set<ShardID> = []
     /// The newest relations. The coordinator collects them from all shards.
     package var relations: [Relation] = []
 

@@ -23,7 +23,7 @@ struct Discovery {
     /// followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
         guard owner.depth != ListOwner.outsideCrawl, let history = try ListHistory(owner, in: store),
-            let number = history.currentList,
+            let number = try history.currentList(),
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
             again || list.state == .complete
         else { return }
@@ -66,7 +66,7 @@ struct Discovery {
         guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let service = graph.service(of: owner.id)
         else { return nil }
-        let witnesses = try list.hasAccounts && owner.lists > 1 ? ListHistory(owner, in: store)?.witnesses ?? 1 : 1
+        let witnesses = try list.hasAccounts && owner.lists > 1 ? ListHistory(owner, in: store)?.witnesses() ?? 1 : 1
         var users: [ShardID: [UserReference]] = [:]
         let cursor = try graph.visitChunks(of: job, &rows) { chunk in
             for case let name? in chunk.names {
@@ -184,7 +184,7 @@ struct Discovery {
             return try graph.deleted.hides(graph.key(name)) || store.tombstones.generation(of: name) > 0
                 ? .deleted : nil
         }
-        let marked = try targets.filter { try store.latest(from: user.last, service: $0) != nil }
+        let marked = try targets.filter { try store.latest(of: user, service: $0) != nil }
         for service in marked { try lowerDepth(of: user.uid, in: service, to: depth) }
         return marked.count == targets.count ? .alreadyMarked : nil
     }

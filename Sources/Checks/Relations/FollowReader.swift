@@ -93,12 +93,11 @@ struct FollowReader {
             let user = try store.users.find(uid: owner.id.uid), let name = user.name
         else { return true }
         if cursor.list == 0 {
-            rowsRead += owner.lists * Limits.rowsPerListHistory
+            rowsRead += Limits.rowsPerListHistory
             let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: store)
             // A list that can no longer be read stays as it was last seen, but it ends with its account.
-            guard let latest = findings.decisions.last(where: { $0.row.list != nil || $0.row.verdict == .nonexistent }),
-                let list = latest.row.list
-            else { return true }
+            let latest = try findings.lastDecision { $0.row.list != nil || $0.row.verdict == .nonexistent }
+            guard let latest, let list = latest.row.list else { return true }
             (cursor.list, cursor.at) = (list.number, latest.at)
             pieces.append(FollowPiece(owner: name, direction: direction, at: latest.at, names: []))
         }

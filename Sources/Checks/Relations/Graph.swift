@@ -41,7 +41,7 @@ final class Graph {
 
     /// The service must have a queue.
     func ownerID(_ uid: Int64, _ service: ServiceName) -> OwnerID {
-        OwnerID(uid: uid, service: queues.services.firstIndex(of: service) ?? 0)
+        OwnerID(uid: uid, service: queues.number(of: service))
     }
 
     func service(of owner: OwnerID) -> Service? {

@@ -74,6 +74,13 @@ final class GraphJobs {
         count(job.kind, -deleted)
     }
 
+    /// Whether the name or the lists of a deleted user are still being erased.
+    var isErasingUsers: Bool {
+        get throws {
+            try erasureCount > 0 && first().map { $0.kind.rawValue <= GraphJob.Kind.eraseOwner.rawValue } == true
+        }
+    }
+
     func first() throws -> GraphJob? {
         try sql.first("SELECT * FROM graph_jobs ORDER BY kind, subject, list") {
             GraphJob(kind: try Self.kind($0), subject: $0.int(1), listNumber: Int($0.int(2)), cursor: $0.int(3))

@@ -3,19 +3,29 @@ import ShardStore
 
 /// A user together with one service: the *owner* of that service's lists of the user.
 ///
-/// A shard numbers its services in the order of their first tasks. There are at most 100, so 7 bits are enough.
+/// A shard numbers its services in the order of their first tasks. The lowest 7 bits hold that number. Revoked services
+/// keep theirs, so there can be more than 128: each further 128 have a block of ids above all before.
 struct OwnerID: Hashable, Comparable, Sendable, StatementParameter, CodedByProxy {
+    private static let blockBits: Int64 = 56
+
     let rawValue: Int64
 
     init(rawValue: Int64) { self.rawValue = rawValue }
-    init(uid: Int64, service: Int) { rawValue = uid << 7 | Int64(service) }
-
-    static func all(of uid: Int64) -> ClosedRange<OwnerID> {
-        OwnerID(uid: uid, service: 0)...OwnerID(uid: uid, service: 0x7F)
+    init(uid: Int64, service: Int) {
+        rawValue = Int64(service >> 7) << Self.blockBits + uid << 7 + Int64(service & 0x7F)
     }
 
-    var uid: Int64 { rawValue >> 7 }
-    var service: Int { Int(rawValue & 0x7F) }
+    /// The ids of one user, in order.
+    static func all(of uid: Int64) -> [ClosedRange<OwnerID>] {
+        stride(from: 0, to: Limits.servicesEver, by: 128).map {
+            OwnerID(uid: uid, service: $0)...OwnerID(uid: uid, service: $0 + 0x7F)
+        }
+    }
+
+    /// Rounds to the nearest block, because known answers have negative uids.
+    private var block: Int64 { (rawValue >> (Self.blockBits - 1) + 1) >> 1 }
+    var uid: Int64 { (rawValue &- block << Self.blockBits) >> 7 }
+    var service: Int { Int(block << 7 | rawValue & 0x7F) }
     var next: OwnerID { OwnerID(rawValue: rawValue + 1) }
 
     static func < (lhs: OwnerID, rhs: OwnerID) -> Bool { lhs.rawValue < rhs.rawValue }
@@ -116,10 +126,11 @@ struct ListsTable {
     }
 
     func owners(of uid: Int64) throws -> [ListOwner] {
-        let ids = OwnerID.all(of: uid)
-        return try sql.all(
-            "SELECT * FROM list_owners WHERE id BETWEEN ? AND ? ORDER BY id", ids.lowerBound, ids.upperBound,
-            read: Self.owner)
+        try OwnerID.all(of: uid).flatMap { ids in
+            try sql.all(
+                "SELECT * FROM list_owners WHERE id BETWEEN ? AND ? ORDER BY id", ids.lowerBound, ids.upperBound,
+                read: Self.owner)
+        }
     }
 
     func save(_ owner: ListOwner) throws {
@@ -144,6 +155,12 @@ struct ListsTable {
     func numbers(of owner: OwnerID) throws -> [Int64: Int] {
         let rows = try sql.all("SELECT lease, number FROM lists WHERE owner = ?", owner) { ($0.int(0), Int($0.int(1))) }
         return Dictionary(rows, uniquingKeysWith: max)
+    }
+
+    /// Whether any work of a lease that brought one of the owner's lists was ever reverted.
+    func hasRevertedLease(_ owner: OwnerID) throws -> Bool {
+        try sql.first("SELECT 1 FROM lists CROSS JOIN revert_marks USING(lease) WHERE owner = ?", owner) { _ in true }
+            ?? false
     }
 
     func open(under lease: Int64) throws -> [StoredList] {

@@ -46,13 +46,12 @@ struct NewestRelations {
         guard let user = try store.users.find(name) else { return }
         for owner in try graph.lists.owners(of: user.uid).reversed() where owner.id <= cursor.owner {
             if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
-            guard let history = try ListHistory(owner, in: store), let latest = history.lastStart(query.filter) else {
-                continue
-            }
+            guard let history = try ListHistory(owner, in: store), let latest = try history.lastStart(query.filter)
+            else { continue }
             while isAmongNewest(latest), let chunk = try graph.relations.chunk(of: owner.id, upTo: cursor.chunk) {
                 for case let other? in chunk.names {
                     guard let lists = try graph.listNumbers(with: other, in: chunk, of: owner) else { continue }
-                    keepNewest(history.relations(to: other, in: lists))
+                    keepNewest(try history.relations(to: other, in: lists))
                 }
                 cursor.chunk = chunk.number - 1
                 rowsRead += chunk.names.count
@@ -67,9 +66,11 @@ struct NewestRelations {
         while mayReadMore, let row = try graph.relations.row(key, upTo: cursor.owner) {
             cursor.owner = OwnerID(rawValue: row.owner.rawValue - 1)
             rowsRead += 1
-            guard let owner = try graph.lists.owner(row.owner) else { continue }
-            rowsRead += owner.lists * Limits.rowsPerListHistory
-            keepNewest(try ListHistory(owner, in: store)?.relations(to: name, in: row.lists) ?? [])
+            guard let owner = try graph.lists.owner(row.owner), let history = try ListHistory(owner, in: store) else {
+                continue
+            }
+            keepNewest(try history.relations(to: name, in: row.lists))
+            rowsRead += history.checksRead * Limits.rowsPerListHistory
         }
     }
 

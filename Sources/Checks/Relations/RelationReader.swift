@@ -1,58 +1,5 @@
 import Coding
 
-/// Which list of an owner was valid when. It is derived from the verdicts, so relations follow every quorum and revert.
-struct ListHistory {
-    let service: Service
-    /// Each list with the relation that a name would have if it was in this list alone.
-    private var periods: [(list: Int, relation: Relation)] = []
-    /// The number of clients that agreed on the latest list.
-    private(set) var witnesses = 1
-
-    /// `nil` if the owner has no list or is deleted.
-    init?(_ owner: ListOwner, in store: TaskStore) throws {
-        guard owner.lists > 0, let service = store.graph.service(of: owner.id),
-            let user = try store.users.find(uid: owner.id.uid), let name = user.name
-        else { return nil }
-        self.service = service
-        let numbers = try store.graph.lists.numbers(of: owner.id)
-        for verdict in try store.history(of: user, service: service.name, only: .listed) {
-            guard let id = verdict.leases.last, let lease = try store.leases.find(id), let list = numbers[lease.number]
-            else { continue }
-            let relation = Relation(
-                service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
-                client: lease.client, lease: id)
-            periods.append((list, relation))
-            witnesses = verdict.leases.count
-        }
-    }
-
-    var currentList: Int? { periods.last { $0.relation.validTo == nil }?.list }
-    var isEmpty: Bool { periods.isEmpty }
-
-    /// When the last list that passes the filter became valid. No relation that passes it is newer.
-    func lastStart(_ filter: RelationFilter) -> Timestamp? {
-        periods.last { filter.includes($0.relation) }?.relation.validFrom
-    }
-
-    /// The relations to a name that is in `lists`, oldest first. Lists that follow each other make one relation.
-    func relations(to other: ScreenName, in lists: ListSet) -> [Relation] {
-        var relations: [Relation] = []
-        var wasListed = false
-        for case (let list, var relation) in periods {
-            let isListed = lists.contains(list)
-            defer { wasListed = isListed }
-            guard isListed else { continue }
-            if wasListed, relations.last?.validTo == relation.validFrom {
-                relations[relations.count - 1].validTo = relation.validTo
-            } else {
-                relation.to = other
-                relations.append(relation)
-            }
-        }
-        return relations
-    }
-}
-
 /// Answers one ``RelationQuery``. The work is bounded, so a page can be short.
 struct RelationReader {
     /// The next relation to read. It contains no name.
@@ -93,7 +40,7 @@ struct RelationReader {
         case .from(let name):
             let user = try store.users.find(name)
             knowsName = user != nil
-            if let user { isAtEnd = try readOwners(OwnerID.all(of: user.uid)) }
+            if let user { isAtEnd = try OwnerID.all(of: user.uid).allSatisfy { try readOwners($0) } }
         case .to(let name):
             let key = graph.key(name)
             let isListed = try !graph.deleted.hides(key) && graph.relations.row(key) != nil
@@ -117,11 +64,12 @@ struct RelationReader {
     }
 
     private mutating func readChunks(of owner: ListOwner, _ history: ListHistory) throws -> Bool {
+        defer { rowsRead += history.checksRead * Limits.rowsPerListHistory }
         while let chunk = try graph.relations.chunk(of: owner.id, from: cursor.chunk) {
             if chunk.number != cursor.chunk { cursor = Cursor(owner: owner.id, chunk: chunk.number) }
             for name in chunk.names.dropFirst(cursor.name) {
                 if let name, let lists = try graph.listNumbers(with: name, in: chunk, of: owner) {
-                    guard read(history.relations(to: name, in: lists)) else { return false }
+                    guard try read(history.relations(to: name, in: lists)) else { return false }
                 }
                 cursor.name += 1
                 cursor.relation = 0
@@ -138,7 +86,8 @@ struct RelationReader {
             if row.owner != cursor.owner { cursor = Cursor(owner: row.owner) }
             guard mayReadMore else { return false }
             if let history = try history(of: graph.lists.owner(row.owner)) {
-                guard read(history.relations(to: name, in: row.lists)) else { return false }
+                guard try read(history.relations(to: name, in: row.lists)) else { return false }
+                rowsRead += history.checksRead * Limits.rowsPerListHistory
             }
             cursor = Cursor(owner: row.owner.next)
         }
@@ -163,8 +112,7 @@ struct RelationReader {
         guard let owner, query.filter.service.map({ $0 == graph.service(of: owner.id)?.name }) ?? true else {
             return nil
         }
-        rowsRead += owner.lists * Limits.rowsPerListHistory
-        return try ListHistory(owner, in: store).flatMap { $0.isEmpty ? nil : $0 }
+        return try ListHistory(owner, in: store)
     }
 }
 

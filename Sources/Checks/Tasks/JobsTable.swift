@@ -93,34 +93,42 @@ final class JobsTable {
 }
 
 extension TaskStore {
-    /// Starts a durable job over all current users.
-    func start(_ work: Job.Work, _ marking: Marking) throws -> Outcome {
+    /// Starts a durable job over all current users. With an id, its progress can be asked for.
+    func start(_ work: Job.Work, _ marking: Marking, as id: JobID? = nil) throws -> Outcome {
         if let refusal = refusal(for: marking) { return .refused(refusal) }
-        return .jobStarted(UInt64(try jobs.add(work, marking, lastUID: users.nextUID - 1).number))
+        let job: Job = try jobs.add(work, marking, lastUID: users.nextUID - 1)
+        if let id { try jobReports.begin(job, as: id) }
+        return .jobStarted(UInt64(job.number))
     }
 
     /// One bounded step of the oldest job.
     func jobStep() throws {
         guard var job = try jobs.oldest() else { return }
-        let batch =
-            job.cursor < job.lastUID ? try users.users(job.cursor + 1...job.lastUID, limit: Limits.rowsPerEntry) : []
-        guard let last = batch.last, refusal(for: job.marking) == nil else {
-            return try jobs.finish(job)
-        }
-        let queue = try queues.queue(job.marking)
-        let platform = platform(of: job.marking.service)
-        for user in batch where user.name?.platform == platform {
-            switch job.work {
-            case .markUnmarked: _ = try mark(user, job.marking, queue)
+        let goesOn: Bool = job.cursor < job.lastUID && refusal(for: job.marking) == nil
+        let batch = goesOn ? try users.users(job.cursor + 1...job.lastUID, limit: Limits.rowsPerEntry) : []
+        let queued: Int = try visit(batch, for: &job)
+        try jobReports.noteStep(of: job, queued: queued)
+        if job.cursor >= job.lastUID { try jobs.finish(job) } else { try jobs.move(job) }
+    }
+
+    /// Does the job's work for these users and moves its cursor, to the end if there are none. Returns the new tasks.
+    private func visit(_ batch: [UserRow], for job: inout Job) throws -> Int {
+        job.cursor = batch.last?.uid ?? job.lastUID
+        guard !batch.isEmpty else { return 0 }
+        let marking: Marking = job.marking
+        let queue = try queues.queue(marking)
+        let platform = platform(of: marking.service)
+        return try batch.count { [work = job.work] user in
+            guard user.name?.platform == platform else { return false }
+            switch work {
+            case .markUnmarked: return try mark(user, marking, queue)
             case .recheck(let moment):
-                guard let key = try latest(from: user.last, service: job.marking.service),
-                    let deciding = try currentVerdict(upTo: key, service: job.marking.service).sources.last,
-                    deciding.at < moment, try !status(of: key).outcome.isWaiting
-                else { continue }
-                _ = try recheck(user, job.marking, queue)
+                guard let key = try latest(of: user, service: marking.service), try !status(of: key).outcome.isWaiting,
+                    let deciding = try currentVerdict(upTo: key, service: marking.service).sources.last,
+                    deciding.at < moment
+                else { return false }
+                return try recheck(user, marking, queue)
             }
         }
-        job.cursor = last.uid
-        if job.cursor >= job.lastUID { try jobs.finish(job) } else { try jobs.move(job) }
     }
 }

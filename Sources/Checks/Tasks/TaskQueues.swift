@@ -90,6 +90,9 @@ final class TaskQueues {
     private var changedQueues: Set<Int> = []
     private var changedServices: Set<ServiceName> = []
 
+    /// The position of a service in ``services``. The service must have a queue.
+    func number(of service: ServiceName) -> Int { services.firstIndex(of: service) ?? 0 }
+
     private let context: ShardContext
     private let insert: Statement
 

@@ -74,6 +74,26 @@ extension TaskStore {
         return nil
     }
 
+    /// The user's latest task of a service. The time does not depend on how often other services checked the user.
+    func latest(of user: UserRow, service: ServiceName) throws -> TaskKey? {
+        var next: TaskKey? = user.last
+        for _ in 0..<Limits.tasksWalked {
+            guard let key = next else { return nil }
+            if self.service(of: key) == service { return key }
+            next = try tasks.task(key)?.previous
+        }
+        var ends: [(key: TaskKey, arrival: Timestamp)] = []
+        for queue in queues.all where queue.service == service {
+            guard let turn = try tasks.lastTurn(of: user.uid, from: queue.id), self.service(of: turn.to) != service
+            else { continue }
+            ends.append((turn.from, try tasks.arrival(of: turn.from)))
+        }
+        let newest: Timestamp? = ends.map(\.arrival).max()
+        ends.removeAll { $0.arrival != newest }
+        // Only the chain tells the order of tasks from the same millisecond.
+        return ends.count > 1 ? try latest(from: next, service: service) : ends.first?.key
+    }
+
     /// All tasks of a user, newest first.
     func chain(from key: TaskKey?) throws -> [Task] {
         var chain: [Task] = []

@@ -2,6 +2,12 @@ import ShardStore
 
 /// The tasks in order of arrival, append-only. Consecutive tasks with the same arrival time share one `arrivals` row.
 final class TasksTable {
+    /// The tasks at which a user turns from one queue to another. First checks and plain rechecks are not in it.
+    static let turnIndex: String = """
+        CREATE INDEX tasks_turns ON tasks(uid, previous) WHERE previous >> 40 != key >> 40;
+        """
+
+    private let sql: StatementCache
     private let insert: Statement
     private let select: Statement
     private let range: Statement
@@ -10,6 +16,7 @@ final class TasksTable {
     private let arrival: Statement
 
     init(_ connection: Connection) throws {
+        sql = StatementCache(connection)
         insert = try connection.prepare("INSERT INTO tasks VALUES(?1, ?2, 0, ?3)")
         select = try connection.prepare("SELECT uid, mark, previous FROM tasks WHERE key = ?1")
         range = try connection.prepare(
@@ -50,6 +57,16 @@ final class TasksTable {
                     previous: range.optionalInt(3).map(TaskKey.init(rawValue:))))
         }
         return tasks
+    }
+
+    /// The user's last task in a queue that it has left, and the task that followed.
+    func lastTurn(of uid: Int64, from queue: Int) throws -> (from: TaskKey, to: TaskKey)? {
+        try sql.first(
+            """
+            SELECT previous, key FROM tasks INDEXED BY tasks_turns
+            WHERE uid = ? AND previous >= ? AND previous < ? AND previous >> 40 != key >> 40 ORDER BY previous DESC
+            """, uid, TaskKey(queue: queue, number: 0).rawValue, TaskKey(queue: queue + 1, number: 0).rawValue
+        ) { (TaskKey(rawValue: $0.int(0)), TaskKey(rawValue: $0.int(1))) }
     }
 
     func mark(_ key: TaskKey, _ mark: TaskMark) throws {

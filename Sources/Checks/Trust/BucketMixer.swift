@@ -130,7 +130,7 @@ struct BucketMixer {
         if let last = row.last, try store.status(of: last).outcome.isWaiting { return false }
         // A user that is on the list anyway is first checked like any other.
         guard let user = try store.users.find(row.answer.user.screenName),
-            let task = try store.latest(from: user.last, service: service.name)
+            let task = try store.latest(of: user, service: service.name)
         else { return true }
         return try !store.status(of: task).outcome.isWaiting
             && !store.history(of: user, service: service.name).contains { $0.clients.contains(order.client) }

@@ -224,7 +224,7 @@ extension TaskStore {
     ///
     /// - Returns: whether the user was not marked before.
     func mark(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        if let key = try latest(from: user.last, service: marking.service) {
+        if let key = try latest(of: user, service: marking.service) {
             if marking.lane == .urgent { try raise(key, user: user) }
             return false
         }
@@ -240,7 +240,7 @@ extension TaskStore {
 
     /// - Returns: whether a new task was made; otherwise one is under way.
     func recheck(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        guard let last = try latest(from: user.last, service: marking.service) else {
+        guard let last = try latest(of: user, service: marking.service) else {
             return try mark(user, marking, queue)
         }
         let status = try status(of: last)

@@ -21,6 +21,7 @@ extension TaskStore {
         try users.empty(user.uid)
         try tombstones.add(name, uid: user.uid, generation: user.generation, at: now)
         try mismatches.erase(user.uid)
+        try streaks.erase(user.uid)
         if user.possiblyRenamed { totals.possiblyRenamed -= 1 }
         totals.addUsers(-1, of: name.platform)
         if user.last == nil { totals.unmarked -= 1 }

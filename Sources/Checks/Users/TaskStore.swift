@@ -22,6 +22,8 @@ final class TaskStore {
     let revertMarks: RevertMarks
     let exclusions: Exclusions
     let jobs: JobsTable
+    let jobReports: JobReports
+    let streaks: Streaks
     let trust: TrustStatuses
     let confirmations: Confirmations
     let known: KnownAnswers
@@ -52,6 +54,8 @@ final class TaskStore {
         revertMarks = try RevertMarks(connection)
         exclusions = try Exclusions(connection)
         jobs = try JobsTable(connection)
+        jobReports = JobReports(sql: StatementCache(connection))
+        streaks = Streaks(sql: StatementCache(connection), queues: queues)
         trust = try TrustStatuses(connection)
         confirmations = try Confirmations(connection)
         known = try KnownAnswers(context)

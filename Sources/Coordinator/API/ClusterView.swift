@@ -21,6 +21,8 @@ package struct ClusterView: Hashable, Sendable {
     package var healthy: Bool
     /// The number of shards with a dead or missing voter.
     package var underReplicated: Int
+    /// How many more nodes may fail, whichever they are, before a shard or the registry has no majority.
+    package var survivesFailures: Int = 0
 
     /// A member's state in the registry.
     package enum MemberState: String, Hashable, Sendable, CodedByProxy { case joining, active, draining, lost }
@@ -50,6 +52,8 @@ package struct ClusterView: Hashable, Sendable {
         package var clockOffsetMilliseconds: Int
         /// The version of its program; empty if it does not answer, or is too old to say.
         package var programVersion: String
+        /// Whether its disk does not answer. It is `suspect` then, although it answers gossip.
+        package var isDiskStalled: Bool = false
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""
@@ -137,6 +141,8 @@ package struct ClusterView: Hashable, Sendable {
         package var digest: [UInt8]?
         /// For how long it has come no closer to its leader, if it has stalled.
         package var stalledSeconds: Int?
+        /// Whether the digest that was asked for is still being computed.
+        package var isDigesting: Bool = false
         package init(
             node: NodeID, role: ReplicaRole, applied: UInt64, digest: [UInt8]? = nil, stalledSeconds: Int? = nil
         ) {

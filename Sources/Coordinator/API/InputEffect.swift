@@ -75,6 +75,10 @@ package enum Input: Sendable {
     case answered(QueryID, QueryResult?)
     /// The shard's file is durable up to this index, so the log may be compacted.
     case checkpointed(ShardID, durable: LogIndex)
+    /// The digest for the entry at `index` is being computed beside the shard.
+    case digesting(ShardID, index: LogIndex)
+    /// That digest; `nil` if it was given up.
+    case digested(ShardID, index: LogIndex, [UInt8]?)
     /// Transfer all leaderships while still serving requests (SIGTERM).
     case handOver
     /// Transfer the remaining leaderships, then refuse new requests and finish the pending ones.

@@ -141,7 +141,9 @@ package enum CallAnswer: Sendable {
 }
 
 extension CallAnswer: Coded {
-    private enum Tag: UInt8, CaseTag { case outcome = 1, found, registry, drained, report, lost, notLeader, room }
+    private enum Tag: UInt8, CaseTag {
+        case outcome = 1, found, registry, drained, report, lost, notLeader, room, conditionAndReport
+    }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -151,7 +153,11 @@ extension CallAnswer: Coded {
         case .room(let users): writer.put(Tag.room, users)
         case .drained: writer.put(Tag.drained)
         case .report(let report):
-            writer.put(Tag.report, report)
+            if report.condition == NodeReport.Condition() {
+                writer.put(Tag.report, report)
+            } else {
+                writer.put(Tag.conditionAndReport, report.condition.encoded(), report)
+            }
             if report.hasAdditions { writer.put(report.stalls) }
             writer.raw(Array(report.programVersion.utf8))
         case .lost(let loss): writer.put(Tag.lost, loss)
@@ -168,17 +174,25 @@ extension CallAnswer: Coded {
             self = try .registry(reader.take(), version: version)
         case .room: self = try .room(reader.take())
         case .drained: self = .drained
-        case .report:
-            var report = try reader.take(NodeReport.self)
-            if !reader.atEnd {
-                report.stalls = try reader.take()
-                report.programVersion = try String(validating: reader.rest(), as: UTF8.self).orMalformed()
-                guard report.hasAdditions else { throw .malformed("additions to a report") }
-            }
+        case .report: self = try .report(Self.report(from: &reader))
+        case .conditionAndReport:
+            let condition = try NodeReport.Condition(encoded: reader.take())
+            var report: NodeReport = try Self.report(from: &reader)
+            report.condition = condition
             self = .report(report)
         case .lost: self = try .lost(reader.take())
         case .notLeader: self = try .notLeader(reader.take(NodeID?.self))
         }
+    }
+
+    private static func report(from reader: inout ByteReader) throws(CodingError) -> NodeReport {
+        var report = try reader.take(NodeReport.self)
+        if !reader.atEnd {
+            report.stalls = try reader.take()
+            report.programVersion = try String(validating: reader.rest(), as: UTF8.self).orMalformed()
+            guard report.hasAdditions else { throw .malformed("additions to a report") }
+        }
+        return report
     }
 }
 

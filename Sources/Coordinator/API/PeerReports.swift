@@ -158,6 +158,18 @@ package struct NodeReport: Sendable, PackedRecord {
         }
     }
 
+    /// What the node's disk is doing.
+    package struct Condition: Hashable, Sendable, NumberedRecord {
+        /// Whether a read or write has not ended for a long time.
+        package var isDiskStalled: Bool = false
+        /// The groups whose digests are being computed.
+        package var digesting: [GroupKey] = []
+
+        package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+            try Self(isDiskStalled: coder.field(1, \.isDiskStalled), digesting: coder.rows(2, \.digesting))
+        }
+    }
+
     /// In order of groups.
     package var replicas: [Replica]
     /// How far its clock is from its peers' median.
@@ -167,6 +179,9 @@ package struct NodeReport: Sendable, PackedRecord {
     package var programVersion: String
     /// They are written behind the report too.
     package var stalls: [Stall]
+    /// It is written before the report, and only if it is not empty. Programs before ``StateVersion/longHistories``
+    /// refuse that.
+    package var condition: Condition = Condition()
     package init(replicas: [Replica], clockOffsetMilliseconds: Int, programVersion: String = "", stalls: [Stall] = []) {
         self.programVersion = programVersion
         self.replicas = replicas

@@ -56,15 +56,17 @@ package indirect enum Request: Sendable {
     case addUsers(Caller, [UserReference], mark: Marking?, replacingAccounts: Bool = false)
     /// Stores known answers, which must suit the service. Answered with ``Response/added(_:)``.
     case addKnown(Caller, [KnownAnswer], ServiceName)
-    case user(Caller, ScreenName, asOf: Timestamp?)
+    /// With `partial`, a shard that cannot be asked for relations is left out.
+    case user(Caller, ScreenName, asOf: Timestamp?, partial: Bool = false)
     /// With `block`, imports refuse the name from now on.
     case deleteUser(Caller, ScreenName, block: Bool = false)
     case relations(Caller, ScreenName, RelationDirection?, RelationFilter, PageRequest)
     case exportRelations(Caller, RelationFilter, PageRequest)
     case mark(Caller, [ScreenName], Marking)
-    case markUnmarked(Caller, Marking)
+    /// With an id, here and in `recheckOlder`, ``Query/job(_:)`` tells the progress.
+    case markUnmarked(Caller, Marking, job: JobID? = nil)
     case recheck(Caller, [ScreenName], Marking)
-    case recheckOlder(Caller, thanSeconds: Int, Marking)
+    case recheckOlder(Caller, thanSeconds: Int, Marking, job: JobID? = nil)
     case counts(Caller, ServiceName)
     /// Stores some rows of an upload. Its other steps are single commands (``DatasetCommand``).
     case datasetRows(Caller, DatasetID, [DatasetRow])
@@ -78,6 +80,7 @@ package indirect enum Request: Sendable {
     case createJoinToken(Caller, uses: Int, expiresInSeconds: Int)
     /// Moves all shard replicas off the named node.
     case drainNode(Caller, name: String)
+    case undrainNode(Caller, name: String)
     /// Drains the node and removes it from the cluster. `isCompromised` means that others may have its disk, so clients
     /// must stop trusting the current authority.
     case removeNode(Caller, name: String, isCompromised: Bool = false)

@@ -16,8 +16,7 @@ struct HostedGroup: Sendable {
     var opening = 0
     /// A snapshot that is being written to disk.
     var installing: Installing?
-    /// The result of the last `digest` command on this replica.
-    private(set) var digest: NodeReport.Digest?
+    var digests = ReplicaDigests()
     /// The shard's state after the last applied batch.
     var summary: ShardSummary?
     var rebalancing = Rebalancing()
@@ -229,7 +228,7 @@ struct HostedGroup: Sendable {
     mutating func handleApplied(_ batch: AppliedBatch, in agenda: inout Agenda) {
         summary = batch.summary
         for applied in batch.outcomes {
-            if case .digest(let bytes) = applied.outcome { digest = .init(index: applied.index, bytes: bytes) }
+            if case .digest(let bytes) = applied.outcome { digests.take(bytes, at: LogIndex(applied.index)) }
             let ticket = takeTicket(at: LogIndex(applied.index), in: &agenda)
             agenda.complete(ticket, with: .outcome(applied.outcome))
         }

@@ -5,16 +5,18 @@ import HashRing
 /// Builds the cluster view from the members' reports.
 ///
 /// If digests are requested, a log command makes all replicas of a shard compute one at the same index. Reports are
-/// polled until all digests are present. Digests from other indexes or calls are not shown. A stale read shows the
-/// latest existing digests.
+/// polled until all digests are present. Digests from other indexes are not shown.
+///
+/// Large shards take longer than a call. While any is being read, a call begins no other digest and waits for those. A
+/// stale read shows the latest digests and never begins one.
 struct ClusterCall: Operation {
     enum Step { case digested(ShardID), reported, rested }
 
     let wantsDigest: Bool
     var outstanding = 0
     var survey = ReportSurvey()
-    /// The shards whose `digest` command succeeded.
-    var taken: Set<ShardID> = []
+    /// The shards whose digests are shown; `nil` until it is known whether an earlier call's are still under way.
+    var taken: Set<ShardID>?
     var patience = Duration.zero
 
     var delivery: DeliveryOutcome { .notApplied }
@@ -23,15 +25,14 @@ struct ClusterCall: Operation {
         patience = node.now.monotonic + Limits.digestTimeout
         // Use the local registry, so that the view is available even if the registry has no leader.
         node.noteStaleness(of: [.registry])
-        guard wantsDigest, !node.readsStale else { return startSurvey(in: &node) }
-        outstanding = node.shards.count
-        for shard in node.shards { node.admit(.digest, to: shard, then(.digested(shard))) }
+        if !wantsDigest { taken = [] }
+        startSurvey(in: &node)
     }
 
     mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
         switch step {
         case .digested(let shard):
-            if case .outcome(.digest) = reply { taken.insert(shard) }
+            if case .outcome(.digest) = reply { taken?.insert(shard) }
             outstanding -= 1
             if outstanding == 0 { startSurvey(in: &node) }
         case .reported:
@@ -46,21 +47,29 @@ struct ClusterCall: Operation {
         if survey.isFinished { conclude(in: &node) }
     }
 
-    private func conclude(in node: inout NodeContext) {
-        if wantsDigest, !hasAllDigests(in: node), node.now.monotonic < patience {
+    private mutating func conclude(in node: inout NodeContext) {
+        if node.readsStale, wantsDigest {
+            return node.finish(.cluster(node.view(from: survey, digested: Set(node.shards))))
+        }
+        if taken == nil, survey.reports.values.contains(where: { !$0.condition.digesting.isEmpty }) {
+            taken = Set(node.shards)
+        }
+        guard let taken else {
+            (self.taken, outstanding) = ([], node.shards.count)
+            for shard in node.shards { node.admit(.digest, to: shard, then(.digested(shard))) }
+            return
+        }
+        if !taken.allSatisfy(hasAllDigests), node.now.monotonic < patience {
             return node.wake(after: Limits.digestRetry, then(.rested))
         }
-        let digested = !wantsDigest ? [] : node.readsStale ? Set(node.shards) : taken
-        node.finish(.cluster(node.view(from: survey, digested: digested)))
+        node.finish(.cluster(node.view(from: survey, digested: taken)))
     }
 
-    /// Whether every replica has taken its digest at the same index as the others of its shard.
-    private func hasAllDigests(in node: NodeContext) -> Bool {
-        node.shards.allSatisfy { shard in
-            let indices = survey.reports.values.flatMap(\.replicas)
-                .filter { $0.group == .shard(shard) }.map { $0.digest?.index }
-            return !taken.contains(shard) || (Set(indices).count <= 1 && indices.allSatisfy { $0 != nil })
-        }
+    /// Whether every replica of the shard has its digest, at the same index as the others.
+    private func hasAllDigests(of shard: ShardID) -> Bool {
+        let indices = survey.reports.values.flatMap(\.replicas).filter { $0.group == .shard(shard) }
+            .map { $0.digest?.index }
+        return Set(indices).count <= 1 && indices.allSatisfy { $0 != nil }
     }
 }
 
@@ -81,6 +90,12 @@ struct ReportSurvey: Sendable {
     mutating func handleReply(_ reply: Reply) {
         if case .report(let report, let node) = reply { reports[node] = report }
         outstanding -= 1
+    }
+
+    func isDiskStalled(at node: NodeID) -> Bool { reports[node]?.condition.isDiskStalled == true }
+
+    func isDigesting(_ group: GroupKey, at node: NodeID) -> Bool {
+        reports[node]?.condition.digesting.contains(group) == true
     }
 
     /// The leader's view of the group. If several nodes claim to lead, the highest term wins.

@@ -3,23 +3,27 @@ import HashRing
 
 /// Starts a durable job over all users in every shard. It answers with the number of affected users when the jobs end
 /// or ``Limits/jobWait`` has passed. The jobs continue after the answer.
+///
+/// That number is an estimate from the counts. A job with an id has exact ones: see ``JobProgress``.
 struct JobCall: Operation {
-    enum Kind: Sendable {
-        case markUnmarked
-        case recheckOlder(than: Timestamp)
-    }
-
     enum Phase: Sendable { case countingBefore, starting, waiting, countingAfter }
     enum Step { case countedBefore, started, jobsEnded, due, countedAfter }
 
-    let kind: Kind
+    /// Rechecks the verdicts before this time; `nil` marks the unmarked users.
+    let olderThan: Timestamp?
     let marking: Marking
+    let id: JobID?
     var outstanding = 0
     var phase = Phase.countingBefore
     var before = ShardCounts()
     var after = ShardCounts()
 
     var delivery: DeliveryOutcome { phase == .countingBefore ? .notApplied : .unknown }
+
+    var command: Command {
+        if let id { return .reportedJob(id, marking, olderThan: olderThan) }
+        return olderThan.map { .recheckOlder(than: $0, marking) } ?? .markUnmarked(marking)
+    }
 
     mutating func begin(in node: inout NodeContext) { askAll(in: &node, then(.countedBefore)) }
 
@@ -32,6 +36,7 @@ struct JobCall: Operation {
             outstanding -= 1
             if outstanding == 0 { startJobs(in: &node) }
         case .started:
+            if reply.refusal == .notConfigured { throw Loss.deposed.refusal }
             let hasJob = if case .outcome(.jobStarted) = reply { true } else { false }
             if !hasJob { try reply.expect(outcome: .done) }
             outstanding -= 1
@@ -65,13 +70,7 @@ struct JobCall: Operation {
     private mutating func startJobs(in node: inout NodeContext) {
         phase = .starting
         outstanding = node.shards.count
-        for shard in node.shards {
-            switch kind {
-            case .markUnmarked: node.propose(.markUnmarked(marking), to: shard, then(.started))
-            case .recheckOlder(let moment):
-                node.propose(.recheckOlder(than: moment, marking), to: shard, then(.started))
-            }
-        }
+        for shard in node.shards { node.propose(command, to: shard, then(.started)) }
     }
 
     private mutating func awaitJobs(in node: inout NodeContext) {
@@ -83,17 +82,16 @@ struct JobCall: Operation {
 
     private mutating func count(in node: inout NodeContext) {
         phase = .countingAfter
-        if case .markUnmarked = kind { return finish(in: &node) }
+        if olderThan == nil { return finish(in: &node) }
         askAll(in: &node, then(.countedAfter))
     }
 
     private func finish(in node: inout NodeContext) {
-        switch kind {
-        case .markUnmarked:
+        if olderThan == nil {
             var tally = MarkTally()
             tally.marked = before.unmarked
             node.finish(.marked(tally))
-        case .recheckOlder:
+        } else {
             var tally = RecheckTally()
             tally.requeued = max(0, before.ended - after.ended)
             node.finish(.rechecked(tally))

@@ -113,6 +113,29 @@ struct MemberCall: Operation {
     }
 }
 
+/// Makes a drained node active again, so that it gets its share of the shards back.
+struct Undrain: Operation {
+    enum Step { case refreshed, changed }
+
+    let name: String
+
+    var delivery: DeliveryOutcome { .unknown }
+    /// A later step could undo the caller's next request.
+    var endsIfAbandoned: Bool { true }
+
+    func begin(in node: inout NodeContext) { node.refreshRegistry(then(.refreshed)) }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        try reply.expect(registry: step == .refreshed ? .current : .done)
+        guard let member = node.registry.member(named: name) else { throw .notFound("no such node") }
+        guard !member.isLeaving else {
+            throw .conflict("\(name) is being removed, which cannot be undone: let it join again with an empty folder")
+        }
+        guard step == .refreshed, member.state == .draining else { return node.finish(.done) }
+        node.propose(.setMemberState(member.node, .active, leaving: false), then(.changed))
+    }
+}
+
 /// Moves a shard's leadership to a node, after adding a replica there if needed.
 struct MoveCall: Operation {
     enum Step { case refreshed, pinned }

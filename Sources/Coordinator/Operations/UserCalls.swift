@@ -7,6 +7,8 @@ struct UserCall: Operation {
 
     let name: ScreenName
     let asOf: Timestamp?
+    /// Whether to answer without the relations of a shard that cannot be asked.
+    let allowsPartial: Bool
     var record: UserRecord?
     var relations: [Relation] = []
     var searchEnd = Duration.zero
@@ -27,6 +29,9 @@ struct UserCall: Operation {
             searchEnd = node.now.monotonic + Limits.newestRelationsPatience
             search(.from(name), of: node.shard(of: name), in: &node)
             for shard in node.shards { search(.to(name), of: shard, in: &node) }
+        case .searched(_, let shard) where allowsPartial && reply.loss != nil:
+            record?.missingShards.insert(shard)
+            outstanding -= 1
         case .searched(let scope, let shard):
             guard case .answer(.relations(let part)) = reply else { throw reply.failure }
             relations = (relations + part.listing.items).newest(Limits.relationsInUser)

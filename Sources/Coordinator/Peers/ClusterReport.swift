@@ -8,13 +8,17 @@ extension ClusterView {
         let registry = node.registry
         let shards = node.shards.map { Shard($0, survey, in: node, withDigest: digested.contains($0)) }
         let members = registry.members.map { member in
-            Member(
+            let isStalled: Bool = survey.isDiskStalled(at: member.node)
+            var shown = Member(
                 name: member.name, id: member.node, http: member.http, peer: member.peer, state: member.state,
-                health: node.peers.health(of: member.node), zone: member.zone, weight: member.weight,
+                health: isStalled ? .suspect : node.peers.health(of: member.node), zone: member.zone,
+                weight: member.weight,
                 shards: shards.count { $0.replicas.contains { $0.node == member.node } },
                 leaders: shards.count { $0.leader == member.node },
                 clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0,
                 programVersion: survey.reports[member.node]?.programVersion ?? "")
+            shown.isDiskStalled = isStalled
+            return shown
         }
         let registryMoves = survey.leadership(of: .registry).map {
             Self.isAtTarget($0.configuration, .registry, leader: nil, in: node)
@@ -25,12 +29,29 @@ extension ClusterView {
             balanced: shards.allSatisfy { $0.move == nil && $0.leader != nil } && registryMoves ?? false
                 && !registry.members.contains { $0.state == .joining || $0.isLeaving },
             healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil,
-            underReplicated: shards.count { Self.isUnderReplicated($0, in: node) })
+            underReplicated: shards.count { Self.isUnderReplicated($0, survey, in: node) })
+        survivesFailures = registry.groups.map { Self.spareVoters(of: $0, survey, in: node) }.min() ?? 0
+    }
+
+    /// The voters that the group has beyond its majority. One that is silent or cannot keep up does not count.
+    private static func spareVoters(of key: GroupKey, _ survey: ReportSurvey, in node: NodeState) -> Int {
+        guard let leader = survey.leader(of: key) else { return 0 }
+        let stalled: [ReplicaID] = survey.reports[leader.node]?.stalls.filter { $0.group == key }.map(\.replica) ?? []
+        func isWorking(_ replica: ReplicaID) -> Bool {
+            guard let holder = node.registry.node(of: replica, in: key) else { return false }
+            return survey.reports[holder] != nil && !survey.isDiskStalled(at: holder) && !stalled.contains(replica)
+        }
+        // While the voters change, both the old and the new ones need a majority.
+        let configuration: Configuration = leader.leadership.configuration
+        return [configuration.voters, configuration.outgoing].filter { !$0.isEmpty }
+            .map { max(0, $0.count(where: isWorking) - ($0.count / 2 + 1)) }.min() ?? 0
     }
 
     /// Whether a voter of the shard does not answer, or there are fewer than there should be.
-    private static func isUnderReplicated(_ shard: Shard, in node: NodeState) -> Bool {
-        let alive = shard.replicas.count { $0.role == .voter && node.peers.health(of: $0.node) != .dead }
+    private static func isUnderReplicated(_ shard: Shard, _ survey: ReportSurvey, in node: NodeState) -> Bool {
+        let alive = shard.replicas.count {
+            $0.role == .voter && node.peers.health(of: $0.node) != .dead && !survey.isDiskStalled(at: $0.node)
+        }
         return alive < max(node.ring.voterCount, shard.replicas.count { $0.role == .voter })
     }
 
@@ -64,10 +85,12 @@ extension ClusterView.Shard {
             guard configuration?.contains(holder.id) ?? true else { return nil }
             let found = survey.replica(of: key, on: holder.node)
             let digest = found?.digest.flatMap { $0.index == index ? $0.bytes : nil }
-            return ClusterView.Replica(
+            var replica = ClusterView.Replica(
                 node: holder.node, role: configuration?.isVoter(holder.id) ?? true ? .voter : .learner,
                 applied: found?.applied ?? 0, digest: digest,
                 stalledSeconds: stalls.first { $0.group == key && $0.replica == holder.id }?.seconds)
+            replica.isDigesting = withDigest && survey.isDigesting(key, at: holder.node)
+            return replica
         }
         self.init(
             id: shard, leader: leader?.node, term: leader?.term ?? 0,
@@ -82,9 +105,15 @@ extension ClusterView.Move {
     fileprivate init?(_ shard: ShardID, _ leader: NodeID, _ leadership: NodeReport.Leadership, in node: NodeState) {
         let key = GroupKey.shard(shard)
         let configuration = leadership.configuration
-        guard !ClusterView.isAtTarget(configuration, key, leader: leader, in: node) else { return nil }
         let target = node.ring.target(of: key)
         func isReached(_ wanted: NodeID) -> Bool { wanted == node.identity.node || node.peers.isConnected(wanted) }
+        // A learner that is to stay one is in its place long before it has its copy.
+        let uncopied: [NodeID] = leadership.catchingUp
+            .filter { $0.match == 0 || $0.match + Limits.copiedLag < leadership.lastIndex }
+            .compactMap { node.registry.node(of: $0.replica, in: key) }.filter(isReached)
+        guard !uncopied.isEmpty || !ClusterView.isAtTarget(configuration, key, leader: leader, in: node) else {
+            return nil
+        }
         if configuration.isJoint {
             self.init(to: nil, stage: .joint)
             return
@@ -93,7 +122,7 @@ extension ClusterView.Move {
         for wanted in target.nodes {
             let replica = node.registry.replica(of: key, on: wanted).flatMap { configuration.contains($0) ? $0 : nil }
             let lacksVote = target.voters.contains(wanted) && !(replica.map(configuration.voters.contains) ?? false)
-            guard replica == nil || lacksVote else { continue }
+            guard replica == nil || lacksVote || uncopied.contains(wanted) else { continue }
             guard isReached(wanted) else {
                 missing = missing ?? wanted
                 continue
@@ -145,7 +174,7 @@ extension HostedGroup {
         }
         let applied = key == .registry ? status.applied.rawValue : summary?.applied ?? 0
         return NodeReport.Replica(
-            group: key, id: raft.id, term: status.term.rawValue, applied: applied, digest: digest,
+            group: key, id: raft.id, term: status.term.rawValue, applied: applied, digest: digests.latest,
             leadership: leadership)
     }
 }

@@ -125,6 +125,12 @@ extension Registry {
         return others.count { $0.state == .active && !$0.isLeaving } >= replicationFactor
     }
 
+    /// How many failures of nodes the placement allows for, with the member active or without it.
+    package func failuresAllowedFor(_ member: Member, isActive: Bool) -> Int {
+        let others: Int = members.count { $0.node != member.node && $0.state == .active && !$0.isLeaving }
+        return max(0, min(replicationFactor, others + (isActive ? 1 : 0)) - 1) / 2
+    }
+
     /// Removes a member that holds no replica.
     ///
     /// The node keeps its copy of the keys, so the same entry rotates the gossip key and the authority. It also revokes

@@ -88,7 +88,7 @@ package struct Registry: Hashable, Sendable {
     /// A registry before the founding.
     package init(services: [Service] = []) { self.services = services }
 
-    /// The service with this name. A linear search is enough for at most a hundred services.
+    /// The service with this name. A linear search is enough for at most a few hundred services.
     package func service(_ name: ServiceName) -> Service? { services.first { $0.name == name } }
 
     /// The configuration that shards need.
@@ -163,9 +163,14 @@ package struct Registry: Hashable, Sendable {
         stateVersion = newer
     }
 
+    private var hasRoomForService: Bool {
+        let counted: Int = services.count { $0.state != .revoked || stateVersion < StateVersion.longHistories }
+        return counted < Limits.services && services.count < Checks.Limits.servicesEver
+    }
+
     private mutating func put(_ name: ServiceName, _ change: ServiceChange) -> RegistryOutcome {
         let position = services.firstIndex { $0.name == name }
-        guard position != nil || services.count < Limits.services else { return .refused(.tooManyServices) }
+        guard position != nil || hasRoomForService else { return .refused(.tooManyServices) }
         let old = position.map { services[$0] }
         if let old, let schema = change.schema, schema != old.schema { return .refused(.otherSchema) }
         if let old, let platform = change.platform, platform != old.platform { return .refused(.otherPlatform) }

@@ -226,7 +226,9 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .otherSchema: .conflict("the service has another schema")
         case .otherPlatform: .conflict("the service has another platform")
         case .revoked: .conflict("the service is revoked")
-        case .tooManyServices: .conflict("there are already \(Limits.services) services")
+        case .tooManyServices:
+            .conflict(
+                "there are already \(Limits.services) services, or \(Checks.Limits.servicesEver) with the revoked ones")
         case .tooManyInvites: .conflict("there are already \(Limits.invites) open invites")
         case .noInvite: .inviteRequired
         case .noJoinToken:
@@ -245,7 +247,7 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .nowhereToGo:
             .conflict(
                 "another node is drained already, and the nodes that are left are too few for the replicas of both: "
-                    + "remove that one first, or add a node")
+                    + "undrain or remove that one first, or add a node")
         case .stillHolding: .conflict("the node still holds replicas")
         case .unknownOperator: .notFound("no such operator")
         case .operatorExists:

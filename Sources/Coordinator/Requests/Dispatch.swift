@@ -131,15 +131,17 @@ extension ClusterFacts {
             return .rows(caller, .mark(names, marking), count: names.count, like: .mark(names, marking))
         case .recheck(let caller, let names, let marking):
             return .rows(caller, .recheck(names, marking), count: names.count, like: .recheck(names, marking))
-        case .markUnmarked(let caller, let marking):
-            return Plan(caller, JobCall(kind: .markUnmarked, marking: marking), Needs(service: marking.service))
-        case .recheckOlder(let caller, let seconds, let marking):
-            let call = JobCall(kind: .recheckOlder(than: now.wall.adding(seconds: -seconds)), marking: marking)
-            return Plan(caller, call, Needs(service: marking.service))
+        case .markUnmarked(let caller, let marking, let id):
+            let call = JobCall(olderThan: nil, marking: marking, id: id)
+            return Plan(caller, call, call.command.needs)
+        case .recheckOlder(let caller, let seconds, let marking, let id):
+            let call = JobCall(olderThan: now.wall.adding(seconds: -seconds), marking: marking, id: id)
+            return Plan(caller, call, call.command.needs)
         case .counts(let caller, let service):
             return Plan(caller, CountsCall(service: service), Needs(service: service))
-        case .user(let caller, let name, let asOf):
-            return Plan(caller, UserCall(name: name, asOf: asOf), Query.user(name, asOf: asOf).needs)
+        case .user(let caller, let name, let asOf, let partial):
+            return Plan(
+                caller, UserCall(name: name, asOf: asOf, allowsPartial: partial), Query.user(name, asOf: asOf).needs)
         case .deleteUser(let caller, let name, let block):
             let first = block ? Command.graph(.block(name, true)) : .deleteUser(name)
             return Plan(caller, UserDeletion(name: name, blocks: block), first.needs)
@@ -172,6 +174,7 @@ extension ClusterFacts {
                 JoinTokenCreation(uses: uses, expiresAt: $0)
             }
         case .drainNode(let caller, let name): return Plan(caller, MemberCall(name: name, isLeaving: false))
+        case .undrainNode(let caller, let name): return Plan(caller, Undrain(name: name))
         case .removeNode(let caller, let name, let isCompromised):
             return Plan(caller, MemberCall(name: name, isLeaving: true, isCompromised: isCompromised))
         case .moveShard(let caller, let shard, let name):

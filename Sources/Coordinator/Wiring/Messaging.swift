@@ -117,17 +117,22 @@ extension NodeState {
 
     /// This node's replicas and leaderships.
     var report: NodeReport {
-        NodeReport(
+        var report = NodeReport(
             replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset),
             programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
+        report.condition.isDiskStalled = isDiskStalled
+        report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
+        return report
     }
 
-    /// The report in a form that a peer can read. Older programs refuse one with a version or stalls behind it.
+    var isDiskStalled: Bool { groups.contains(where: \.disk.isStalled) }
+
+    /// The report in a form that a peer can read. Older programs refuse one with later additions.
     func report(for peer: NodeID) -> NodeReport {
         var report = report
-        if registry.member(peer)?.stateVersion ?? 0 < StateVersion.datasets {
-            (report.programVersion, report.stalls) = ("", [])
-        }
+        let version: UInt32 = registry.member(peer)?.stateVersion ?? 0
+        if version < StateVersion.datasets { (report.programVersion, report.stalls) = ("", []) }
+        if version < StateVersion.longHistories { report.condition = NodeReport.Condition() }
         return report
     }
 

@@ -59,6 +59,7 @@ extension NodeState {
         }
         let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
         if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
+        if isDiskStalled { reasons.append("this node's disk does not answer") }
         if requests.ending != .none { reasons.append("the node is shutting down") }
         return reasons
     }

@@ -40,7 +40,7 @@ package struct CertificateFolder: Sendable {
     package func prepare(
         cluster: String, node: String, hosts: [String], mayFound: Bool, now: Date
     ) throws(StartError) -> Contents {
-        guard var contents = try load(now: now) else {
+        guard var contents = try load() else {
             guard mayFound else {
                 throw StartError(
                     "the certificates in \(path) are gone", remedy: "restore the folder, or join again with a new token"
@@ -78,7 +78,7 @@ package struct CertificateFolder: Sendable {
     }
 
     /// Writes the authority, the node's certificates and its key to `node.new`, and then each to its own file. After a
-    /// crash at any point, ``load(now:)`` finds either the old set or the new one.
+    /// crash at any point, ``load()`` finds either the old set or the new one.
     package func store(_ contents: Contents) throws(StartError) {
         try PrivateFile.makeFolder(path)
         if let key = contents.authorityKey { try write(key.pem, to: authorityKeyFile) }
@@ -109,7 +109,7 @@ package struct CertificateFolder: Sendable {
 
     /// - Returns: `nil` if there is no node certificate yet.
     /// - Throws: if a file is missing, damaged or does not match the others.
-    package func load(now: Date) throws(StartError) -> Contents? {
+    package func load() throws(StartError) -> Contents? {
         try settle()
         guard let nodePEM = try PrivateFile.read(nodeFile) else { return nil }
         let authority = try certificates(required(authorityFile), authorityFile)[0]
@@ -127,10 +127,6 @@ package struct CertificateFolder: Sendable {
         }
         let issued = NodeCertificate(certificate: node, key: key, chain: Array(chain.dropFirst()))
         guard issued.isWhole else { throw mismatch(nodeKeyFile, nodeFile) }
-        guard now < authority.notValidAfter else {
-            throw StartError(
-                "the cluster's authority in \(authorityFile) has expired", remedy: "restore as a new cluster")
-        }
         return Contents(authority: authority, authorityKey: authorityKey, node: issued)
     }
 

@@ -68,6 +68,8 @@ package final class PublicCertificate: Sendable {
         loaded.withLock { $0.covers(serverName) ? $0.tls : nil }
     }
 
+    var expiry: Date { loaded.withLock { $0.expiry } }
+
     /// A host name that browsers accept: `host` if it is covered, else the first name that is not a wildcard.
     package func name(preferring host: String) -> String? {
         loaded.withLock { $0.covers(host) ? host : $0.names.first { !$0.hasPrefix("*") } }

@@ -34,19 +34,23 @@ struct BackupProvider: Sendable {
         return (registry.cluster, registry.shardCount, registry.imageForBackup())
     }
 
-    /// Takes a snapshot that includes all acknowledged writes of a shard, and keeps it open for reading in pieces.
+    /// Takes a snapshot with all acknowledged writes of a shard, and without what acknowledged deletions took away.
     ///
-    /// - Returns: the snapshot and its name; `nil` if this node does not lead the shard or holds too many snapshots.
-    func takeSnapshot(of shard: ShardID) async throws -> (name: String, snapshot: BackupSnapshot)? {
+    /// - Returns: `nil` if this node does not lead the shard, holds too many snapshots, or is still erasing.
+    func takeSnapshot(of shard: ShardID) async throws -> BackupSnapshot? {
         guard held.hasRoom, let applier = appliers[shard], await host.serves(shard) else { return nil }
-        let name = Base64URL.encode([UInt8].secret(count: 16))
-        let path = "\(folder.transfers)/\(Self.prefix)\(name)"
-        guard try await applier.snapshot(into: path) != nil else { return nil }
+        let path = "\(folder.transfers)/\(Self.prefix)\(Base64URL.encode([UInt8].secret(count: 16)))"
+        guard try await applier.snapshot(into: path, afterErasing: true) != nil else { return nil }
         // Unlink the file once it is open, so that a failed backup leaves nothing on disk.
         defer { PrivateFile.remove(path) }
-        let snapshot = try await BackupSnapshot(path)
+        return try await BackupSnapshot(path)
+    }
+
+    /// Keeps a snapshot open for reading in pieces, and returns its name.
+    func hold(_ snapshot: BackupSnapshot) -> String {
+        let name: String = Base64URL.encode([UInt8].secret(count: 16))
         held.hold(snapshot, name, clock)
-        return (name, snapshot)
+        return name
     }
 
     /// Reads a piece of a snapshot; `nil` for an unknown name. Reading the last byte releases the snapshot.
@@ -103,7 +107,7 @@ final class HeldSnapshots: Sendable {
 /// An open, unlinked copy of a shard's file. Its disk space is freed with the last reference.
 final class BackupSnapshot: Sendable {
     /// Size of a piece. It is well below the frame limit of a peer link.
-    private static let pieceBytes = 1 << 20
+    static let pieceBytes = 1 << 20
 
     let bytes: Int
     /// SHA-256 of its contents, hex.

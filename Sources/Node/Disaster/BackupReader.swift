@@ -17,9 +17,10 @@ package final class BackupReader {
     private var hash = SHA256()
     private var bytes = 0
 
-    /// Opens a backup and reads its manifest.
-    init(path: String) throws(BackupError) {
-        stream = try BackupStream.reading(path)
+    /// Opens a backup and reads its manifest. The name `-` means standard input.
+    init(path given: String) throws(BackupError) {
+        stream = given == "-" ? try BackupStream(sharing: STDIN_FILENO, shownAs: "standard input") : try .reading(given)
+        let path: String = stream.path
         let magic = try stream.read(BackupWriter.magic.count)
         guard magic == BackupWriter.magic else { throw .foreign(file: path) }
         hash.update(magic)

@@ -8,6 +8,8 @@ import Foundation
 /// Writes a backup to `NAME.part`, and renames it to `NAME` once it is complete, synced and verified. The file has mode
 /// `0600` because it contains all users and verdicts, the placement key and the tombstone key.
 ///
+/// The name `-` means standard output. That cannot be read back, so each part is verified as it passes.
+///
 /// The format is a magic line followed by parts. A part is a four-byte header length, a JSON header and the data.
 package final class BackupWriter {
     /// The first bytes of every backup.
@@ -20,16 +22,21 @@ package final class BackupWriter {
     private var isKept = false
     /// The state at the start of the current part, for ``rewind()``.
     private var mark = (hash: SHA256(), bytes: 0)
+    /// For standard output: the current part's shard, its announced digest, and the digest of what was appended.
+    private var part: (shard: Int, sha256: String, hash: SHA256)?
 
     private var temporary: String { path + ".part" }
+    private var isPipe: Bool { path == "-" }
 
     /// Begins a backup.
     ///
     /// - Throws: ``BackupError/exists(file:)`` if the file exists, or an I/O error.
     package init(path: String, manifest: Backup) throws(BackupError) {
-        guard access(path, F_OK) != 0 else { throw .exists(file: path) }
+        guard path == "-" || access(path, F_OK) != 0 else { throw .exists(file: path) }
         self.path = path
-        stream = try BackupStream.creating(path + ".part")
+        stream =
+            path == "-"
+            ? try BackupStream(sharing: STDOUT_FILENO, shownAs: "standard output") : try .creating(path + ".part")
         try put(Self.magic)
         guard let bytes = (try? JSONEncoder().encode(manifest)).map({ Array($0) }) else { throw .foreign(file: path) }
         try put(BackupPart(name: BackupPart.manifest, bytes: bytes.count, sha256: SHA256.hash(bytes).hex))
@@ -37,19 +44,30 @@ package final class BackupWriter {
     }
 
     /// Removes an unfinished backup.
-    deinit { if !isKept { PrivateFile.remove(temporary) } }
+    deinit { if !isKept, !isPipe { PrivateFile.remove(temporary) } }
 
     /// Begins a shard's part with the size and digest that its node reported. Add the data with ``append(_:)``.
     package func begin(shard: Int, bytes: Int, sha256: String) throws(BackupError) {
+        try verifyPart()
+        if isPipe { part = (shard, sha256, SHA256()) }
         mark = (hash, self.bytes)
         try put(BackupPart(name: BackupPart.shard(shard), bytes: bytes, sha256: sha256))
     }
 
     /// Appends data to the current part.
-    package func append(_ bytes: [UInt8]) throws(BackupError) { try put(bytes) }
+    package func append(_ bytes: [UInt8]) throws(BackupError) {
+        part?.hash.update(bytes)
+        try put(bytes)
+    }
 
-    /// Discards the current part, after a failed download.
+    private func verifyPart() throws(BackupError) {
+        guard let last = part.take(), last.hash.finalize().hex != last.sha256 else { return }
+        throw .interrupted(shard: last.shard)
+    }
+
+    /// Discards the current part, after a failed download. Standard output cannot take anything back.
     package func rewind() throws(BackupError) {
+        if let part { throw .interrupted(shard: part.shard) }
         try stream.truncate(to: mark.bytes)
         (hash, bytes) = mark
     }
@@ -60,7 +78,9 @@ package final class BackupWriter {
     /// - Throws: ``BackupError``; then there is no file.
     package func finish() throws(BackupError) -> Int {
         let end = BackupPart(name: BackupPart.end, bytes: 0, sha256: hash.finalize().hex)
+        try verifyPart()
         try put(end)
+        if isPipe { return bytes }
         try stream.sync()
         let size = try BackupReader.check(temporary).bytes
         try BackupStream.move(temporary, to: path)
@@ -114,6 +134,8 @@ package enum BackupError: Error, Hashable, Sendable {
     case occupied(folder: String)
     /// A node sent an incomplete snapshot.
     case cutShort(shard: String)
+    /// A shard arrived incomplete or damaged, and was already passed on to standard output.
+    case interrupted(shard: Int)
 }
 
 extension BackupError: CustomStringConvertible {
@@ -122,12 +144,15 @@ extension BackupError: CustomStringConvertible {
         switch self {
         case .exists(let file): "\(file) exists: choose another name, or move it away"
         case .system(let file, let detail): "\(file): \(detail): check the disk, the path and its permissions"
-        case .foreign(let file): "\(file) is not a dmcheck backup: name a file that dmcheck backup has written"
+        case .foreign(let file):
+            "\(file) is not a dmcheck backup: name a file that dmcheck backup has written, unpacked"
         case .tooNew(let file, let format):
             "\(file) has format \(format), which this program does not know: use the version that wrote it, or a later one"
         case .damaged(let file, let detail): "\(file) is damaged (\(detail)): nothing was changed; use another backup"
         case .occupied(let folder): "\(folder) is not empty: restore into an empty folder, or one that does not exist"
         case .cutShort(let shard): "shard \(shard) arrived incomplete: try again"
+        case .interrupted(let shard):
+            "shard \(shard) did not arrive whole, so what was written is no backup: discard it, and try again"
         }
     }
 }

@@ -26,6 +26,7 @@ package enum Recovery {
         let folder = DataFolder(path: path)
         try folder.becomeUser()
         guard PrivateFile.names(in: folder.path).contains("node.db") else { throw RecoveryError.noNode(folder: path) }
+        try FirstReleaseFolder.refuse(folder)
         let lock = try FolderLock(path: folder.processNumber)
         defer { withExtendedLifetime(lock) {} }
         let log = try NodeLog(path: folder.log)

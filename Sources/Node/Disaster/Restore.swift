@@ -29,21 +29,30 @@ package struct RestoreReport: Codable, Hashable, Sendable {
 package enum Restore {
     /// Restores into a folder that is empty or does not exist. O(size of the backup).
     ///
-    /// The whole backup is verified before anything is written. `node.db` is created last and atomically, so `dmcheck
+    /// A file is verified before anything is written. `node.db` is created last and atomically, so `dmcheck
     /// start` refuses the folder of an interrupted restore.
     ///
     /// - Throws: an error whose `description` is the line to print. The folder is then unchanged.
     package static func run(_ file: String, into path: String) throws -> RestoreReport {
         PrivateFile.makePrivateByDefault()
-        let manifest = try BackupReader.check(file).manifest
-        guard let image = Base64URL.decode(manifest.registry), let registry = try? Registry(encoded: image),
-            registry.cluster == manifest.cluster, registry.shardCount == manifest.shards
-        else { throw BackupError.damaged(file: file, detail: "its registry cannot be read") }
-        let folder = DataFolder(path: path)
-        guard PrivateFile.names(in: folder.path).isEmpty else { throw BackupError.occupied(folder: folder.path) }
-        let before = FileOwner(of: folder.path)
+        // A pipe can be read only once. It is verified as it is extracted.
+        var kind = stat()
+        if file != "-", stat(file, &kind) == 0, kind.st_mode & S_IFMT == S_IFREG { _ = try BackupReader.check(file) }
         // Open the backup before switching users: the folder's owner may not be allowed to read it.
         let backup = try BackupReader(path: file)
+        let manifest: Backup = backup.manifest
+        // The members are replaced, so their keys do not matter.
+        let anyKey = [UInt8](repeating: 0, count: Registry.Member.keyBytes)
+        guard let image = Base64URL.decode(manifest.registry),
+            let registry = (try? Registry(encoded: image)) ?? Registry(firstRelease: image, key: anyKey),
+            registry.cluster == manifest.cluster, registry.shardCount == manifest.shards
+        else { throw BackupError.damaged(file: file, detail: "its registry cannot be read") }
+        guard registry.stateVersion <= StateVersion.newest else {
+            throw BackupError.tooNew(file: file, format: Int(registry.stateVersion))
+        }
+        let folder = DataFolder(path: path)
+        guard contents(of: folder).isEmpty else { throw BackupError.occupied(folder: folder.path) }
+        let before = FileOwner(of: folder.path)
         try folder.becomeUser()
         defer { if let before { folder.share(as: before) } }
         do {
@@ -156,9 +165,14 @@ package enum Restore {
     /// The base index of the registry's log. It must not be zero, which means that there is no registry yet.
     private static let registryIndex: UInt64 = 1
 
+    /// A new volume has `lost+found`, which belongs to the file system.
+    private static func contents(of folder: DataFolder) -> [String] {
+        PrivateFile.names(in: folder.path).filter { $0 != "lost+found" }
+    }
+
     private static func clear(_ folder: DataFolder, existed: Bool) {
         // Errors are ignored. The next attempt reports that the folder is not empty.
-        for name in PrivateFile.names(in: folder.path) {
+        for name in contents(of: folder) {
             try? FileManager.default.removeItem(atPath: "\(folder.path)/\(name)")
         }
         if !existed { try? FileManager.default.removeItem(atPath: folder.path) }

@@ -19,13 +19,21 @@ final class OpenFile<Failure: FileFailure>: Sendable {
         (self.path, self.descriptor) = (name ?? path, descriptor)
     }
 
+    /// Takes a copy of a descriptor that is open already, such as standard output.
+    init(sharing other: Int32, shownAs name: String) throws(Failure) {
+        let descriptor: Int32 = fcntl(other, F_DUPFD_CLOEXEC, 0)
+        guard descriptor >= 0 else { throw .reading(name, errno) }
+        (self.path, self.descriptor) = (name, descriptor)
+    }
+
     deinit { close(descriptor) }
 
     static func reading(_ path: String) throws(Failure) -> OpenFile { try OpenFile(path, O_RDONLY) }
 
-    /// Creates a file, or empties the one that an earlier attempt left.
+    /// Creates a file. One that an earlier attempt left is replaced: others may be able to read it, or it may be a link.
     static func creating(_ path: String, shownAs name: String? = nil) throws(Failure) -> OpenFile {
-        try OpenFile(path, O_WRONLY | O_CREAT | O_TRUNC, shownAs: name)
+        unlink(path)
+        return try OpenFile(path, O_WRONLY | O_CREAT | O_EXCL, shownAs: name)
     }
 
     /// Reads `count` bytes; fewer only at the end of the file.

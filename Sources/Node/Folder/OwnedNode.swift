@@ -67,6 +67,7 @@ package final class StoppedNode {
     private var registry: Registry
 
     init(_ folder: DataFolder) throws {
+        try FirstReleaseFolder.refuse(folder)
         lock = try FolderLock(path: folder.processNumber)
         kept = QueuedOperatorChanges(path: folder.operatorChanges)
         guard let image = try NodeLog(path: folder.log).registryState() else {

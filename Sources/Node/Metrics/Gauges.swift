@@ -82,6 +82,7 @@ struct ClusterGauges: Sendable {
     private let withoutLeader: Gauge
     private let underReplicated: Gauge
     private let stalled: Gauge
+    private let survived: Gauge
     private let moving: [(gauge: Gauge, stage: ClusterView.Move.Stage)]
     private let members: [(gauge: Gauge, health: ClusterView.Health)]
     private let led: Gauge
@@ -94,6 +95,7 @@ struct ClusterGauges: Sendable {
         withoutLeader = registry.gauge("dmcheck_shards_without_leader")
         underReplicated = registry.gauge("dmcheck_underreplicated_shards")
         stalled = registry.gauge("dmcheck_replicas_stalled")
+        survived = registry.gauge("dmcheck_failures_survived")
         led = registry.gauge("dmcheck_shards_led")
         clockOffset = registry.gauge("dmcheck_clock_offset_seconds")
         let stages: [ClusterView.Move.Stage] = [.adding, .copying, .joint, .leading, .removing, .waiting]
@@ -107,6 +109,7 @@ struct ClusterGauges: Sendable {
         withoutLeader.record(cluster.shards.count { $0.leader == nil })
         underReplicated.record(cluster.underReplicated)
         stalled.record(cluster.shards.flatMap(\.replicas).count { $0.stalledSeconds != nil })
+        survived.record(cluster.survivesFailures)
         for (gauge, stage) in moving { gauge.record(cluster.shards.count { $0.move?.stage == stage }) }
         for (gauge, health) in members { gauge.record(cluster.members.count { $0.health == health }) }
         guard let own = cluster.members.first(where: { "\($0.id)" == node }) else { return }
@@ -116,10 +119,12 @@ struct ClusterGauges: Sendable {
 
     /// Records the node's own gauges. Unknown values are omitted, because a zero would trigger an alert.
     func show(_ figures: NodeFigures) {
-        if let end = figures.certificateEnd {
-            for party in ["clients", "peers"] {
-                registry.gauge("dmcheck_certificate_expiry_timestamp_seconds", ("shown_to", party)).record(end)
-            }
+        for (party, end) in figures.certificateEnds {
+            registry.gauge("dmcheck_certificate_expiry_timestamp_seconds", ("shown_to", party))
+                .record(end.timeIntervalSince1970)
+        }
+        if let end = figures.authorityEnd {
+            registry.gauge("dmcheck_authority_expiry_timestamp_seconds").record(end.timeIntervalSince1970)
         }
         guard let disk = figures.disk else { return }
         registry.gauge("dmcheck_data_free_bytes").record(disk.free)
@@ -131,8 +136,9 @@ struct ClusterGauges: Sendable {
 struct NodeFigures: Sendable {
     /// The node's id, used to find it in the member list.
     var node: String
-    /// Expiry of the certificate that both ports show, in seconds since 1970.
-    var certificateEnd: Double?
+    /// When `clients`, `peers` and `browsers` stop trusting the certificate that they are shown.
+    var certificateEnds: [String: Date] = [:]
+    var authorityEnd: Date?
     /// The disk that holds the data folder.
     var disk: Disk?
 
@@ -152,15 +158,23 @@ struct NodeFigures: Sendable {
     }
 
     /// Returns a function that reads the current values from the data folder.
-    static func source(of folder: DataFolder, node: String) -> @Sendable () -> NodeFigures {
-        { NodeFigures(node: node, certificateEnd: certificateEnd(in: folder), disk: Disk(under: folder.path)) }
+    static func source(of folder: DataFolder, node: String, showing publicCertificate: PublicCertificate?)
+        -> @Sendable () -> NodeFigures
+    {
+        {
+            var figures = NodeFigures(
+                node: node, authorityEnd: end(of: "ca.pem", in: folder), disk: Disk(under: folder.path))
+            // A certificate is of no use after its authority has ended.
+            let own: Date? = end(of: "node.pem", in: folder).map { min($0, figures.authorityEnd ?? $0) }
+            figures.certificateEnds = ["clients": own, "peers": own, "browsers": publicCertificate?.expiry]
+                .compactMapValues(\.self)
+            return figures
+        }
     }
 
-    private static func certificateEnd(in folder: DataFolder) -> Double? {
-        guard let pem = try? PrivateFile.read(folder.certificates + "/node.pem"),
-            let certificate = try? Certificate.all(inPEM: String(decoding: pem, as: UTF8.self)).first
-        else { return nil }
-        return certificate.notValidAfter.timeIntervalSince1970
+    private static func end(of file: String, in folder: DataFolder) -> Date? {
+        guard let pem = try? PrivateFile.read("\(folder.certificates)/\(file)") else { return nil }
+        return try? Certificate.all(inPEM: String(decoding: pem, as: UTF8.self)).first?.notValidAfter
     }
 }
 

@@ -63,9 +63,10 @@ struct PrometheusText {
 private enum MetricHelp {
     static let texts = [
         "dmcheck_alarms_total": "Alarms raised; the log says which.",
+        "dmcheck_authority_expiry_timestamp_seconds": "When the cluster's certificate authority expires.",
         "dmcheck_build_info": "Always 1; its label is the version of this node's program.",
         "dmcheck_certificate_expiry_timestamp_seconds":
-            "Expiry time of the certificate for clients or peers.",
+            "When the certificate for clients, peers or browsers expires, or its authority if that is earlier.",
         "dmcheck_client_reliability": "The agreement of each of the least reliable clients.",
         "dmcheck_client_results_compared": "The comparisons behind dmcheck_client_reliability.",
         "dmcheck_clients": "Clients of the cluster by state.",
@@ -109,6 +110,7 @@ private enum MetricHelp {
         "dmcheck_store_statements_total": "Statements that this process has run.",
         "dmcheck_tasks": "Tasks of the cluster by state, and users that are not marked.",
         "dmcheck_trusted_clients": "Clients of which only a share of the results is checked.",
+        "dmcheck_failures_survived": "How many more nodes may fail before a shard has no majority.",
         "dmcheck_underreplicated_shards": "Shards with an unreachable or missing voter.",
         "dmcheck_users": "Users of the cluster.",
         "dmcheck_users_awaiting_second": "Users that wait for a second client.",

@@ -4,6 +4,7 @@ import Coordinator
 import Cryptography
 import HashRing
 import NIOCore
+import ShardStore
 
 /// The routes of `dmcheck backup`. Any node serves the manifest, and each shard's leader serves its snapshot. The
 /// calls are forwarded as usual, so the command sends its token only to addresses that the operator gave.
@@ -24,15 +25,21 @@ extension Endpoints {
             },
             Route(TakeSnapshot.self, at: .shard, timeout: .longer(seconds: BackupProvider.longestCopySeconds)) {
                 operation, call in
-                let shard = try await authorizedShard(operation.id, call)
-                guard let (name, snapshot) = try await environment.backups?.takeSnapshot(of: shard) else {
-                    throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
-                }
+                let (snapshot, backups) = try await snapshot(ofShard: operation.id, call)
                 return .with {
-                    $0.snapshot = name
+                    $0.snapshot = backups.hold(snapshot)
                     $0.bytes = snapshot.bytes
                     $0.sha256 = snapshot.sha256
                 }
+            },
+            Route(custom: DownloadShard.self) { operation, call in
+                let snapshot: BackupSnapshot = try await snapshot(ofShard: operation.id, call).snapshot
+                return Answer.stream(ReadSnapshot.contentType) { write in
+                    for offset in stride(from: 0, to: snapshot.bytes, by: BackupSnapshot.pieceBytes) {
+                        try await write(Array(buffer: snapshot.read(at: offset)))
+                    }
+                }
+                .with(Answer.lengthField, String(snapshot.bytes)).with("X-Dmcheck-SHA256", snapshot.sha256)
             },
             Route(custom: ReadSnapshot.self, at: .shard) { operation, call in
                 _ = try await authorizedShard(operation.id, call)
@@ -43,6 +50,23 @@ extension Endpoints {
                 return .text(200, ReadSnapshot.contentType, Array(piece.readableBytesView))
             },
         ]
+    }
+
+    private func snapshot(ofShard id: String, _ call: Call) async throws
+        -> (snapshot: BackupSnapshot, provider: BackupProvider)
+    {
+        let shard = try await authorizedShard(id, call)
+        do {
+            guard let backups = environment.backups, let snapshot = try await backups.takeSnapshot(of: shard) else {
+                throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
+            }
+            return (snapshot, backups)
+        } catch StoreError.diskFull {
+            // A caller repeats a 503, and each attempt would fill the disk again.
+            throw Refusal.conflict(
+                "the leader of shard \(shard) has no room for a copy of it: free that much space on its disk, or move "
+                    + "the shard's leadership with dmcheck shard move")
+        }
     }
 
     /// Returns the call's shard after checking the caller and that the shard exists.

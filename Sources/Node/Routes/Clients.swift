@@ -51,7 +51,7 @@ extension Endpoints {
         let registration = Checks.Registration(
             screenName: given.screenName, secret: secret, capability: given.capability.map { Checks.Capability($0) },
             invited: false)
-        let response = try await perform(.register(id, registration, invite: given.invite))
+        let response = try await perform(.register(id, registration, invite: given.invite.map(InviteLinks.invite)))
         guard case .registered(let record, let isNew) = response else { throw UnexpectedResponse(response: response) }
         return Answer(isNew ? 201 : 200, Client(record, isOwn: true))
     }

@@ -15,12 +15,17 @@ extension Endpoints {
             },
             Route(DrainNode.self) { operation, call in
                 try await begin(.drainNode(call.caller, name: nodeName(operation.name)))
+                return departure(of: operation.name, from: environment.registry())
+            },
+            Route(UndrainNode.self) { operation, call in
+                try await begin(.undrainNode(call.caller, name: nodeName(operation.name)))
                 return .with { $0.name = operation.name }
             },
             Route(RemoveNode.self) { operation, call in
                 let name = try nodeName(operation.name)
+                let before: Registry? = environment.registry()
                 try await begin(.removeNode(call.caller, name: name, isCompromised: operation.compromised))
-                return .with { $0.name = name }
+                return departure(of: name, from: before)
             },
             Route(MoveShard.self) { operation, call in
                 let shard = try ShardID(path: operation.id)
@@ -34,6 +39,19 @@ extension Endpoints {
     private func begin(_ request: Request) async throws {
         let response = try await perform(request)
         guard case .done = response else { throw UnexpectedResponse(response: response) }
+    }
+
+    /// The answer to a drain or a removal. It warns if the cluster will survive fewer failures than with the node.
+    private func departure(of name: String, from registry: Registry?) -> NodeOrder {
+        var order: NodeOrder = .with { $0.name = name }
+        guard let registry, let member = registry.member(named: name) else { return order }
+        let (before, after) = (
+            registry.failuresAllowedFor(member, isActive: true), registry.failuresAllowedFor(member, isActive: false)
+        )
+        guard after < before else { return order }
+        order.warning =
+            "without \(name) the cluster survives \(after) failures of nodes instead of \(before), until a node is added"
+        return order
     }
 
     /// Checks the name in a path. An overlong name gives `404`.
@@ -70,6 +88,7 @@ extension Cluster {
         balanced = view.balanced
         healthy = view.healthy
         underReplicated = view.underReplicated
+        survivesFailures = view.survivesFailures
     }
 }
 
@@ -88,6 +107,7 @@ extension Cluster.Member {
         leaders = member.leaders
         clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
         version = member.programVersion.isEmpty ? nil : member.programVersion
+        diskStalled = member.isDiskStalled ? true : nil
     }
 }
 
@@ -103,6 +123,7 @@ extension Cluster.Shard {
                 $0.role = replica.role.rawValue
                 $0.applied = Int(clamping: replica.applied)
                 $0.digest = replica.digest?.hex
+                $0.digestPending = replica.isDigesting ? true : nil
                 $0.stalledSeconds = replica.stalledSeconds
             }
         }

@@ -9,6 +9,10 @@ extension Endpoints {
         [
             Route(MarkUsers.self, handler: mark),
             Route(RecheckUsers.self, handler: recheck),
+            Route(ShowJob.self) { operation, call in
+                guard let id = JobID(operation.id) else { throw MalformedCall.invalidPath("no such job") }
+                return try await status(of: id, for: call.caller)
+            },
             Route(CountTasks.self) { operation, call in
                 Counts(try await counts(of: meantServices(operation.service), for: call.caller), now: environment.now())
             },
@@ -17,9 +21,10 @@ extension Endpoints {
 
     private func mark(_ operation: MarkUsers, _ call: Call) async throws -> MarkOutcome {
         let users: [ScreenName]? = if case .names(let users) = operation.users { try names(users) } else { nil }
+        let id: JobID? = users == nil ? newJobID() : nil
         let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
             let marking = Marking(service: part.service.text, priority: operation.priority)
-            return part.users.map { .mark(call.caller, $0, marking) } ?? .markUnmarked(call.caller, marking)
+            return part.users.map { .mark(call.caller, $0, marking) } ?? .markUnmarked(call.caller, marking, job: id)
         }
         var sum = MarkTally()
         for response in try await perform(all: requests) {
@@ -30,8 +35,10 @@ extension Endpoints {
             sum.unknown += tally.unknown
             sum.unsuitable += tally.unsuitable
         }
+        let job: JobStatus? = if let id, !requests.isEmpty { try await status(of: id, for: call.caller) } else { nil }
         return .with {
-            $0.marked = sum.marked
+            // While the job runs, the number of unmarked users at its start is the better figure.
+            if let job, job.state == "done" { $0.marked = job.queued } else { ($0.marked, $0.job) = (sum.marked, job) }
             $0.already = sum.already
             $0.unknown = sum.unknown.inOrder(of: users ?? []).map(\.folded)
             $0.unsuitable = sum.unsuitable.inOrder(of: users ?? []).map(\.folded)
@@ -43,9 +50,10 @@ extension Endpoints {
             throw MalformedCall(.invalidFields("Either users or olderThanSeconds must be given.", field: "users"))
         }
         let users = try operation.users.map(names)
+        let id: JobID? = users == nil ? newJobID() : nil
         let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
             let marking = Marking(service: part.service.text, priority: operation.priority)
-            return operation.olderThanSeconds.map { .recheckOlder(call.caller, thanSeconds: $0, marking) }
+            return operation.olderThanSeconds.map { .recheckOlder(call.caller, thanSeconds: $0, marking, job: id) }
                 ?? .recheck(call.caller, part.users ?? [], marking)
         }
         var sum = RecheckTally()
@@ -57,11 +65,33 @@ extension Endpoints {
             sum.unknown += tally.unknown
             sum.unsuitable += tally.unsuitable
         }
+        let job: JobStatus? = if let id, !requests.isEmpty { try await status(of: id, for: call.caller) } else { nil }
         return .with {
-            $0.requeued = sum.requeued
+            $0.requeued = job?.queued ?? sum.requeued
+            $0.job = job?.state == "done" ? nil : job
             $0.running = sum.running
             $0.unknown = sum.unknown.inOrder(of: users ?? []).map(\.folded)
             $0.unsuitable = sum.unsuitable.inOrder(of: users ?? []).map(\.folded)
+        }
+    }
+
+    /// `nil` during an upgrade, while the shards keep no progress.
+    private func newJobID() -> JobID? {
+        guard environment.registry()?.stateVersion ?? 0 >= StateVersion.longHistories else { return nil }
+        return JobID(proxy: .random(in: 1 ... .max))
+    }
+
+    private func status(of id: JobID, for caller: Caller) async throws -> JobStatus {
+        let response = try await perform(.queryOfAll(caller, .job(id)))
+        guard case .foundInAll(let parts) = response else { throw UnexpectedResponse(response: response) }
+        var sum = JobProgress()
+        for part in parts {
+            guard case .job(let progress?) = part else { throw Refusal.notFound("no such job, or it ended long ago") }
+            sum.add(progress)
+        }
+        return .with {
+            ($0.id, $0.state, $0.queued) = (id.description, sum.remaining == 0 ? "done" : "running", sum.queued)
+            $0.percent = sum.remaining == 0 ? 100 : (sum.users - sum.remaining) * 100 / sum.users
         }
     }
 

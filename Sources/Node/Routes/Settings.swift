@@ -86,6 +86,16 @@ package final class InviteLinks: Sendable {
         own.withLock { $0 = (address, certificate) }
     }
 
+    /// The invite in a link. Any other text is taken as the invite itself.
+    static func invite(in text: String) -> String {
+        let fields = text.utf8.drop { $0 != UInt8(ascii: "#") }.dropFirst().split {
+            $0 == UInt8(ascii: ",") || $0 <= 0x20
+        }
+        let name = "invite=".utf8
+        return fields.first { $0.starts(with: name) }.map { String(decoding: $0.dropFirst(name.count), as: UTF8.self) }
+            ?? text
+    }
+
     /// - Parameter members: the members' HTTP addresses, as `HOST:PORT`.
     package func link(invite: String, fingerprint: [UInt8], members: [String]) -> String {
         let (address, certificate) = own.withLock { $0 }

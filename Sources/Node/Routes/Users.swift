@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HashRing
 
 /// Listing users; and the record, events, relations and deletion of one.
 extension Endpoints {
@@ -18,7 +19,8 @@ extension Endpoints {
             },
             Route(ShowUser.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
-                let response = try await perform(.user(call.caller, name, asOf: Timestamp(field: operation.asOf)))
+                let response = try await perform(
+                    .user(call.caller, name, asOf: Timestamp(field: operation.asOf), partial: operation.partial))
                 guard case .user(let record) = response else { throw UnexpectedResponse(response: response) }
                 return API.UserRecord(record)
             },
@@ -99,6 +101,7 @@ extension API.UserRecord {
         verdicts = record.verdicts.map(Detailed.init)
         relations = record.relations.map { API.Relation($0, of: record.user.screenName) }
         depth = record.depth
+        if !record.missingShards.isEmpty { missingShards = record.missingShards.sorted().map(\.description) }
     }
 }
 

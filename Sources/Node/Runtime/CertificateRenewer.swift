@@ -41,7 +41,7 @@ struct CertificateRenewer: Service {
         let certificates = CertificateFolder(path: folder.certificates)
         let now = Date()
         guard let secrets = network.registry?.secrets, !secrets.authorityKey.isEmpty,
-            var contents = try certificates.load(now: now)
+            var contents = try certificates.load()
         else { return }
         if contents.authorityKey != nil {
             // The registry stores the key now.

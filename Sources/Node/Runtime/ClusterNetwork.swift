@@ -216,6 +216,11 @@ final class ClusterNetwork: PeerEvents, Sendable {
                 return refuse("message")
             }
             let name = node.description
+            // A node that is known only from contacts could pass any address off as its client's.
+            guard registry?.member(node) != nil else {
+                send(.answer, id.bytes + ForwardedAnswer.notExecuted.encoded(), to: node)
+                return
+            }
             calls.serve(id, from: name, call) { [weak self] answer in
                 self?.send(.answer, id.bytes + answer.encoded(), to: name)
             }

@@ -1,23 +1,23 @@
+import Foundation
 import NIOCore
-import NIOPosix
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 
 /// Checks a node's ports at start.
 enum ListeningPort {
-    /// Binds and releases the port, so that an unusable address fails before the data folder is initialized.
-    static func check(_ address: HostPort, option: String) async throws(StartError) {
+    /// Binds and releases the port, so that an unusable address fails before the data folder is initialized. It does not
+    /// listen, so a connection that arrives meanwhile is refused instead of being accepted by nobody.
+    static func check(_ address: HostPort, option: String) throws(StartError) {
         // The system chooses one that is free.
         guard address.port != 0 else { return }
         do {
-            let channel = try await ServerBootstrap(group: NodeThreads.network)
-                .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-                .bind(host: address.host, port: address.port).get()
-            try await channel.close()
+            let place: SocketAddress = try .makeAddressResolvingHost(address.host, port: address.port)
+            let descriptor: Int32 = socket(
+                place.protocol.rawValue, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+            guard descriptor >= 0 else { throw IOError(errnoCode: errno, reason: "socket") }
+            defer { close(descriptor) }
+            var isOn: Int32 = 1
+            guard setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size)) == 0,
+                place.withSockAddr({ bind(descriptor, $0, socklen_t($1)) }) == 0
+            else { throw IOError(errnoCode: errno, reason: "bind") }
         } catch {
             throw StartError.listening(on: address, option: option, error)
         }

@@ -28,7 +28,8 @@ struct NodeServices: ServiceLifecycle.Service {
     static func open(
         _ found: StoredNodeState, _ configuration: NodeConfiguration, folder: DataFolder,
         threads: NodeThreads,
-        network: ClusterNetwork, key: [UInt8], secrets: ClusterSecrets, metrics: PrometheusRegistry,
+        network: ClusterNetwork, key: [UInt8], secrets: ClusterSecrets, publicCertificate: PublicCertificate?,
+        metrics: PrometheusRegistry,
         clock: any NodeClock,
         logger: Logger, crashPoints: CrashPoints
     ) async throws -> NodeServices {
@@ -69,7 +70,7 @@ struct NodeServices: ServiceLifecycle.Service {
             authorityFingerprint: { SHA256.hash(network.registry?.secrets.authorityCertificate ?? []) },
             metrics: metrics, logger: logger)
         environment.registry = { network.registry }
-        environment.figures = NodeFigures.source(of: folder, node: found.identity.node)
+        environment.figures = NodeFigures.source(of: folder, node: found.identity.node, showing: publicCertificate)
         environment.leaders = { host.leaders.withLock { $0 } }
         environment.forward = { await network.forward($0, for: $1, to: $2, $3) }
         environment.forwardedCalls = network.calls

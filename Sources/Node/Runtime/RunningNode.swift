@@ -1,6 +1,7 @@
 import Checks
 import Consensus
 import Coordinator
+import Cryptography
 import HashRing
 import Logging
 import NIOCore
@@ -51,16 +52,21 @@ package final class RunningNode: Sendable {
         let crashPoints = try CrashPoints(crashAt)
         let publicCertificate = try configuration.publicCertificate.map { try PublicCertificate($0, logger: logger) }
         let folder = DataFolder(path: configuration.dataFolder)
+        let firstRelease: FirstReleaseFolder? = try FirstReleaseFolder(folder)
         try folder.make()
         if let exposure = folder.exposure { logger.warning("\(exposure)", metadata: ["folder": "\(folder.path)"]) }
         let lock = try FolderLock(path: folder.processNumber)
         let socket = try OwnerSocket(folder)
-        try await ListeningPort.check(configuration.http, option: "--http")
-        try await ListeningPort.check(configuration.peer, option: "--peer")
+        try ListeningPort.check(configuration.http, option: "--http")
+        try ListeningPort.check(configuration.peer, option: "--peer")
+        try firstRelease?.convert(logger: logger)
         let found = try await Founding.open(configuration, in: folder, logger: logger)
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: found.identity.cluster, node: found.identity.node, hosts: [configuration.advertise],
             mayFound: found.registry == nil, now: Date())
+        if certificates.authority.notValidAfter <= Date() {
+            logger.error("the cluster's authority has expired: take a backup, and restore it as a new cluster")
+        }
         let certificate =
             try configuration.insecureHTTP
             ? nil : ServedCertificate(certificates.node.forClients(), publicCertificate: publicCertificate)
@@ -79,7 +85,8 @@ package final class RunningNode: Sendable {
         do {
             services = try await NodeServices.open(
                 found, configuration, folder: folder, threads: threads, network: link.network, key: link.key,
-                secrets: link.secrets, metrics: metrics, clock: clock, logger: logger, crashPoints: crashPoints)
+                secrets: link.secrets, publicCertificate: publicCertificate, metrics: metrics, clock: clock,
+                logger: logger, crashPoints: crashPoints)
         } catch {
             await threads.stop()
             throw error

@@ -88,6 +88,10 @@ package final class RuntimeObserver: Sendable {
         logger.warning("a snapshot could not be taken", metadata: ["shard": "\(shard)", "error": "\(error)"])
     }
 
+    func digestFailed(of shard: ShardID, _ error: any Error) {
+        logger.warning("a digest could not be taken", metadata: ["shard": "\(shard)", "error": "\(error)"])
+    }
+
     /// Storage counters since the process started (requirement N7).
     var storeFigures: StoreFigures {
         state.withLock { state in

@@ -31,6 +31,9 @@ actor ShardApplier {
     /// The longest delay of a follower's job.
     private static let roundNanoseconds: UInt64 = 20_000_000
 
+    /// How often and for how long a backup looks whether an erasure has ended.
+    private static let erasurePolls: (count: Int, pause: Duration) = (6000, .milliseconds(50))
+
     nonisolated let shard: ShardID
     private let folder: DataFolder
     private let keys: ShardKeys
@@ -47,8 +50,10 @@ actor ShardApplier {
     private var uncommitted = 0
     private var sinceCheckpoint = 0
     private var failed = false
-    /// A snapshot that is being written.
-    private var copying: Task<Void, any Error>?
+    /// Reads the frozen file, for a snapshot or a digest.
+    private var reading: Task<Void, Never>?
+    /// Ends the digest that is being computed.
+    private var digest: DigestRun?
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
 
@@ -70,6 +75,7 @@ actor ShardApplier {
     /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
     func open(generation: UInt64) throws -> ShardSummary {
         let before = self.generation
+        digest?.cancel()
         machine = nil
         uncommitted = 0
         sinceCheckpoint = 0
@@ -86,6 +92,7 @@ actor ShardApplier {
     }
 
     private func drop() throws {
+        digest?.cancel()
         machine = nil
         uncommitted = 0
         sinceCheckpoint = 0
@@ -154,6 +161,7 @@ actor ShardApplier {
         uncommitted += entries.count
         sinceCheckpoint += entries.count
         observer.applied(shard, results: batch.results, statements: machine.statements, rows: machine.rows)
+        if let due = machine.dueDigest.take() { compute(due, of: machine) }
         post?(.applied(shard, batch))
         if uncommitted >= Self.commitEvery {
             try machine.commit()
@@ -162,25 +170,53 @@ actor ShardApplier {
         if sinceCheckpoint >= Self.checkpointEvery { checkpoint() }
     }
 
+    /// Computes a digest while the shard keeps running.
+    private func compute(_ due: DueDigest, of frozen: ShardMachine) {
+        let run = DigestRun()
+        let index = LogIndex(due.index)
+        digest = run
+        post?(.digesting(shard, index: index))
+        reading = Task { [weak frozen] in
+            var bytes: [UInt8]?
+            do { bytes = try await run.compute(due) } catch { observer.digestFailed(of: shard, error) }
+            frozen?.thaw()
+            if digest === run { (digest, reading) = (nil, nil) }
+            post?(.digested(shard, index: index, bytes))
+        }
+    }
+
     /// Writes all applied entries durably to a new file while the shard keeps running. Concurrent calls run in turn, so
-    /// each snapshot includes everything applied before its call.
+    /// each snapshot includes everything applied before its call. A digest gives way, because a move may be urgent.
     ///
+    /// - Parameter afterErasing: whether to wait until nothing is left of what was deleted.
     /// - Returns: the snapshot's last index; `nil` if the replica is absent or was replaced during the copy.
-    func snapshot(into path: String) async throws -> UInt64? {
-        while let copying { _ = await copying.result }
+    func snapshot(into path: String, afterErasing: Bool = false) async throws -> UInt64? {
+        var polls: Int = 0
+        while try reading != nil || afterErasing && machine?.holdsDeletedData() == true {
+            digest?.cancel()
+            if let reading {
+                await reading.value
+            } else {
+                polls += 1
+                guard polls <= Self.erasurePolls.count else { return nil }
+                try await Task.sleep(for: Self.erasurePolls.pause)
+            }
+        }
         guard !failed, let frozen = try machine?.freeze() else { return nil }
         let frozenGeneration = generation
         uncommitted = 0
         noteCheckpoint(frozen.index)
         let copy = Task { try await NIOThreadPool.singleton.runIfActive { try frozen.copy(into: path) } }
-        copying = copy
-        let result = await copy.result
-        copying = nil
+        let thawing = Task { [weak machine] in
+            _ = await copy.result
+            machine?.thaw()
+            if digest == nil { reading = nil }
+        }
+        reading = thawing
+        await thawing.value
+        try await copy.value
         // The file may have been replaced or dropped during the copy.
-        let isSame = generation == frozenGeneration && machine?.isFrozen == true
-        if isSame { machine?.thaw() }
-        try result.get()
-        guard isSame else {
+        guard generation == frozenGeneration, machine != nil else {
             PrivateFile.remove(path)
             return nil
         }
@@ -209,7 +245,8 @@ actor ShardApplier {
     /// Checkpoints and closes the file at a clean stop.
     func close() {
         work()
-        // Abandon a snapshot in progress.
+        // Abandon a snapshot or digest in progress.
+        digest?.cancel()
         machine?.thaw()
         checkpoint()
         machine = nil

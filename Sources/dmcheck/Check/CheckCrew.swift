@@ -40,7 +40,10 @@ struct CheckCrew: Sendable {
                 > 0
                 && (platform != .x || command.checkerTokenFile != nil)
         }
-        if platforms.contains(.x), let path = command.checkerTokenFile { _ = try XTokenFile(path: path).read() }
+        if platforms.contains(.x), let path = command.checkerTokenFile {
+            _ = try XTokenFile(path: path).read()
+            SecretOutput.warnIfExposed(path)
+        }
     }
 
     private func waiting(on platform: Platform, for question: Question? = nil) -> Int {

@@ -8,16 +8,25 @@ struct BackupCommand: AsyncParsableCommand {
         commandName: "backup", abstract: "Back up a running cluster into one file.",
         discussion: """
             Each shard is copied at one point in time, with every write acknowledged before. The address of one node \
-            is enough. The file is verified before it gets its final name.
+            is enough. The file is verified before it gets its final name. In a pipe, check the exit status: after a \
+            failure, what was written is no backup.
 
             Keep it private (it has mode 0600): it contains all users, their results and the cluster's hash keys. It \
             does not contain the cluster's authority or operator tokens.
             """)
 
-    @Option(help: ArgumentHelp("The file; it must not exist.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("The file, which must not exist; - for standard output.", valueName: "file"),
+        completion: .file())
     var out: String
 
     @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        guard out != "-" || isatty(STDOUT_FILENO) == 0 else {
+            throw ValidationError("A backup is not text. Send it into a pipe, or give --out the name of a file.")
+        }
+    }
 
     func run() async throws {
         try await cluster.connected { client in
@@ -35,16 +44,18 @@ struct BackupCommand: AsyncParsableCommand {
     }
 
     private func report(_ manifest: Backup, _ bytes: Int) {
+        func say(_ line: String) { if out == "-" { Terminal.printError(line) } else { Terminal.output(line) } }
         guard cluster.json else {
-            return Terminal.output(
-                "\(out): \(manifest.shards) shards of cluster \(manifest.cluster), \(bytes) bytes, written and read back; "
+            let (name, how) = out == "-" ? ("standard output", "verified") : (out, "written and read back")
+            return say(
+                "\(name): \(manifest.shards) shards of cluster \(manifest.cluster), \(bytes) bytes, \(how); "
                     + "keep it private, on another machine")
         }
         let answer = CheckClient.JSONValue.object([
             "file": .string(out), "cluster": .string(manifest.cluster), "takenAt": .string(manifest.takenAt),
             "shards": .integer(Int64(manifest.shards)), "bytes": .integer(Int64(bytes)),
         ])
-        Terminal.output((try? answer.line) ?? "")
+        say((try? answer.line) ?? "")
     }
 }
 
@@ -109,7 +120,9 @@ struct RestoreCommand: ParsableCommand {
             start --data DIR, then add nodes as usual.
             """)
 
-    @Argument(help: ArgumentHelp("A file written by dmcheck backup.", valueName: "file"), completion: .file())
+    @Argument(
+        help: ArgumentHelp("A file written by dmcheck backup; - for standard input.", valueName: "file"),
+        completion: .file())
     var file: String
 
     @Option(help: ArgumentHelp("The new data folder.", valueName: "dir"), completion: .directory)
@@ -120,6 +133,11 @@ struct RestoreCommand: ParsableCommand {
 
     func run() throws {
         let report = try Restore.run(file, into: data)
+        defer {
+            Terminal.printError(
+                "dmcheck: warning: users and datasets that were deleted after \(report.takenAt) are back, and later blocks "
+                    + "are gone; repeat those deletions")
+        }
         guard !json else { return Terminal.output(try report.line) }
         Terminal.output(
             """

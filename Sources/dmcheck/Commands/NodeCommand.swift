@@ -4,15 +4,15 @@ import CheckClient
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node", abstract: "Manage the cluster's nodes.",
-        subcommands: [List.self, Wait.self, Drain.self, Remove.self])
+        subcommands: [List.self, Wait.self, Drain.self, Undrain.self, Remove.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the nodes with their state and health.",
             discussion: """
                 STATE is the membership state: joining, active, draining or lost. HEALTH comes from the failure \
-                detector: alive, suspect or dead. ARRIVING and LEAVING count the shards that are moving to and from \
-                the node.
+                detector: alive, suspect or dead; a node whose disk hangs is suspect. ARRIVING and LEAVING count the \
+                shards that are moving to and from the node.
                 """)
 
         @OptionGroup var cluster: ClusterOptions
@@ -52,7 +52,10 @@ struct NodeCommand: AsyncParsableCommand {
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Move all replicas away from a node. It stays a member.",
-            discussion: "For example before its machine is replaced. Refused when data would be lost.")
+            discussion: """
+                For example before its machine is replaced. Refused when data would be lost. It warns if the cluster \
+                will survive fewer failures. dmcheck node undrain takes it back.
+                """)
 
         @Argument(help: "The node's name.")
         var name: String
@@ -66,6 +69,24 @@ struct NodeCommand: AsyncParsableCommand {
                 begun: "\(name) is being drained; for the progress see \(cluster.advice("node list"))",
                 done: "\(name) is drained"
             ) { [name] in ClusterReport($0).holdings(of: name) }
+        }
+    }
+
+    struct Undrain: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Give a drained node its share of the shards again.")
+
+        @Argument(help: "The node's name.")
+        var name: String
+
+        @OptionGroup var waiting: WaitOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            try await waiting.perform(
+                .undrainNode(name), cluster,
+                begun: "\(name) is active; for the progress see \(cluster.advice("node list"))",
+                done: "\(name) has received all shards that can move now"
+            ) { [name] in ClusterReport($0).arrivals(at: name) }
         }
     }
 
@@ -119,7 +140,7 @@ struct JoinTokenCommand: AsyncParsableCommand {
             abstract: "Create a token that lets a new node join the cluster.",
             discussion: """
                 The token contains the fingerprint of the cluster's authority and a secret. It is shown once. Save \
-                it in a private file on the new node, and pass that to dmcheck start with --join-token-file.
+                it with --out, copy that file to the new node, and pass it to dmcheck start with --join-token-file.
                 """)
 
         @Option(help: "The number of nodes that may use it.")
@@ -128,6 +149,7 @@ struct JoinTokenCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("How long it lasts, as in 30m or 1h.", valueName: "age"))
         var expires = LengthOfTime.hour
 
+        @OptionGroup var secret: SecretOutput
         @OptionGroup var cluster: ClusterOptions
 
         func validate() throws {
@@ -136,7 +158,9 @@ struct JoinTokenCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            try await cluster.show(.createJoinToken(uses: uses, expiresInSeconds: expires.seconds)) { $0.token }
+            try await secret.write(asJSON: cluster.json, \.token) {
+                try await cluster.answer(to: .createJoinToken(uses: uses, expiresInSeconds: expires.seconds))
+            }
         }
     }
 }

@@ -20,7 +20,7 @@ struct OperatorCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create an operator and print its token.",
             discussion: """
-                The token is shown once. Save it in a private file, and pass that with --token-file. If the answer \
+                The token is shown once. Save it with --out, and pass that file with --token-file. If the answer \
                 was lost, repeat the command: within ten minutes, and before the token's first use, it prints a new \
                 token.
                 """)
@@ -28,18 +28,21 @@ struct OperatorCommand: AsyncParsableCommand {
         @Argument(help: "Its name: 1 to 32 of a-z 0-9 -.")
         var name: String
 
+        @OptionGroup var secret: SecretOutput
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws {
+        func run() async throws { try await secret.write(asJSON: cluster.json, \.token, make: create) }
+
+        private func create() async throws -> Verbatim<OperatorToken> {
             switch try cluster.ownedNode() {
             case .stopped(let node):
                 let answer = try JSONCoding.decode(Verbatim<OperatorToken>.self, from: try node.create(name))
-                Terminal.output(cluster.json ? try answer.json.line : answer.value.token)
                 Terminal.printError("dmcheck: \(OperatorCommand.later); the token works from then on")
+                return answer
             case .running(let socket):
                 defer { withExtendedLifetime(socket) {} }
-                try await cluster.show(.createOperator(name), at: socket.path) { $0.token }
-            case nil: try await cluster.show(.createOperator(name)) { $0.token }
+                return try await cluster.answer(to: .createOperator(name), at: socket.path)
+            case nil: return try await cluster.answer(to: .createOperator(name))
             }
         }
     }

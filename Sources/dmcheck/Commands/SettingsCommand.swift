@@ -56,12 +56,18 @@ struct InviteCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("How long it lasts, as in 12h or 7d.", valueName: "age"))
         var expires = LengthOfTime.day
 
+        @OptionGroup var secret: SecretOutput
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await cluster.show(.createInvite(uses: uses, expiresInSeconds: expires.seconds)) {
-                $0.link ?? $0.invite
+            try await secret.write(asJSON: cluster.json, \.linkOrInvite) {
+                try await cluster.answer(to: .createInvite(uses: uses, expiresInSeconds: expires.seconds))
             }
         }
     }
+}
+
+extension Invite {
+    /// An older node sends no link.
+    fileprivate var linkOrInvite: String { link ?? invite }
 }

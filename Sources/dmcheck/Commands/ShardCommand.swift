@@ -18,11 +18,20 @@ struct ShardCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        @Flag(help: "Ask every replica for the digest of its contents.")
+        @Flag(help: "Ask every replica for the digest of its contents, and wait for them. The shards keep serving.")
         var digest = false
 
         func run() async throws {
-            try await cluster.show(.cluster(digest: digest)) { ClusterReport($0).shards }
+            let answer: Verbatim<Cluster> = try await cluster.connected { client in
+                let call: CheckClient.Call<Verbatim<Cluster>> = Call.cluster(digest: digest).verbatim
+                let first: Verbatim<Cluster> = try await client.send(call)
+                guard ClusterReport(first.value).pendingDigests != nil else { return first }
+                return try await client.poll(
+                    call.asking("consistency", "stale"), within: .day,
+                    statusCommand: cluster.advice("shard list --digest")
+                ) { ClusterReport($0.value).pendingDigests }
+            }
+            Terminal.output(cluster.json ? try answer.json.line : ClusterReport(answer.value).shards)
         }
     }
 

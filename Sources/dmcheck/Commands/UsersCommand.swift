@@ -61,7 +61,7 @@ struct UsersCommand: AsyncParsableCommand {
             let call = Call.mark(
                 unmarked ? .unmarked : .names(names), service: lane.service, ask: questions.ask, priority: lane.priority
             )
-            try await cluster.show(call) { outcome in
+            try await cluster.show(call, total: "marked", of: \.job) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
                     [("marked", "\(outcome.marked)"), ("already marked", "\(outcome.already)")]
@@ -94,7 +94,7 @@ struct UsersCommand: AsyncParsableCommand {
             let call = Call.recheck(
                 names.isEmpty ? nil : names, olderThanSeconds: olderThan?.seconds, service: lane.service,
                 ask: questions.ask, priority: lane.priority)
-            try await cluster.show(call) { outcome in
+            try await cluster.show(call, total: "requeued", of: \.job) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
                     [("queued again", "\(outcome.requeued)"), ("waiting already", "\(outcome.running)")]
@@ -187,11 +187,24 @@ struct UsersShowCommand: AsyncParsableCommand {
             try await cluster.list(.userEvents(name), TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
         } else {
             let answer = try await cluster.connected { client in
-                let user = try await client.send(Call.user(name, asOf: asOf?.text).verbatim)
+                let user = try await record(from: client)
                 let showsRelations = !cluster.json && user.value.relations?.isEmpty == false
                 return (user: user, lists: showsRelations ? try await client.listDirections() : [:])
             }
             Terminal.output(cluster.json ? try answer.user.json.line : text(answer.user.value, answer.lists))
+            guard let missing = answer.user.value.missingShards else { return }
+            Terminal.printError(
+                "dmcheck: warning: no answer from \(Wording.shards(missing)); relations that are kept there are missing"
+            )
+        }
+    }
+
+    private func record(from client: ClusterClient) async throws(ClientError) -> Verbatim<UserRecord> {
+        do {
+            return try await client.send(Call.user(name, asOf: asOf?.text, partial: true).verbatim)
+        } catch .refused(let problem) where problem.field == "partial" {
+            // The node is older.
+            return try await client.send(Call.user(name, asOf: asOf?.text).verbatim)
         }
     }
 

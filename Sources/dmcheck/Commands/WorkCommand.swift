@@ -104,6 +104,7 @@ struct WorkCommand: AsyncParsableCommand {
         if checker == nil, isTrial {
             Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }
+        if let checkerTokenFile { SecretOutput.warnIfExposed(checkerTokenFile) }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)
         do {
             try await work(access, with: checker, choice)

@@ -41,6 +41,7 @@ struct ClusterOptions: ParsableArguments {
             throw CommandFailure(
                 "cannot read the operator's token from \(tokenFile); give another file with --token-file")
         }
+        SecretOutput.warnIfExposed(tokenFile)
         let client = try ClusterClient(
             nodes: try NodeAddress.given(location.urls),
             credential: try Credential(token: String(decoding: token, as: UTF8.self)),
@@ -64,8 +65,12 @@ struct ClusterOptions: ParsableArguments {
     func show<Answer>(
         _ call: Call<Answer>, at socket: String? = nil, _ render: (Answer) -> String
     ) async throws {
-        let answer = try await connected(at: socket) { try await $0.send(call.verbatim) }
+        let answer = try await answer(to: call, at: socket)
         Terminal.output(json ? try answer.json.line : render(answer.value))
+    }
+
+    func answer<Answer>(to call: Call<Answer>, at socket: String? = nil) async throws -> Verbatim<Answer> {
+        try await connected(at: socket) { try await $0.send(call.verbatim) }
     }
 
     /// Makes a call and says what was done.

@@ -18,10 +18,20 @@ struct WaitOptions: ParsableArguments {
         endsCaller: @escaping @Sendable (ClusterClient) async throws -> Bool = { _ in false },
         until remaining: @escaping @Sendable (Cluster) -> String?
     ) async throws {
-        guard wait else { return try await cluster.perform(call, begun) }
+        func begin(with client: ClusterClient) async throws -> JSONValue {
+            let answer: JSONValue = try await client.send(call.verbatim).json
+            if case .object(let fields) = answer, case .string(let warning)? = fields["warning"] {
+                Terminal.printError("dmcheck: warning: \(warning)")
+            }
+            return answer
+        }
+        guard wait else {
+            let answer: JSONValue = try await cluster.connected(begin)
+            return Terminal.output(cluster.json ? try answer.line : begun)
+        }
         try await cluster.connected { client in
             let endsCaller = try await endsCaller(client)
-            _ = try await client.send(call)
+            _ = try await begin(with: client)
             do {
                 _ = try await client.cluster(
                     within: timeout, statusCommand: cluster.advice("shard list"), until: remaining)

@@ -56,7 +56,8 @@ package struct ClusterReport: Sendable {
             lines.append(orphans.isEmpty ? "not healthy" : "not healthy: no leader for \(Wording.shards(orphans))")
         }
         for member in members where member.health != "alive" {
-            lines.append("\(member.name) is \(member.health)" + (member.state == "lost" ? ", and replaced" : ""))
+            let reason: String = member.diskStalled == true ? ": its disk does not answer" : ""
+            lines.append("\(member.name) is \(member.health)" + (member.state == "lost" ? ", and replaced" : reason))
         }
         for member in members {
             if let offset = member.clockOffsetSeconds, abs(offset) > Self.safeClockOffsetSeconds {
@@ -74,9 +75,22 @@ package struct ClusterReport: Sendable {
                 lines[lines.count - 1] += "; and \(moving.count - Self.movesShown) more"
             }
         }
+        if let failures = cluster.survivesFailures, cluster.healthy { lines.append(tolerance(of: failures)) }
         lines.append(
             "\(cluster.healthy ? "healthy" : "not healthy"), \(cluster.balanced ? "balanced" : "not balanced")")
         return lines
+    }
+
+    private func tolerance(of failures: Int) -> String {
+        guard failures == 0 else { return "survives the failure of \(failures == 1 ? "1 node" : "\(failures) nodes")" }
+        let drained: String? = members.first { $0.state == "draining" }?.name
+        return "survives no failure of a node" + (drained.map { ": add one, or run dmcheck node undrain \($0)" } ?? "")
+    }
+
+    /// Describes the digests that are still being computed; `nil` if there are none.
+    package var pendingDigests: String? {
+        let pending: [String] = cluster.shards.filter { $0.replicas.contains { $0.digestPending == true } }.map(\.id)
+        return pending.isEmpty ? nil : "reading \(Wording.shards(pending))"
     }
 
     /// Maximum moves in the summary. `shard list` shows all.

@@ -4,9 +4,12 @@ import Foundation
 struct OutputFile: Sendable {
     /// `nil`: standard output.
     let path: String?
+    /// Whether the file gets mode `0600`, whatever the umask or an earlier file say.
+    private let isPrivate: Bool
 
     /// - Throws: if the file could not be written. So a command can fail before it does any work.
-    init(_ given: String?) throws(CommandFailure) {
+    init(_ given: String?, isPrivate: Bool = false) throws(CommandFailure) {
+        self.isPrivate = isPrivate
         path = given == "-" ? nil : given
         guard let path else { return }
         var isFolder: ObjCBool = false
@@ -36,7 +39,7 @@ struct OutputFile: Sendable {
         let part: String = target.deletingLastPathComponent().appending(path: ".dmcheck-\(UUID().uuidString).part").path
         var old = stat()
         let exists: Bool = stat(target.path, &old) == 0
-        let descriptor: Int32 = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0o600 : 0o666)
+        let descriptor: Int32 = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists || isPrivate ? 0o600 : 0o666)
         guard descriptor >= 0 else { throw Self.failure(path, errno) }
         defer {
             close(descriptor)
@@ -46,7 +49,7 @@ struct OutputFile: Sendable {
             try Task.checkCancellation()
             if let fault = Terminal.writeAll(bytes, to: descriptor) { throw Self.failure(path, fault) }
         }
-        guard !exists || fchmod(descriptor, old.st_mode & 0o777) == 0, fsync(descriptor) == 0,
+        guard !exists || isPrivate || fchmod(descriptor, old.st_mode & 0o777) == 0, fsync(descriptor) == 0,
             rename(part, target.path) == 0
         else { throw Self.failure(path, errno) }
         return result

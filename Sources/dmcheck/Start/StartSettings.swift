@@ -223,6 +223,7 @@ extension StartSettings {
         }
         let remedy = "make one on a member with dmcheck join-token create and give its file with --join-token-file"
         guard let joinTokenFile else { throw CommandFailure("a new node cannot join without a token; \(remedy)") }
+        SecretOutput.warnIfExposed(joinTokenFile)
         guard let contents = FileManager.default.contents(atPath: joinTokenFile) else {
             throw CommandFailure("cannot read the join token from \(joinTokenFile); \(remedy)")
         }

@@ -195,7 +195,7 @@ struct ClusterRun {
         ]
     }
 
-    private func received(_ name: String) async throws -> Double {
+    func received(_ name: String) async throws -> Double {
         try await metric("dmcheck_peer_bytes_total{direction=\"in\"}", of: name)
     }
 

@@ -22,6 +22,13 @@ struct ProcessFigures: Sendable {
         writtenBytes = Self.number("write_bytes:", in: Self.text("/proc/\(process)/io"))
     }
 
+    /// The processor time to the nanosecond. `processorSeconds` counts in hundredths of a second.
+    static func exactProcessorSeconds(of process: Int32) -> Double {
+        var (clock, time) = (clockid_t(), timespec())
+        guard clock_getcpuclockid(process, &clock) == 0, clock_gettime(clock, &time) == 0 else { return .nan }
+        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+    }
+
     private static func text(_ path: String) -> String {
         String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     }

@@ -20,12 +20,12 @@ actor ChaosCluster {
     /// Nodes that found damage in their files and must be replaced.
     private(set) var damagedNodes: Set<String> = []
 
-    init(program: String, folder: String, network: Network, runLog: RunLog) {
+    init(program: String, folder: String, network: Network, shards: Int, runLog: RunLog) {
         self.program = program
         self.folder = folder
         self.network = network
         self.runLog = runLog
-        shards = Limits.shards
+        self.shards = shards
     }
 
     var names: Set<String> { Set(nodes.keys) }

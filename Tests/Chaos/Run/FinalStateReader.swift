@@ -31,7 +31,9 @@ struct FinalStateReader {
         for line in export.body.split(separator: UInt8(ascii: "\n")) {
             let name = try JSONDecoder().decode(Exported.self, from: Data(line)).screenName
             // The crawl and the datasets check their own users.
-            if !Island.contains(name), !DatasetLedger.File.names(name) { final.exported.insert(name) }
+            if !Island.contains(name), !DatasetLedger.File.names(name), !Ballast.contains(name) {
+                final.exported.insert(name)
+            }
         }
         let names = users.union(final.exported).sorted()
         for start in stride(from: 0, to: names.count, by: Limits.readers) {

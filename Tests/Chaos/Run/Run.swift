@@ -2,6 +2,7 @@ import AsyncHTTPClient
 import ChaosChecker
 import CrawlModel
 import Foundation
+import LocalCluster
 import NIOHTTP1
 
 /// One run: starts a cluster, applies load and faults, heals, finishes the work and checks the history.
@@ -15,6 +16,7 @@ struct Run: Sendable {
     let tools: FaultTools
     /// Timeout for the remaining work, in seconds.
     let patience: Double
+    let shardMegabytes: Int?
     let runLog: RunLog
 
     private enum Ending: Sendable {
@@ -29,7 +31,9 @@ struct Run: Sendable {
     /// - Parameter attended: whether standard input can stop the run.
     /// - Returns: the findings, and the signal that stopped the run, if any.
     func execute(attended: Bool) async throws -> (checked: CheckedHistory, signal: Int32?) {
-        let cluster = ChaosCluster(program: program, folder: folder, network: tools.network, runLog: runLog)
+        let cluster = ChaosCluster(
+            program: program, folder: folder, network: tools.network,
+            shards: shardMegabytes == nil ? Limits.shards : Limits.largeShards, runLog: runLog)
         let runRecord = try RunRecord(folder: folder, runLog: runLog)
         let (board, undoActions) = (Board(), UndoActions())
         let ending = await ending(attended: attended) { try await proceed(cluster, runRecord, board, undoActions) }
@@ -77,6 +81,7 @@ extension Run {
         _ cluster: ChaosCluster, _ runRecord: RunRecord, _ board: Board, _ undoActions: UndoActions
     ) async throws {
         let operate = try await cluster.found()
+        if let shardMegabytes { try await fill(operate, megabytes: shardMegabytes * Limits.largeShards) }
         try await cluster.join(size - 1)
         guard let took = await cluster.settled() else { throw ChaosError.notSettled("the cluster was not settled") }
         runLog.say("\(size) nodes, settled after \(tenths(took)) s: \(tools.network.text)")
@@ -146,6 +151,17 @@ extension Run {
         var unreportedUsersPerSource = 1_000_000
         var requestsPerSecondPerClient = Limits.requestsPerSecond
         var malfunction = Malfunction()
+    }
+
+    private func fill(_ operate: Operator, megabytes: Int) async throws {
+        for batch in Ballast.batches(megabytes: megabytes) {
+            let reply = await operate.ask(
+                .POST, "/v1/users", body: ["users": batch.map { ["screenName": $0] }], patience: 30)
+            guard reply?.outcome == .done else {
+                throw ChaosError.notSettled("the ballast was refused: \(reply?.detail ?? "")")
+            }
+        }
+        runLog.say("the shards have \(megabytes) MB in all")
     }
 
     private func configure(_ operate: Operator) async throws {

@@ -40,6 +40,9 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: "The timeout in seconds for the work that is left after the last fault.")
     var patience = Limits.drainSeconds
 
+    @Option(help: "Use few shards, and fill each with so many megabytes first.")
+    var shardMegabytes: Int?
+
     @Flag(help: "Keep the nodes' data folders even if no invariant is violated.")
     var keep = false
 
@@ -72,7 +75,7 @@ struct RunCommand: AsyncParsableCommand {
         for shortcoming in skipReasons { runLog.say(shortcoming) }
         let run = Run(
             program: program, folder: dir, seed: seed, minutes: minutes, size: nodes, kinds: kinds, tools: tools,
-            patience: patience, runLog: runLog)
+            patience: patience, shardMegabytes: shardMegabytes, runLog: runLog)
         let (checked, signal) = try await run.execute(attended: attended)
         if checked.violations.isEmpty && !keep { Artefacts(folder: dir).removeData() }
         if let signal { throw ExitCode(128 + signal) }

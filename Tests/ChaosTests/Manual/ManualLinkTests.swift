@@ -7,6 +7,13 @@ struct ManualLinkTests {
 
     init() throws { pages = try ManualPage.all() }
 
+    @Test("the example of the Swift client is the one that the build compiles")
+    func example() throws {
+        let file = ManualPage.root.appending(path: "Tests/Releases/Names/ManualExample.swift")
+        let page = try String(contentsOf: ManualPage.folder.appending(path: "API.md"), encoding: .utf8)
+        #expect(page.contains("```swift\n\(try String(contentsOf: file, encoding: .utf8))```"))
+    }
+
     /// The package installs the pages without the rest of the repository, so no link may lead there.
     @Test("each leads to a page of the manual, and to a heading that is there once")
     func links() {

@@ -6,7 +6,7 @@ enum CommandCase: CallCase {
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
     case quarantine, reinstate, keepSources
-    case graph, dataset
+    case graph, dataset, reportedJob
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case addKnown
     case lapse, release
@@ -41,6 +41,7 @@ enum CommandCase: CallCase {
         case .recheck: self = .recheck
         case .recheckOlder: self = .recheckOlder
         case .deleteUser: self = .deleteUser
+        case .reportedJob: self = .reportedJob
         case .graph: self = .graph
         case .dataset: self = .dataset
         case .grant: self = .grant
@@ -91,6 +92,7 @@ enum CommandCase: CallCase {
         case .markUnmarked: [.markUnmarked(marking)]
         case .recheck: [.recheck([Sample.longName], marking), .recheck([], marking)]
         case .recheckOlder: Sample.moments.map { .recheckOlder(than: $0, marking) }
+        case .reportedJob: (Sample.moments + [nil]).map { .reportedJob(JobID(proxy: .max), marking, olderThan: $0) }
         case .deleteUser: [.deleteUser(Sample.longName)]
         case .graph:
             [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState), .discover(.followings)]

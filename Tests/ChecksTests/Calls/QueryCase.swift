@@ -3,7 +3,7 @@ import Checks
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
-    case dataset, audit, outbox, statistics, digest
+    case job, dataset, audit, outbox, statistics, digest
 
     init(_ value: Query) {
         switch value {
@@ -29,6 +29,7 @@ enum QueryCase: CallCase {
         case .export: self = .export
         case .outbox: self = .outbox
         case .dataset: self = .dataset
+        case .job: self = .job
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -74,6 +75,7 @@ enum QueryCase: CallCase {
             }
         case .export: pages.map { .export(.dmcheck, $0) }
         case .outbox: [.outbox(target: Sample.shard, after: UInt64.max, limit: 100)]
+        case .job: [.job(JobID(proxy: 1)), .job(JobID(proxy: .max))]
         case .dataset: DatasetSample.queries.map { .dataset($0) }
         case .audit: RevertSample.queries.map { .audit($0) }
         case .statistics: [.statistics]
@@ -85,7 +87,7 @@ enum QueryCase: CallCase {
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export, relations
-    case dataset, audit, outbox, statistics, digest
+    case job, dataset, audit, outbox, statistics, digest
 
     init(_ value: QueryResult) {
         switch value {
@@ -109,6 +111,7 @@ enum QueryResultCase: CallCase {
         case .export: self = .export
         case .outbox: self = .outbox
         case .dataset: self = .dataset
+        case .job: self = .job
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -137,6 +140,7 @@ enum QueryResultCase: CallCase {
         case .relations: Self.listings([Sample.relation]).map { .relations(RelationPage($0, knowsName: true)) }
         case .export: Self.listings(Sample.exportRows).map { .export($0) }
         case .outbox: EventCase.allSamples.map { .outbox(first: .max, events: [$0]) } + [.outbox(first: 0, events: [])]
+        case .job: [.job(nil), .job(JobProgress())]
         case .dataset: DatasetSample.results.map { .dataset($0) }
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]

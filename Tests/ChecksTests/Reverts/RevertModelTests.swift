@@ -147,6 +147,7 @@ private final class RevertRun {
             let verdicts = checks[user, default: []].map(verdict(of:))
             let expected = Array(verdicts.compactMap(\.self).suffix(1))
             try #require(try shards.believed(user) == expected, "\(user)")
+            try shards.expectPresentEqualsHistory(of: user)
             past[user, default: []].append((shards.now, expected))
             for verdict in expected { byVerdict[verdict, default: 0] += 1 }
             states.append(try shards.state(user))

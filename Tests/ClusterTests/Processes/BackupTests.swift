@@ -3,15 +3,13 @@ import Foundation
 import LocalCluster
 import NIOCore
 import NIOHTTP1
+import ShardStore
 import TestSupport
 import Testing
 
 extension RealNodes {
     @Suite("Backups of real nodes")
     struct BackupTests {
-        private static let release = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../PreviousRelease").standardized
-
         @Test("a backup of three nodes restores datasets with their rows, cells, answers and counts")
         func datasets() async throws {
             try await TestCluster.run(nodes: 3, shards: 4) { cluster in
@@ -52,32 +50,62 @@ extension RealNodes {
             }
         }
 
-        @Test("a backup of the previous release opens whole, and a dataset shows the answers in it")
-        func previousRelease() async throws {
-            let answers = Files.lines(Self.release.appending(path: "answers.tsv").path).map {
-                $0.split(separator: "\t")
-            }
-            try #require(!answers.isEmpty)
-            try await restore(Self.release.appending(path: "backup").path) { api in
-                try await eventually("the state version has risen") {
-                    try await api.operate(.GET, "/v1/datasets").status == 200
-                }
-                for answer in answers {
-                    let found = try await api.operate(.GET, String(answer[0])).json
-                    #expect(try found.extends(JSON(text: String(answer[1]))), "\(answer[0]) gives \(found)")
-                }
-                try await api.addDataset("people", ["screenName", "ada", "blocked", "bob", "cy.example.org", "dee"])
-                let rows = try await api.operate(.GET, "/v1/datasets/people/rows").json["items"].array
-                let cells = rows.map { row in
-                    ["screenName", "accountID", "verdict", "previousVerdict", "flags"].map { row[$0].string ?? "" }
-                }
-                // The release did not keep the id that a result brought.
+        @Test("a backup goes through pipes into a new volume, and replaces a left-over part that others can read")
+        func pipes() async throws {
+            try await TestCluster.run(nodes: 1, shards: 2) { cluster in
+                let (api, folder) = (try cluster.api("n1"), cluster.folder)
+                try await api.addDataset("people", ["screenName", "ada"])
+                let run = try await CommandRun.script(
+                    """
+                    cd \(folder); set -eo pipefail; mkdir -p volume/lost+found
+                    dmcheck backup --data n1/data --out - | gzip >night.gz
+                    gzip -dc night.gz | dmcheck restore - --data volume
+                    if gzip -dc night.gz | head -c 20000 | dmcheck restore - --data short; then exit 3; fi
+                    test ! -e ./- -a ! -e short -a -d volume/lost+found -a -f volume/node.db
+                    touch whole.part; chmod 666 whole.part; dmcheck backup --data n1/data --out whole
+                    umask 022; dmcheck operator create ann --data n1/data --out ann.token
+                    dmcheck join-token create --data n1/data --out join.token
+                    stat -c %a whole ann.token join.token | xargs
+                    chmod 644 ann.token; dmcheck counts --data n1/data --token-file ann.token >/dev/null
+                    """, scratch: folder)
+                #expect(run.status == 0 && run.output.hasSuffix("600 600 600\n"), "\(run.output)\(run.errorOutput)")
                 #expect(
-                    cells == [
-                        ["ada", "", "dm", "non_dm", ""], ["bob", "", "protected", "", ""],
-                        ["cy.example.org", "", "dm", "", ""],
-                        ["dee", "", "", "", "notChecked"],
-                    ])
+                    run.errorOutput.contains("are back") && run.errorOutput.contains("can read the token in ann.token"))
+            }
+        }
+
+        @Test("a backup that starts after a deletion does not have the name, even while lists are being erased")
+        func afterDeletion() async throws {
+            try await TestCluster.run(nodes: 1, shards: 1) { cluster in
+                let api = try cluster.api("n1")
+                _ = try await api.operate(.PUT, "/v1/services/followings", ["maxDepth": 0, "bucketSize": 500])
+                let owners = (0..<6000).map { JSON.object(["screenName": .string("owner\($0)")]) }
+                _ = try await api.operate(
+                    .POST, "/v1/users", ["users": .array(owners), "mark": ["service": "followings"]])
+                let volunteer = Volunteer(api, 1)
+                try await volunteer.register(["usersPerWindow": 100_000])
+                while let lease = try await volunteer.lease(service: "followings").json["leases"].array.first {
+                    let rows: [JSON] = lease.names.map {
+                        ["screenName": .string($0), "related": [["screenName": "famous"]]]
+                    }
+                    try #require(try await volunteer.report(lease.id, rows).status == 200)
+                }
+                #expect(try await api.operate(.DELETE, "/v1/users/famous").status == 204)
+                let snapshot = try await api.operate(.POST, "/v1/backup/shards/1").json
+                // Names in lists are packed, so their table is asked.
+                var bytes = Data()
+                while bytes.count < snapshot["bytes"].int ?? 0 {
+                    var request = HTTPClientRequest(
+                        url: "\(api.base)/v1/backup/shards/1/\(snapshot["snapshot"].string ?? "")?offset=\(bytes.count)"
+                    )
+                    request.headers.add(name: "authorization", value: "Bearer \(api.operatorToken)")
+                    let piece = try await api.http.execute(request, timeout: .seconds(30)).body.collect(upTo: 1 << 21)
+                    bytes += piece.readableBytesView
+                }
+                try bytes.write(to: URL(filePath: cluster.folder + "/shard"))
+                let file = try Connection(path: cluster.folder + "/shard")
+                #expect(try file.number("SELECT count(*) FROM lists") == 6000)
+                #expect(try file.number("SELECT count(*) FROM related_names") == 0)
             }
         }
 
@@ -105,21 +133,10 @@ extension RealNodes {
 
 extension API {
     /// Adds or replaces a dataset.
-    fileprivate func addDataset(_ name: String, _ lines: [String]) async throws {
+    func addDataset(_ name: String, _ lines: [String]) async throws {
         let answer = try await raw(
             .PUT, "/v1/datasets/\(name)?replace=true", token: operatorToken,
             body: ByteBuffer(string: lines.joined(separator: "\n")), headers: [("content-type", "text/csv")])
         try #require([200, 201].contains(answer.status), "\(answer.text)")
-    }
-}
-
-extension JSON {
-    /// Whether it equals an older answer, apart from added fields.
-    fileprivate func extends(_ old: JSON) -> Bool {
-        switch (self, old) {
-        case (.object(let fields), .object(let old)): old.allSatisfy { fields[$0.key]?.extends($0.value) == true }
-        case (.array(let items), .array(let old)): items.elementsEqual(old) { $0.extends($1) }
-        default: self == old
-        }
     }
 }

@@ -80,7 +80,7 @@ struct AuthorityTests {
             contents.authorityKey = nil
             try folder.renew(
                 &contents, by: next.authority, chain: [next.crossCertificate], node: "n1", hosts: [], now: Self.now)
-            let loaded = try #require(try folder.load(now: Self.now))
+            let loaded = try #require(try folder.load())
             #expect(loaded.node.certificate.publicKey.fingerprint == key)
             #expect(loaded.authority == next.authority.certificate)
             #expect(loaded.node.chain == [next.crossCertificate])
@@ -132,7 +132,7 @@ struct AuthorityTests {
             try FileManager.default.removeItem(at: place)
             try saved?.write(to: place)
 
-            let loaded = try #require(try folder.load(now: Self.now))
+            let loaded = try #require(try folder.load())
             let expected = file == "node.new" ? old : new
             #expect(loaded.authority == expected.authority)
             #expect(loaded.node.certificate == expected.node.certificate)

@@ -125,7 +125,7 @@ final class StandInCoordinator: RequestPerforming {
             tally.added -= tally.accountMismatches.count
             return .success(.added(tally))
         case .addKnown: return .success(.added(UserTally()))
-        case .user(_, let name, _):
+        case .user(_, let name, _, _):
             let record = name.folded == "known" ? StandInRecords.user(name, details) : nil
             return record.map { .success(.user($0)) } ?? .failure(.notFound("No such user."))
         case .relations, .exportRelations: return .success(.relations(Listing(items: [], next: nil)))

@@ -42,6 +42,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         var isDelivered = false
         var hasSentContinue = false
         var hasBegunAnswer = false
+        var isAnswerChunked: Bool = false
         /// Whether bytes of the next request have arrived.
         var hasSuccessor = false
     }
@@ -210,16 +211,19 @@ final class HTTPConnection: ChannelDuplexHandler {
         // After an early answer, the rest of the body would have to be read to find the next request.
         if phase != .answering || answer.closesConnection || isStream && head.method == .HEAD { isLastRequest = true }
         current?.hasBegunAnswer = true
+        current?.isAnswerChunked = isStream && !head.isVersion10 && !answer.hasLength
         let bytes = answer.wireBytes(to: head, node: settings.node, isLast: isLastRequest)
         send(bytes, endsAnswer: !isStream || head.method == .HEAD)
     }
 
     /// Writes a piece of a streamed answer. An empty piece ends the answer.
     func write(chunk: [UInt8], _ promise: EventLoopPromise<Void>) {
-        guard phase != .ended, let head = current?.head else { return promise.fail(ChannelError.ioOnClosedChannel) }
-        var bytes = ByteBuffer(string: head.isVersion10 ? "" : String(chunk.count, radix: 16) + "\r\n")
+        guard phase != .ended, let isChunked = current?.isAnswerChunked else {
+            return promise.fail(ChannelError.ioOnClosedChannel)
+        }
+        var bytes = ByteBuffer(string: isChunked ? String(chunk.count, radix: 16) + "\r\n" : "")
         bytes.writeBytes(chunk)
-        if !head.isVersion10 { bytes.writeStaticString("\r\n") }
+        if isChunked { bytes.writeStaticString("\r\n") }
         send(bytes, endsAnswer: chunk.isEmpty, promise)
     }
 

@@ -69,6 +69,10 @@ package struct Answer: Sendable {
 // MARK: HTTP/1.1
 
 extension Answer {
+    /// A stream with this field is sent as it is, without chunks.
+    static let lengthField: String = "Content-Length"
+
+    var hasLength: Bool { headers.contains { $0.name == Self.lengthField } }
     var closesConnection: Bool { headers.contains { $0.name == "Connection" } }
 
     /// The status line, the fields, and the body unless it is streamed (RFC 9112).
@@ -87,7 +91,7 @@ extension Answer {
             text.line("Content-Length", String(bytes.count))
         case .stream(let type, _):
             text.line("Content-Type", type)
-            if !isVersion10, request?.method != .HEAD { text.line("Transfer-Encoding", "chunked") }
+            if !isVersion10, request?.method != .HEAD, !hasLength { text.line("Transfer-Encoding", "chunked") }
         }
         text.raw("\r\n\r\n")
         text.raw(content)

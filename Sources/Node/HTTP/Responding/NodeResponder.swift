@@ -3,6 +3,7 @@ import Coordinator
 import Logging
 import NIOCore
 import NIOHTTP1
+import ShardStore
 
 /// Answers a request: admits it from its head, finds its owner, and then forwards its bytes or decodes them here.
 ///
@@ -170,7 +171,13 @@ final class NodeResponder: ForwardedCallResponding {
     private func answer(to error: any Error, _ exchange: Exchange) throws -> Answer {
         switch error {
         case let problem as Problem: return Answer(problem)
+        case Refusal.internalError(let cause):
+            note(failure: cause, exchange)
+            return Answer(.internalError(trace: exchange.trace.traceID))
         case let refusal as Refusal: return Answer(Problem(refusal, trace: exchange.trace.traceID))
+        case StoreError.diskFull:
+            note(failure: "\(error)", exchange)
+            return Answer(.unavailable("The node's disk has no room for the temporary files of this call."))
         case let error as JSONFieldError: return Answer(Problem(error))
         case is RequestAborted:
             // The connection has already answered.
@@ -180,10 +187,14 @@ final class NodeResponder: ForwardedCallResponding {
             // The client has disconnected.
             throw error
         default:
-            exchange.trace.tagging(environment.logger).error(
-                "a request failed", metadata: ["error": "\(error)", "path": "\(exchange.request.path)"])
+            note(failure: "\(error)", exchange)
             return Answer(.internalError(trace: exchange.trace.traceID))
         }
+    }
+
+    private func note(failure cause: String, _ exchange: Exchange) {
+        exchange.trace.tagging(environment.logger).error(
+            "a request failed", metadata: ["error": "\(cause)", "path": "\(exchange.request.path)"])
     }
 
     private func note(_ answer: Answer, _ exchange: Exchange, after time: Duration) {

@@ -11,6 +11,7 @@ struct ClusterOverview {
             .pill(cluster.healthy ? "healthy" : "not healthy", cluster.healthy ? "good" : "bad"),
             .pill(cluster.balanced ? "balanced" : "not balanced", cluster.balanced ? "good" : "busy"),
             cluster.underReplicated == 0 ? "" : .pill("\(cluster.underReplicated) under-replicated", "busy"),
+            cluster.survivesFailures > 0 || cluster.members.count == 1 ? "" : .pill("survives no failure", "busy"),
         ]
     }
 
@@ -28,7 +29,8 @@ struct ClusterOverview {
         let state = member.state.rawValue
         return [
             "\(member.name)", member.state == .active ? "\(state)" : .pill(state, "busy"),
-            .pill(member.health.rawValue, Self.colour(member.health)), "\(member.shards)", "\(member.leaders)",
+            .pill(member.isDiskStalled ? "disk stalled" : member.health.rawValue, Self.colour(member.health)),
+            "\(member.shards)", "\(member.leaders)",
             "\(arriving)", "\(leaving)", Self.clock(member), member.zone.isEmpty ? "–" : "\(member.zone)",
             "\(member.http)",
         ]

@@ -39,7 +39,7 @@ struct UserPages {
     func user(_ name: ScreenName) async throws -> DashboardPage {
         let record: UserRecord
         do {
-            record = try await visit.read(.user(visit.caller, name, asOf: nil)) {
+            record = try await visit.read(.user(visit.caller, name, asOf: nil, partial: true)) {
                 if case .user(let user) = $0 { user } else { nil }
             }
         } catch Refusal.notFound {

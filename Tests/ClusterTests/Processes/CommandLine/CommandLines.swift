@@ -119,6 +119,7 @@ struct CommandLines {
             shard move 99 --to n1
             shard move 1 --to nobody
             node drain n1
+            node undrain nobody
             node remove nobody
             operator create Night
             operator create admin

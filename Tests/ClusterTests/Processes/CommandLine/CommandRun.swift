@@ -19,17 +19,26 @@ struct CommandRun: Sendable {
         return await started.ended()
     }
 
+    /// Runs shell commands, in which `dmcheck` is the program.
+    static func script(_ text: String, scratch: String) async throws -> CommandRun {
+        let script = "dmcheck() { '\(NodeProcess.program)' \"$@\"; }\n" + text
+        return await (try Started(["-c", script], of: "bash", scratch: scratch)).ended()
+    }
+
     /// A running command.
     struct Started: Sendable {
         private let process: ChildProcess
         private let said: String
 
-        init(_ arguments: [String], scratch: String, environment: [String: String] = [:]) throws {
+        init(
+            _ arguments: [String], of program: String = NodeProcess.program, scratch: String,
+            environment: [String: String] = [:]
+        ) throws {
             said = "\(scratch)/\(UUID().uuidString)"
             let inherited = ProcessInfo.processInfo.environment.keys.filter { $0.hasPrefix("DMCHECK_") }
             let wrapper = ["env"] + inherited.flatMap { ["-u", $0] } + environment.map { "\($0)=\($1)" }
             process = try ChildProcess(
-                wrapper + [NodeProcess.program] + arguments, output: .file(said + ".out"), errors: .file(said + ".err"))
+                wrapper + [program] + arguments, output: .file(said + ".out"), errors: .file(said + ".err"))
         }
 
         func signal(_ number: Int32) { process.signal(number) }

@@ -1,0 +1,88 @@
+import Coding
+import Cryptography
+import ShardStore
+
+/// The digest of a shard that is too large to be read while other entries wait. The shard's file is frozen for it.
+package struct DueDigest: Sendable {
+    /// The index of the `digest` command.
+    package let index: UInt64
+    fileprivate let file: FrozenFile
+
+    /// Reads the whole file. Call it from any thread that may block, and ``ShardMachine/thaw()`` afterwards.
+    ///
+    /// - Returns: `nil` if `goesOn` said no.
+    package func compute(while goesOn: () -> Bool) throws -> [UInt8]? {
+        try digestOfTables(in: file.open(), while: goesOn)
+    }
+}
+
+extension ShardMachine {
+    /// A digest of all tables, with rows in key order (I8). O(size of the file).
+    func digest() throws -> [UInt8] {
+        try file.openTransaction()
+        try flush()
+        return try digestOfTables(in: file.connection) { true } ?? []
+    }
+
+    /// Applies the `digest` command. For a large file it returns nothing and sets ``dueDigest``, unless the file is frozen
+    /// for another purpose. The tables are the same either way.
+    func beginDigest() throws -> [UInt8] {
+        guard try file.bytesOnDisk > Limits.digestBytesInApply else { return try digest() }
+        guard !isFrozen else { return [] }
+        dueDigest = DueDigest(index: applying, file: try freeze())
+        try file.openTransaction()
+        return []
+    }
+}
+
+/// The `position` table is left out because it depends on commit timing, not on the log.
+private func digestOfTables(in connection: Connection, while goesOn: () -> Bool) throws -> [UInt8]? {
+    var hash = SHA256()
+    let names: Statement = try connection.prepare(
+        """
+        SELECT name FROM (SELECT * FROM sqlite_schema UNION ALL SELECT * FROM sqlite_temp_schema)
+        WHERE type = 'table' AND name NOT LIKE 'sqlite_%' ORDER BY name
+        """)
+    var tables: [String] = []
+    while try names.next() { tables.append(names.text(0)) }
+    for table in tables where table != "position" {
+        // An empty new table is left out, so that an older program computes the same digest.
+        guard try ShardSchema.isInEveryVersion(table) || connection.number("SELECT EXISTS(SELECT 1 FROM \(table))") == 1
+        else { continue }
+        hash.update(Array(table.utf8))
+        // Every table is walked along its primary key: that is the order in which SQLite stores it.
+        let keys: Statement = try connection.prepare(
+            "SELECT name FROM pragma_table_info('\(table)') WHERE pk > 0 ORDER BY pk")
+        var order: [String] = []
+        while try keys.next() { order.append("\"\(keys.text(0))\"") }
+        let rows: Statement = try connection.prepare("SELECT * FROM \(table) ORDER BY \(order.joined(separator: ", "))")
+        while try hash.update(withNext: Limits.rowsPerEntry, of: rows) {
+            guard goesOn() else { return nil }
+        }
+    }
+    return hash.finalize()
+}
+
+extension SHA256 {
+    /// Returns whether more rows may follow.
+    fileprivate mutating func update(withNext count: Int, of rows: Statement) throws -> Bool {
+        var writer = ByteWriter(capacity: 1 << 15)
+        var taken: Int = 0
+        while taken < count, try rows.next() {
+            taken += 1
+            for column in 0..<rows.columns {
+                switch rows.storageClass(column) {
+                case .integer:
+                    writer.byte(1)
+                    writer.put(rows.int(column))
+                case .null: writer.byte(5)
+                case .real, .text, .blob:
+                    writer.byte(4)
+                    writer.put(rows.blob(column))
+                }
+            }
+        }
+        writer.withBytes { update($0) }
+        return taken == count
+    }
+}

@@ -1,0 +1,56 @@
+/// One check of a user for a service: a task, together with the tasks that were moved into it. Only the observations of
+/// one check decide together.
+struct Check {
+    /// Oldest first, and never empty.
+    let tasks: [ObservedTask]
+    /// The state of the last task.
+    let state: TaskState
+
+    var wasEverReverted: Bool { tasks.contains { $0.observations.contains { !$0.reverts.isEmpty } } }
+
+    /// Each verdict that the check has made, oldest first: the agreeing observations, with the deciding one last.
+    func decisions(counting counts: (Observation) -> Bool = { _ in true }) -> [[Observation]] {
+        var quorum = Quorum()
+        var decisions: [[Observation]] = []
+        for task in tasks {
+            for observation in task.observations where counts(observation) {
+                if let agreeing = quorum.add(observation, redundancy: task.redundancy) { decisions.append(agreeing) }
+            }
+        }
+        return decisions
+    }
+}
+
+/// Reads a user's checks for one service, newest first. A reader of the present stops after one or two.
+struct CheckReader {
+    private let store: TaskStore
+    private let service: ServiceName
+    /// The last task of the next check.
+    private var upcoming: TaskKey?
+
+    /// - Parameter last: a task of the service.
+    init(upTo last: TaskKey?, service: ServiceName, in store: TaskStore) {
+        self.store = store
+        self.service = service
+        upcoming = last
+    }
+
+    var isAtEnd: Bool { upcoming == nil }
+
+    mutating func next() throws -> Check? {
+        guard let last = upcoming else { return nil }
+        let status: TaskStatus = try store.status(of: last)
+        var tasks: [ObservedTask] = [try store.observed(status)]
+        upcoming = try task(before: last)
+        while let key = upcoming, case let earlier = try store.status(of: key), earlier.outcome == .moved {
+            tasks.insert(try store.observed(earlier), at: 0)
+            upcoming = try task(before: key)
+        }
+        return Check(tasks: tasks, state: status.state)
+    }
+
+    private func task(before key: TaskKey) throws -> TaskKey? {
+        guard let previous = try store.tasks.task(key)?.previous else { return nil }
+        return try store.latest(from: previous, service: service)
+    }
+}

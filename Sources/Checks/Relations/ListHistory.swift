@@ -1,0 +1,137 @@
+/// Which list of an owner was valid when. It is derived from the verdicts, so relations follow every quorum and revert.
+///
+/// Unless one of the owner's lists was reverted, the valid lists follow each other without a gap, in the order of their
+/// numbers. Then only the checks at which a relation begins or ends are read.
+final class ListHistory {
+    private struct Period {
+        let list: Int
+        /// The relation that a name would have if it was in this list alone.
+        let relation: Relation
+        /// The number of clients that agreed on the list.
+        let witnesses: Int
+    }
+
+    let service: Service
+    /// How many checks were read so far.
+    private(set) var checksRead: Int = 0
+
+    private let store: TaskStore
+    private let owner: ListOwner
+    private let user: UserRow
+    private let name: ScreenName
+    /// All periods, if they were derived from the whole history.
+    private var whole: [Period]?
+    /// The lists that were looked at, with `nil` for those that never were valid. Their periods have no end.
+    private var starts: [Int: Period?] = [:]
+    private var relationsByLists: [ListSet: [Relation]] = [:]
+
+    /// `nil` if the owner has no list or is deleted.
+    init?(_ owner: ListOwner, in store: TaskStore) throws {
+        guard owner.lists > 0, let service = store.graph.service(of: owner.id),
+            let user = try store.users.find(uid: owner.id.uid), let name = user.name
+        else { return nil }
+        (self.service, self.store, self.owner, self.user, self.name) = (service, store, owner, user, name)
+        if try !store.revertMarks.isEmpty && store.graph.lists.hasRevertedLease(owner.id) { try readWhole() }
+    }
+
+    /// Derives all periods from the history of verdicts. O(the user's tasks).
+    func readWhole() throws {
+        guard whole == nil else { return }
+        let numbers: [Int64: Int] = try store.graph.lists.numbers(of: owner.id)
+        whole = try store.history(of: user, service: service.name, only: .listed).compactMap { verdict in
+            guard let id = verdict.leases.last, let lease = try store.leases.find(id), let list = numbers[lease.number]
+            else { return nil }
+            let relation = Relation(
+                service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
+                client: lease.client, lease: id)
+            return Period(list: list, relation: relation, witnesses: verdict.leases.count)
+        }
+        checksRead += owner.lists
+    }
+
+    func currentList() throws -> Int? { try (whole?.last { $0.relation.validTo == nil } ?? openPeriod())?.list }
+
+    /// The number of clients that agreed on the latest list.
+    func witnesses() throws -> Int { try (whole?.last ?? openPeriod())?.witnesses ?? 1 }
+
+    /// When the last list that passes the filter became valid. No relation that passes it is newer.
+    func lastStart(_ filter: RelationFilter) throws -> Timestamp? {
+        if filter.asOf != nil { try readWhole() }
+        return try (whole ?? openPeriod().map { [$0] })?.last { filter.includes($0.relation) }?.relation.validFrom
+    }
+
+    /// The relations to a name that is in `lists`, oldest first. Lists that follow each other make one relation.
+    func relations(to other: ScreenName, in lists: ListSet) throws -> [Relation] {
+        var relations: [Relation] =
+            try relationsByLists[lists] ?? whole.map { Self.relations(in: lists, among: $0) } ?? relations(in: lists)
+        relationsByLists[lists] = relations
+        for index in relations.indices { relations[index].to = other }
+        return relations
+    }
+
+    private static func relations(in lists: ListSet, among periods: [Period]) -> [Relation] {
+        var relations: [Relation] = []
+        var wasListed: Bool = false
+        for period in periods {
+            let isListed: Bool = lists.contains(period.list)
+            defer { wasListed = isListed }
+            guard isListed else { continue }
+            if wasListed, relations.last?.validTo == period.relation.validFrom {
+                relations[relations.count - 1].validTo = period.relation.validTo
+            } else {
+                relations.append(period.relation)
+            }
+        }
+        return relations
+    }
+
+    // MARK: Without the whole history
+
+    private func relations(in lists: ListSet) throws -> [Relation] {
+        var relations: [Relation] = []
+        /// The valid list after the last run.
+        var following: Period?
+        for run in lists.runs {
+            guard let start = try firstPeriod(among: run) else { continue }
+            if start.list != following?.list { relations.append(start.relation) }
+            following = try firstPeriod(among: stride(from: run.upperBound, through: owner.lists, by: 1))
+            relations[relations.count - 1].validTo = following?.relation.validFrom
+        }
+        return relations
+    }
+
+    /// The last period; `nil` if the whole history was read.
+    private func openPeriod() throws -> Period? {
+        whole == nil ? try firstPeriod(among: (1...owner.lists).reversed()) : nil
+    }
+
+    private func firstPeriod(among lists: some Sequence<Int>) throws -> Period? {
+        for list in lists {
+            let period: Period? = try starts[list] ?? readPeriod(of: list)
+            starts[list] = .some(period)
+            if let period { return period }
+        }
+        return nil
+    }
+
+    /// Reads the check that brought a list. Returns `nil` unless the list decided it.
+    private func readPeriod(of number: Int) throws -> Period? {
+        checksRead += 1
+        guard let list = try store.graph.lists.list(ListID(owner: owner.id, number: number)),
+            let lease = try store.leases.find(number: list.lease)
+        else { return nil }
+        for task in try store.tasks.tasks(from: lease.first, count: lease.count) where task.uid == user.uid {
+            var checks = CheckReader(upTo: task.key, service: service.name, in: store)
+            for agreeing in try checks.next()?.decisions() ?? [] {
+                guard let deciding = agreeing.last, deciding.lease == lease.id, deciding.row.verdict == .listed else {
+                    continue
+                }
+                let relation = Relation(
+                    service: service.name, from: name, to: name, validFrom: deciding.at, validTo: nil,
+                    client: lease.client, lease: lease.id)
+                return Period(list: number, relation: relation, witnesses: agreeing.count)
+            }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,82 @@
+import Coding
+import ShardStore
+
+/// Names the jobs that one call starts, in all shards and for all its services.
+package struct JobID: Hashable, Sendable, CodedByProxy, CustomStringConvertible {
+    package let proxy: UInt64
+
+    package init(proxy: UInt64) { self.proxy = proxy }
+
+    package init?(_ text: String) {
+        guard let number = UInt64(text, radix: 16), String(number, radix: 16) == text else { return nil }
+        proxy = number
+    }
+
+    package var description: String { String(proxy, radix: 16) }
+}
+
+/// How far the jobs of one call are, in one shard or in all.
+package struct JobProgress: Hashable, Sendable, PackedRecord {
+    /// The users that the jobs look at, and those of them that are left.
+    package var users: Int = 0
+    package var remaining: Int = 0
+    /// The tasks that the jobs have made.
+    package var queued: Int = 0
+
+    package init() {}
+
+    package mutating func add(_ other: JobProgress) {
+        users += other.users
+        remaining += other.remaining
+        queued += other.queued
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var progress = Self()
+        progress.users = try coder.next(\.users)
+        progress.remaining = try coder.next(\.remaining)
+        progress.queued = try coder.next(\.queued)
+        return progress
+    }
+}
+
+/// The progress of a shard's jobs, from state version 6 on. It outlasts them, so that their callers get the totals.
+struct JobReports {
+    /// `job` is the job's number until it ends.
+    static let table: String = """
+        CREATE TABLE job_reports(
+            number INTEGER PRIMARY KEY, id INTEGER NOT NULL, job INTEGER, users INTEGER NOT NULL,
+            remaining INTEGER NOT NULL, queued INTEGER NOT NULL
+        ) STRICT;
+        """
+
+    let sql: StatementCache
+
+    func begin(_ job: Job, as id: JobID) throws {
+        try sql.run(
+            "INSERT INTO job_reports VALUES(NULL, ?1, ?2, ?3, ?3, 0)", Int64(bitPattern: id.proxy), job.number,
+            job.lastUID)
+        try sql.run(
+            "DELETE FROM job_reports WHERE job IS NULL AND number <= (SELECT max(number) FROM job_reports) - ?",
+            Limits.jobReports)
+    }
+
+    /// Notes a step of the job. It has ended if its cursor is at its last user.
+    func noteStep(of job: Job, queued: Int) throws {
+        try sql.run(
+            "UPDATE job_reports SET remaining = ?2, queued = queued + ?3, job = iif(?2 > 0, job, NULL) WHERE job = ?1",
+            job.number, job.lastUID - job.cursor, queued)
+    }
+
+    /// `nil` if no job has the id.
+    func progress(of id: JobID) throws -> JobProgress? {
+        try sql.first(
+            "SELECT sum(users), sum(remaining), sum(queued) FROM job_reports WHERE id = ? GROUP BY id",
+            Int64(bitPattern: id.proxy)
+        ) { row in
+            var progress = JobProgress()
+            (progress.users, progress.remaining, progress.queued) = (Int(row.int(0)), Int(row.int(1)), Int(row.int(2)))
+            return progress
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+
+/// The `--out` option of a command that makes a token.
+struct SecretOutput: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Write it to a file that only you can read, instead of printing it.", valueName: "file"),
+        completion: .file())
+    var out: String?
+
+    /// Has the token made and writes it. A file that cannot be written is found out before, because a token is shown once.
+    ///
+    /// The file holds the token alone, also with `--json`.
+    func write<Answer>(asJSON: Bool, _ secret: (Answer) -> String, make: () async throws -> Verbatim<Answer>)
+        async throws
+    {
+        let file = try OutputFile(out, isPrivate: true)
+        guard let path = file.path else {
+            let answer: Verbatim<Answer> = try await make()
+            Terminal.output(asJSON ? try answer.json.line : secret(answer.value))
+            var status = stat()
+            guard fstat(STDOUT_FILENO, &status) == 0, Self.isExposed(status) else { return }
+            return Terminal.printError(
+                "dmcheck: warning: others can read the file that this secret went to; use --out FILE, or chmod 600 it")
+        }
+        try await file.write { write in try await write(Array((secret(make().value) + "\n").utf8)) }
+        Terminal.output(
+            asJSON ? try JSONValue.object(["file": .string(path)]).line : "written to \(path); keep it private")
+    }
+
+    /// Warns about a token's file that others can read.
+    static func warnIfExposed(_ path: String) {
+        var status = stat()
+        guard stat(path, &status) == 0, isExposed(status) else { return }
+        Terminal.printError("dmcheck: warning: others can read the token in \(path); run chmod 600 \(path.shellWord)")
+    }
+
+    /// A file that root shares with a group, as for a service, is meant for that group.
+    private static func isExposed(_ status: stat) -> Bool {
+        let isShared: Bool = status.st_uid == 0 && status.st_gid != 0
+        return status.st_mode & S_IFMT == S_IFREG && status.st_mode & (isShared ? 0o004 : 0o044) != 0
+    }
+}

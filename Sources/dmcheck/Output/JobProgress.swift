@@ -1,0 +1,30 @@
+import CheckClient
+
+extension ClusterOptions {
+    /// Makes a call that may start a job, shows the job's progress, and then the answer with the job's total.
+    ///
+    /// - Parameter total: the field of the answer that counts the new tasks.
+    func show<Answer>(_ call: Call<Answer>, total: String, of job: (Answer) -> JobStatus?, _ render: (Answer) -> String)
+        async throws
+    {
+        let answer: Verbatim<Answer> = try await connected { client in
+            Terminal.progress("looking at the users")
+            defer { Terminal.endProgress() }
+            let first: Verbatim<Answer> = try await client.send(call.verbatim)
+            guard let running = job(first.value), case .object(var fields) = first.json else { return first }
+            Terminal.printError("dmcheck: \(running.progress); the job goes on even if this command is stopped")
+            let ended: JobStatus = try await client.poll(
+                .job(running.id), within: .day, statusCommand: advice("counts")
+            ) {
+                $0.state == "done" ? nil : $0.progress
+            }
+            (fields[total], fields["job"]) = (.integer(Int64(ended.queued)), nil)
+            return try JSONCoding.decode(Verbatim<Answer>.self, from: JSONCoding.encode(JSONValue.object(fields)))
+        }
+        Terminal.output(json ? try answer.json.line : render(answer.value))
+    }
+}
+
+extension JobStatus {
+    fileprivate var progress: String { "\(percent) % of the users seen, \(queued) queued" }
+}
