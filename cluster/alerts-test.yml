@@ -83,6 +83,35 @@ tests:
               description: "A firewall, a name that resolves to another address, or an expired certificate between two nodes."
               runbook: a-certificate-has-expired
 
+  - name: one of three nodes is drained, and the authority ends in 100 days
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_failures_survived{job="dmcheck", instance="a"}'
+        values: '1x10 0x120'
+      - series: 'dmcheck_members{job="dmcheck", instance="a", health="alive"}'
+        values: '3x130'
+      - series: 'dmcheck_authority_expiry_timestamp_seconds{job="dmcheck", instance="a"}'
+        values: '8640000x130'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: DmcheckNoFailureSurvived
+      - eval_time: 2h
+        alertname: DmcheckNoFailureSurvived
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "the failure of one more node would stop a shard"
+              description: "A node is down, drained or has a hanging disk. dmcheck node list says which."
+              runbook: one-node-is-lost
+      - eval_time: 2h
+        alertname: DmcheckAuthorityEnds
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "the cluster's certificate authority ends within half a year"
+              description: "After that no client trusts any node. Removing a node makes a new authority."
+              runbook: a-certificate-has-expired
+
   - name: a certificate was not renewed
     interval: 1m
     input_series:
@@ -97,7 +126,7 @@ tests:
           - exp_labels: {severity: ticket, job: dmcheck, instance: a, shown_to: clients}
             exp_annotations:
               summary: "the certificate that a shows to clients ends in 20d 0h 0m 0s"
-              description: "A node renews its certificate 30 days before it expires, so renewal has failed. Check the node's log and clock."
+              description: "A node renews its own certificate 30 days before it expires, so check its log and clock. The one for browsers is yours to renew."
               runbook: a-certificate-has-expired
 
   - name: moves make no progress, and only the leader knows of the stalled replica

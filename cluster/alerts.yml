@@ -31,6 +31,16 @@ groups:
           summary: "{{ $value }} shards have no leader: their users can be neither leased nor reported"
           runbook: a-majority-is-lost
 
+      - alert: DmcheckNoFailureSurvived
+        expr: min(dmcheck_failures_survived) == 0 and max(sum by (instance) (dmcheck_members)) >= 3
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the failure of one more node would stop a shard"
+          description: "A node is down, drained or has a hanging disk. dmcheck node list says which."
+          runbook: one-node-is-lost
+
       - alert: DmcheckUnderReplicated
         expr: max(dmcheck_underreplicated_shards) > 0
         for: 15m
@@ -91,6 +101,16 @@ groups:
           description: "Beyond 0.5 s the node leads nothing."
           runbook: a-clock-is-wrong
 
+      - alert: DmcheckAuthorityEnds
+        expr: min(dmcheck_authority_expiry_timestamp_seconds) - time() < 182 * 86400
+        for: 1h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "the cluster's certificate authority ends within half a year"
+          description: "After that no client trusts any node. Removing a node makes a new authority."
+          runbook: a-certificate-has-expired
+
       - alert: DmcheckCertificateEnds
         expr: dmcheck_certificate_expiry_timestamp_seconds - time() < 21 * 86400
         for: 1h
@@ -98,7 +118,7 @@ groups:
           severity: ticket
         annotations:
           summary: "the certificate that {{ $labels.instance }} shows to {{ $labels.shown_to }} ends in {{ $value | humanizeDuration }}"
-          description: "A node renews its certificate 30 days before it expires, so renewal has failed. Check the node's log and clock."
+          description: "A node renews its own certificate 30 days before it expires, so check its log and clock. The one for browsers is yours to renew."
           runbook: a-certificate-has-expired
 
       - alert: DmcheckDiskAlmostFull

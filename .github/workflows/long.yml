@@ -35,11 +35,13 @@ jobs:
         env:
           MINUTES: ${{ inputs.minutes }}
           SEED: ${{ inputs.seed }}
+      - name: shards so large that copies overlap with writes
+        run: Scripts/chaos --minutes 10 --shard-megabytes 50 --dir .cluster-chaos-large
       - uses: actions/upload-artifact@v4
         if: always()
         with:
           name: chaos
-          path: .cluster-chaos-long/
+          path: .cluster-chaos-*/
           include-hidden-files: true
           if-no-files-found: ignore
   simulation:

@@ -29,11 +29,12 @@ extension RealNodes {
                 let target = try #require(registry.member(named: "n1")).node
                 try await cluster.waitUntilReady("n1")
 
-                // The right names in a certificate are not enough: neither a member's id, nor a new one.
+                // The right names in a certificate are not enough, nor is a member's address.
                 let authority = try CertificateAuthority.found(cluster: identity.cluster, now: Date())
                 let strangerID = NodeID(rawValue: 1)
                 let impostor = try await Peer(
-                    authority.issue(node: "\(identity.node)", hosts: [], now: Date()), authority.certificate)
+                    authority.issue(node: "\(identity.node)", hosts: [], now: Date()), authority.certificate,
+                    port: third.port + 1)
                 let stranger = try await Peer(
                     authority.issue(node: "\(strangerID)", hosts: [], now: Date()), authority.certificate)
                 var invented = try #require(registry.member(named: "n3"))
@@ -52,7 +53,7 @@ extension RealNodes {
                 await impostor.stop()
 
                 // Only a member can push contacts. The stranger then gets a link, for the registry alone.
-                let member = try await Peer(keys.node, keys.authority)
+                let member = try await Peer(keys.node, keys.authority, port: third.port + 1)
                 member.dial(target, at: first.peer)
                 try await eventually("the stranger has a link") {
                     member.send(.contacts(contacts), to: target)
@@ -76,9 +77,7 @@ extension RealNodes {
                 }
                 #expect(try await api.call(.GET, "/v1/counts", token: "op-stranger.\(Peer.secret)").status == 401)
                 #expect(try await member.forward("/healthz", to: target) == 200)
-                #expect(
-                    try await stranger.forward("/healthz", to: target) { member.send(.contacts(contacts), to: target) }
-                        == nil)
+                #expect(try await stranger.forward("/healthz", to: target) == nil)
                 #expect(try await cluster.view().names.sorted() == ["n1", "n2", "n3"])
                 for peer in [member, stranger] { await peer.stop() }
             }
@@ -99,12 +98,12 @@ private final class Peer: PeerEvents {
     var port: Int { running.withLock { $0.port } }
     var frames: [(from: NodeID, bytes: [UInt8])] { received.withLock { $0 } }
 
-    init(_ certificate: NodeCertificate, _ authority: Certificate) async throws {
+    init(_ certificate: NodeCertificate, _ authority: Certificate, port wanted: Int = 0) async throws {
         let certificates = try PeerCertificates(authority: authority, node: certificate)
         key = certificate.key.publicKey.fingerprint
         network = PeerNetwork(
             identity: certificates.identity.node, cluster: certificates.identity.cluster,
-            listen: HostPort(host: "127.0.0.1", port: 0), certificates: certificates, inbox: inbox,
+            listen: HostPort(host: "127.0.0.1", port: wanted), certificates: certificates, inbox: inbox,
             eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
             logger: Logger(label: "peer") { _ in SwiftLogNoOpLogHandler() }, metrics: PrometheusRegistry())
         let port = try await network.start(self)
@@ -135,12 +134,9 @@ private final class Peer: PeerEvents {
     }
 
     /// Forwards a client's call, and returns the status of the answer; `nil` if the call was not executed.
-    ///
-    /// - Parameter keepLink: runs before each attempt. Every change of the registry ends the links of contacts.
-    func forward(_ path: String, to node: NodeID, keepLink: () -> Void = {}) async throws -> Int? {
+    func forward(_ path: String, to node: NodeID) async throws -> Int? {
         let call = ForwardedCall(method: "GET", path: path, headers: [], peer: "127.0.0.1", body: [])
         try await eventually("the call is answered") {
-            keepLink()
             network.send([1] + UInt64.random(in: 1...1 << 40).encoded(.fixedWidth) + call.encoded(), to: node)
             return frames.contains { $0.bytes.first == 2 }
         }
