@@ -83,9 +83,24 @@ tests:
               description: "A firewall, a name that resolves to another address, or an expired certificate between two nodes."
               runbook: a-certificate-has-expired
 
+  - name: a cluster that was founded with one replica survives no failure by choice
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_replication_factor{job="dmcheck", instance="a"}'
+        values: '1x130'
+      - series: 'dmcheck_failures_survived{job="dmcheck", instance="a"}'
+        values: '0x130'
+      - series: 'dmcheck_members{job="dmcheck", instance="a", health="alive"}'
+        values: '3x130'
+    alert_rule_test:
+      - eval_time: 2h
+        alertname: DmcheckNoFailureSurvived
+
   - name: one of three nodes is drained, and the authority ends in 100 days
     interval: 1m
     input_series:
+      - series: 'dmcheck_replication_factor{job="dmcheck", instance="a"}'
+        values: '3x130'
       - series: 'dmcheck_failures_survived{job="dmcheck", instance="a"}'
         values: '1x10 0x120'
       - series: 'dmcheck_members{job="dmcheck", instance="a", health="alive"}'

@@ -32,7 +32,9 @@ groups:
           runbook: a-majority-is-lost
 
       - alert: DmcheckNoFailureSurvived
-        expr: min(dmcheck_failures_survived) == 0 and max(sum by (instance) (dmcheck_members)) >= 3
+        expr: >-
+          min(dmcheck_failures_survived) == 0
+          and max(dmcheck_replication_factor) >= 3 and max(sum by (instance) (dmcheck_members)) >= 3
         for: 30m
         labels:
           severity: ticket

@@ -7,6 +7,7 @@ package struct MarkUsers: APIOperation {
     package var ask: String? = nil
     @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
     package var users = UserSelection.unmarked
+    @Query(.length(1...16), note: JobStatus.idNote) package var job: String? = nil
 }
 
 package struct RecheckUsers: APIOperation {
@@ -20,6 +21,7 @@ package struct RecheckUsers: APIOperation {
     @Field(UserSelection.typedNames, note: "these, or") package var users: [String]? = nil
     @Field(.range(0...Int(Int32.max)), note: "recheck users whose verdict is older than this")
     package var olderThanSeconds: Int? = nil
+    @Query(.length(1...16), note: JobStatus.idNote) package var job: String? = nil
 }
 
 package struct ShowJob: APIOperation {
@@ -148,6 +150,7 @@ public struct JobStatus: Model {
     public var queued: Int = 0
 
     package static let schemaName = "Job"
+    static let idNote: String = "a new random id for a job over all users, in hex digits; a repeat then joins that job"
     package init() {}
 }
 

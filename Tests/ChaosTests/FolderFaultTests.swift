@@ -120,6 +120,28 @@ struct FolderFaultTests {
         }
     }
 
+    @Test("a backup without room says so, and the node goes on", .enabled(if: SmallDisk.isPermitted))
+    func backupWithoutRoom() async throws {
+        try await SmallDisk.with(kibibytes: 65_536) { disk in
+            let node = SingleNode(folder: disk.path + "/data", port: try SingleNode.freePort(), shards: 1)
+            try #require(try await node.start().served)
+            defer { node.kill() }
+            let api = try node.api()
+            for batch in 0..<4 {
+                let names: [JSON] = (0..<10_000).map { ["screenName": .string("b\(batch)_\($0)")] }
+                _ = try await api.operate(.POST, "/v1/users", ["users": .array(names)])
+            }
+            #expect(try await api.operate(.GET, "/v1/backup/shards/1").status == 200)
+            let free = try FileManager.default.attributesOfFileSystem(forPath: disk.path)[.systemFreeSize] as? Int
+            try Data(count: try #require(free) - 500_000).write(to: URL(filePath: disk.path + "/ballast"))
+            let refusal = try await api.operate(.POST, "/v1/backup/shards/1")
+            #expect(refusal.status == 409 && refusal.text.contains("room"), "\(refusal.text)")
+            try FileManager.default.removeItem(atPath: disk.path + "/ballast")
+            #expect(try await api.operate(.POST, "/v1/backup/shards/1").status == 201)
+            try await api.http.shutdown()
+        }
+    }
+
     @Test(
         "with a full disk the node exits with the reason, and loses no acknowledged write",
         .enabled(if: SmallDisk.isPermitted))

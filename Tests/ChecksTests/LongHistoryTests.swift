@@ -55,14 +55,38 @@ struct LongHistoryTests {
         for (reader, early) in measured[0] { #expect(measured[1][reader] ?? .max <= 2 * early, "\(reader)") }
     }
 
+    @Test("a check costs the same after 200 checks of another service as after 8")
+    func afterOthers() throws {
+        var measured: [UInt64] = []
+        for checks in [8, 200] {
+            let crawl = try Crawl(shards: 1)
+            let shards = crawl.shards
+            try shards.add(["ada"])
+            try shards.checkAll(crawl.ann, .dm)
+            for _ in 1...checks { try crawl.list("ada", ["bob"]) }
+            measured.append(
+                try statements(of: shards) {
+                    try shards.checkAgain("ada")
+                    try shards.checkAll(crawl.ann, .nonDM)
+                    guard
+                        case .dataset(.asked(let rows)) = try shards.query(.dataset(.asked(nil, asOf: nil, Self.page)))
+                    else { throw Unexpected() }
+                    #expect(rows.items.first?.previousVerdict == .dm)
+                })
+        }
+        #expect(measured[1] <= measured[0] + 5)
+    }
+
     @Test("the last change is found behind any streak", arguments: 1...6 as ClosedRange<UInt64>)
     func lastChange(seed: UInt64) throws {
-        let shards = try Shards(seed: seed)
+        let crawl = try Crawl(shards: 1, seed: seed)
+        let shards = crawl.shards
         var random = SplitMix64(seed: seed)
         try shards.add(["ada"], mark: nil)
         var counting: [(verdict: Verdict, at: Timestamp)] = []
         var verdict = Verdict.dm
         for _ in 1...60 {
+            for _ in 0..<Int.random(in: 0...6, using: &random) { try crawl.list("ada", ["bob"]) }
             try shards.checkAgain("ada", lane: Bool.random(using: &random) ? .urgent : .normal)
             if Int.random(in: 0..<10, using: &random) == 0 {
                 // A liar's verdict is taken back, and the check is done again.
@@ -143,6 +167,7 @@ struct LongHistoryTests {
         var seen: [[Int]] = []
         for _ in 1...3 {
             try shards.apply(.jobStep)
+            try shards.apply(.reportedJob(id, Marking(service: .dmcheck, lane: .normal), olderThan: shards.now))
             try shards.checkAll(Volunteer(1), .dm)
             guard case .job(let progress?) = try shards.query(.job(id)) else { throw Unexpected() }
             seen.append([progress.users, progress.remaining, progress.queued])

@@ -47,6 +47,16 @@ struct ClusterReportTests {
         #expect(report.shards.contains("n1:voter@7 n2:voter@7  -"))
     }
 
+    @Test("a digest is missed on a live node, and not on a dead one")
+    func digests() throws {
+        let shards = [
+            shard(1, leader: "n1", on: ["n1", "n2"]).replacing(#""n1","role""#, with: #""n1","digest":"ab","role""#),
+            shard(2, leader: "n1", on: ["n1"]).replacing(#""role""#, with: #""digestPending":true,"role""#),
+        ]
+        let report = ClusterReport(try cluster([member("n1"), member("n2", health: "dead")], shards))
+        #expect(report.pendingDigests == "reading shard 2" && report.missingDigests == "shard 2")
+    }
+
     @Test("a moving shard shows its target, stage and progress")
     func moves() throws {
         let copying = #"{"to":"n3","stage":"copying","percent":37}"#

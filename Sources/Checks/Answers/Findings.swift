@@ -95,7 +95,7 @@ private struct DecisionReader {
         self.user = user
         self.service = service
         self.asOf = asOf
-        checks = CheckReader(upTo: try store.latest(of: user, service: service), service: service, in: store)
+        checks = CheckReader(upTo: try store.latest(of: user, service: service), in: store)
     }
 
     mutating func readCheck() throws -> Check? {
@@ -130,7 +130,7 @@ private struct DecisionReader {
         }
         (streak, passed) = (.some(present), [])
         guard let present, present.number != unskippable, present.matches(last.row) else { return false }
-        var beyond = CheckReader(upTo: present.first, service: service, in: store)
+        var beyond = CheckReader(upTo: present.first, in: store)
         guard let check = try beyond.next(), decisions(of: check).last.map({ present.matches($0.row) }) == true else {
             unskippable = present.number
             return false

@@ -91,7 +91,7 @@ extension TaskStore {
     private func inherited(by task: Task) throws -> [(client: ClientID, until: Int64)] {
         guard !exclusions.isEmpty else { return [] }
         var found: [(client: ClientID, until: Int64)] = []
-        var next = try latest(from: task.previous, service: service(of: task.key))
+        var next = try self.task(before: task)
         var moved = true
         var endedChecks: Int = 0
         while let key = next {
@@ -102,7 +102,7 @@ extension TaskStore {
             // A task that was moved during an earlier check has no votes that still count.
             moved = (moved || !context.hasVersion3) && isMoved
             found += exclusions.excluded(from: key, 1, at: now).filter { moved || $0.until != Exclusions.forEver }
-            next = try latest(from: tasks.task(key)?.previous, service: service(of: task.key))
+            next = try self.task(before: tasks.task(key))
         }
         return found
     }
@@ -112,7 +112,7 @@ extension TaskStore {
             for (client, until) in try inherited(by: task) {
                 try exclusions.add(client, bucket.first, bucket.count, until: until)
             }
-            if let key = try latest(from: task.previous, service: service(of: task.key)) {
+            if let key = try self.task(before: task) {
                 let earlier = try status(of: key)
                 if earlier.outcome == .moved, earlier.bucket?.bucket.observed == true { bucket.observed = true }
             }

@@ -164,28 +164,26 @@ struct VoteReader {
 
     /// Each client's latest observation of a position that is not reverted, and the user's last task that ended.
     mutating func votes(at position: Int) throws -> (votes: [Observation], ended: TaskKey?) {
-        let service = store.service(of: read[0].bucket.first)
         var said = read[0].said[position] ?? []
-        var next = try store.latest(
-            from: read[0].tasks.isEmpty ? nil : read[0].tasks[position].previous, service: service)
+        var next = try store.task(before: read[0].tasks.isEmpty ? nil : read[0].tasks[position])
         while let key = next, let moved = try moved(key) {
             said.insert(contentsOf: moved.said, at: 0)
-            next = try store.latest(from: moved.previous, service: service)
+            next = try store.task(before: moved.task)
         }
         return (Quorum(said.filter { !$0.isReverted }).votes, next)
     }
 
-    /// A task's observations and its predecessor; `nil` if it was not moved.
-    private mutating func moved(_ key: TaskKey) throws -> (said: [Observation], previous: TaskKey?)? {
+    /// A task's observations, and the task if it may have an earlier one; `nil` if it was not moved.
+    private mutating func moved(_ key: TaskKey) throws -> (said: [Observation], task: Task?)? {
         if let contents = read.last(where: { $0.bucket.position(of: key) != nil }) {
             guard let position = contents.bucket.position(of: key), contents.bucket[position] == .moved else {
                 return nil
             }
-            return (contents.said[position] ?? [], contents.tasks.isEmpty ? nil : contents.tasks[position].previous)
+            return (contents.said[position] ?? [], contents.tasks.isEmpty ? nil : contents.tasks[position])
         }
         let status = try store.status(of: key)
         guard status.outcome == .moved else { return nil }
-        guard let bucket = status.bucket?.bucket else { return ([], try store.tasks.task(key)?.previous) }
+        guard let bucket = status.bucket?.bucket else { return ([], try store.tasks.task(key)) }
         read.append(try Contents(bucket, in: store))
         return try moved(key)
     }

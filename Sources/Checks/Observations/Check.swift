@@ -24,14 +24,11 @@ struct Check {
 /// Reads a user's checks for one service, newest first. A reader of the present stops after one or two.
 struct CheckReader {
     private let store: TaskStore
-    private let service: ServiceName
     /// The last task of the next check.
     private var upcoming: TaskKey?
 
-    /// - Parameter last: a task of the service.
-    init(upTo last: TaskKey?, service: ServiceName, in store: TaskStore) {
+    init(upTo last: TaskKey?, in store: TaskStore) {
         self.store = store
-        self.service = service
         upcoming = last
     }
 
@@ -41,16 +38,11 @@ struct CheckReader {
         guard let last = upcoming else { return nil }
         let status: TaskStatus = try store.status(of: last)
         var tasks: [ObservedTask] = [try store.observed(status)]
-        upcoming = try task(before: last)
+        upcoming = try store.task(before: store.tasks.task(last))
         while let key = upcoming, case let earlier = try store.status(of: key), earlier.outcome == .moved {
             tasks.insert(try store.observed(earlier), at: 0)
-            upcoming = try task(before: key)
+            upcoming = try store.task(before: store.tasks.task(key))
         }
         return Check(tasks: tasks, state: status.state)
-    }
-
-    private func task(before key: TaskKey) throws -> TaskKey? {
-        guard let previous = try store.tasks.task(key)?.previous else { return nil }
-        return try store.latest(from: previous, service: service)
     }
 }

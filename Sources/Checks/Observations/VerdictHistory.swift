@@ -136,7 +136,7 @@ extension TaskStore {
     ///
     /// A verdict that no revert has touched closes all before it, so older checks are not read.
     func currentRecord(upTo last: TaskKey?, service: ServiceName) throws -> VerdictRecord? {
-        var checks = CheckReader(upTo: last, service: service, in: self)
+        var checks = CheckReader(upTo: last, in: self)
         var tasks: [ObservedTask] = []
         while let check = try checks.next() {
             tasks.insert(contentsOf: check.tasks, at: 0)
@@ -145,9 +145,9 @@ extension TaskStore {
         return VerdictHistory(tasks, service: service, only: nil).records.last { $0.validTo == nil }
     }
 
-    /// The verdict that the task `last` and the user's earlier tasks make. It reads back to the last check that decided.
+    /// The verdict that the service's task `last` and those before it make. It reads back to the last check that decided.
     func currentVerdict(upTo last: TaskKey?, service: ServiceName) throws -> CurrentVerdict {
-        var checks = CheckReader(upTo: try latest(from: last, service: service), service: service, in: self)
+        var checks = CheckReader(upTo: last, in: self)
         var tasks: [ObservedTask] = []
         while let check = try checks.next() {
             tasks.insert(contentsOf: check.tasks, at: 0)

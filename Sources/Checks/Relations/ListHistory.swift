@@ -121,7 +121,7 @@ final class ListHistory {
             let lease = try store.leases.find(number: list.lease)
         else { return nil }
         for task in try store.tasks.tasks(from: lease.first, count: lease.count) where task.uid == user.uid {
-            var checks = CheckReader(upTo: task.key, service: service.name, in: store)
+            var checks = CheckReader(upTo: task.key, in: store)
             for agreeing in try checks.next()?.decisions() ?? [] {
                 guard let deciding = agreeing.last, deciding.lease == lease.id, deciding.row.verdict == .listed else {
                     continue

@@ -8,7 +8,7 @@ package struct JobID: Hashable, Sendable, CodedByProxy, CustomStringConvertible 
     package init(proxy: UInt64) { self.proxy = proxy }
 
     package init?(_ text: String) {
-        guard let number = UInt64(text, radix: 16), String(number, radix: 16) == text else { return nil }
+        guard text.allSatisfy(\.isHexDigit), let number = UInt64(text, radix: 16) else { return nil }
         proxy = number
     }
 
@@ -45,17 +45,23 @@ struct JobReports {
     /// `job` is the job's number until it ends.
     static let table: String = """
         CREATE TABLE job_reports(
-            number INTEGER PRIMARY KEY, id INTEGER NOT NULL, job INTEGER, users INTEGER NOT NULL,
-            remaining INTEGER NOT NULL, queued INTEGER NOT NULL
+            number INTEGER PRIMARY KEY, id INTEGER NOT NULL, service TEXT NOT NULL, job INTEGER,
+            users INTEGER NOT NULL, remaining INTEGER NOT NULL, queued INTEGER NOT NULL
         ) STRICT;
         """
 
     let sql: StatementCache
 
+    func hasBegun(_ id: JobID, for service: ServiceName) throws -> Bool {
+        try sql.first(
+            "SELECT 1 FROM job_reports WHERE id = ? AND service = ?", Int64(bitPattern: id.proxy), service.text
+        ) { _ in true } ?? false
+    }
+
     func begin(_ job: Job, as id: JobID) throws {
         try sql.run(
-            "INSERT INTO job_reports VALUES(NULL, ?1, ?2, ?3, ?3, 0)", Int64(bitPattern: id.proxy), job.number,
-            job.lastUID)
+            "INSERT INTO job_reports VALUES(NULL, ?1, ?2, ?3, ?4, ?4, 0)", Int64(bitPattern: id.proxy),
+            job.marking.service.text, job.number, job.lastUID)
         try sql.run(
             "DELETE FROM job_reports WHERE job IS NULL AND number <= (SELECT max(number) FROM job_reports) - ?",
             Limits.jobReports)

@@ -93,9 +93,10 @@ final class JobsTable {
 }
 
 extension TaskStore {
-    /// Starts a durable job over all current users. With an id, its progress can be asked for.
+    /// Starts a durable job over all current users. With an id, it starts once, and its progress can be asked for.
     func start(_ work: Job.Work, _ marking: Marking, as id: JobID? = nil) throws -> Outcome {
         if let refusal = refusal(for: marking) { return .refused(refusal) }
+        if let id, try jobReports.hasBegun(id, for: marking.service) { return .done }
         let job: Job = try jobs.add(work, marking, lastUID: users.nextUID - 1)
         if let id { try jobReports.begin(job, as: id) }
         return .jobStarted(UInt64(job.number))

@@ -64,34 +64,41 @@ extension TaskStore {
         return TaskStatus(key: key, bucket: nil, outcome: outcome)
     }
 
-    /// The user's latest task of a service, searching backward from `key`.
-    func latest(from key: TaskKey?, service: ServiceName) throws -> TaskKey? {
-        var next = key
-        while let key = next {
-            if self.service(of: key) == service { return key }
-            next = try tasks.task(key)?.previous
-        }
-        return nil
+    /// The user's latest task of a service.
+    func latest(of user: UserRow, service: ServiceName) throws -> TaskKey? {
+        try latest(from: user.last, of: user.uid, service: service, before: nil)
     }
 
-    /// The user's latest task of a service. The time does not depend on how often other services checked the user.
-    func latest(of user: UserRow, service: ServiceName) throws -> TaskKey? {
-        var next: TaskKey? = user.last
+    /// The task of the same user and service before this one.
+    func task(before task: Task?) throws -> TaskKey? {
+        guard let task else { return nil }
+        return try latest(from: task.previous, of: task.uid, service: service(of: task.key), before: task.key)
+    }
+
+    /// Walks back a few tasks, and then asks the index of turns, so that the checks of other services cost no time.
+    private func latest(from start: TaskKey?, of uid: Int64, service: ServiceName, before later: TaskKey?) throws
+        -> TaskKey?
+    {
+        var next: TaskKey? = start
         for _ in 0..<Limits.tasksWalked {
             guard let key = next else { return nil }
             if self.service(of: key) == service { return key }
             next = try tasks.task(key)?.previous
         }
         var ends: [(key: TaskKey, arrival: Timestamp)] = []
+        var isInDoubt: Bool = false
         for queue in queues.all where queue.service == service {
-            guard let turn = try tasks.lastTurn(of: user.uid, from: queue.id), self.service(of: turn.to) != service
-            else { continue }
-            ends.append((turn.from, try tasks.arrival(of: turn.from)))
+            guard let turn = try tasks.lastTurn(of: uid, from: queue.id, before: later) else { continue }
+            let arrival: Timestamp = try tasks.arrival(of: turn.from)
+            if let later, later.queue != queue.id, try arrival >= tasks.arrival(of: later) { isInDoubt = true }
+            if self.service(of: turn.to) != service { ends.append((turn.from, arrival)) }
         }
         let newest: Timestamp? = ends.map(\.arrival).max()
         ends.removeAll { $0.arrival != newest }
-        // Only the chain tells the order of tasks from the same millisecond.
-        return ends.count > 1 ? try latest(from: next, service: service) : ends.first?.key
+        guard isInDoubt || ends.count > 1 else { return ends.first?.key }
+        // Only the chain tells the order of tasks from the same millisecond, or what came before a later turn.
+        while let key = next, self.service(of: key) != service { next = try tasks.task(key)?.previous }
+        return next
     }
 
     /// All tasks of a user, newest first.
@@ -105,14 +112,14 @@ extension TaskStore {
         return chain
     }
 
-    /// The user's latest verdict for a service, searching backward from the task `previous`.
-    func verdict(from previous: TaskKey?, service: ServiceName) throws -> Verdict? {
+    /// The user's latest verdict for a service, searching backward from `last`, a task of that service.
+    func verdict(from last: TaskKey?, service: ServiceName) throws -> Verdict? {
         // A revert leaves the outcomes of earlier tasks as they are, so only the observations can tell.
-        guard revertMarks.isEmpty else { return try currentVerdict(upTo: previous, service: service).verdict }
-        var next = try latest(from: previous, service: service)
+        guard revertMarks.isEmpty else { return try currentVerdict(upTo: last, service: service).verdict }
+        var next: TaskKey? = last
         while let key = next {
             if let verdict = try status(of: key).outcome.verdict { return verdict }
-            next = try latest(from: tasks.task(key)?.previous, service: service)
+            next = try task(before: tasks.task(key))
         }
         return nil
     }

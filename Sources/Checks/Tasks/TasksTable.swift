@@ -60,12 +60,15 @@ final class TasksTable {
     }
 
     /// The user's last task in a queue that it has left, and the task that followed.
-    func lastTurn(of uid: Int64, from queue: Int) throws -> (from: TaskKey, to: TaskKey)? {
-        try sql.first(
+    ///
+    /// - Parameter later: if it is in that queue, only the tasks before it count.
+    func lastTurn(of uid: Int64, from queue: Int, before later: TaskKey?) throws -> (from: TaskKey, to: TaskKey)? {
+        let end: TaskKey = if let later, later.queue == queue { later } else { TaskKey(queue: queue + 1, number: 0) }
+        return try sql.first(
             """
             SELECT previous, key FROM tasks INDEXED BY tasks_turns
             WHERE uid = ? AND previous >= ? AND previous < ? AND previous >> 40 != key >> 40 ORDER BY previous DESC
-            """, uid, TaskKey(queue: queue, number: 0).rawValue, TaskKey(queue: queue + 1, number: 0).rawValue
+            """, uid, TaskKey(queue: queue, number: 0).rawValue, end.rawValue
         ) { (TaskKey(rawValue: $0.int(0)), TaskKey(rawValue: $0.int(1))) }
     }
 

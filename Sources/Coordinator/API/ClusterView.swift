@@ -23,6 +23,8 @@ package struct ClusterView: Hashable, Sendable {
     package var underReplicated: Int
     /// How many more nodes may fail, whichever they are, before a shard or the registry has no majority.
     package var survivesFailures: Int = 0
+    /// The voters that each shard should have.
+    package var replicationFactor: Int = 0
 
     /// A member's state in the registry.
     package enum MemberState: String, Hashable, Sendable, CodedByProxy { case joining, active, draining, lost }

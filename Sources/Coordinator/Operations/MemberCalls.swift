@@ -131,7 +131,8 @@ struct Undrain: Operation {
         guard !member.isLeaving else {
             throw .conflict("\(name) is being removed, which cannot be undone: let it join again with an empty folder")
         }
-        guard step == .refreshed, member.state == .draining else { return node.finish(.done) }
+        guard step == .refreshed, member.state != .active else { return node.finish(.done) }
+        guard member.state == .draining else { throw .conflict("\(name) is \(member.state.rawValue), not drained") }
         node.propose(.setMemberState(member.node, .active, leaving: false), then(.changed))
     }
 }

@@ -31,6 +31,7 @@ extension ClusterView {
             healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil,
             underReplicated: shards.count { Self.isUnderReplicated($0, survey, in: node) })
         survivesFailures = registry.groups.map { Self.spareVoters(of: $0, survey, in: node) }.min() ?? 0
+        replicationFactor = registry.replicationFactor
     }
 
     /// The voters that the group has beyond its majority. One that is silent or cannot keep up does not count.

@@ -110,6 +110,7 @@ struct ClusterGauges: Sendable {
         underReplicated.record(cluster.underReplicated)
         stalled.record(cluster.shards.flatMap(\.replicas).count { $0.stalledSeconds != nil })
         survived.record(cluster.survivesFailures)
+        registry.gauge("dmcheck_replication_factor").record(cluster.replicationFactor)
         for (gauge, stage) in moving { gauge.record(cluster.shards.count { $0.move?.stage == stage }) }
         for (gauge, health) in members { gauge.record(cluster.members.count { $0.health == health }) }
         guard let own = cluster.members.first(where: { "\($0.id)" == node }) else { return }

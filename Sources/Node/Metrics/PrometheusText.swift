@@ -111,6 +111,7 @@ private enum MetricHelp {
         "dmcheck_tasks": "Tasks of the cluster by state, and users that are not marked.",
         "dmcheck_trusted_clients": "Clients of which only a share of the results is checked.",
         "dmcheck_failures_survived": "How many more nodes may fail before a shard has no majority.",
+        "dmcheck_replication_factor": "The voters that each shard should have.",
         "dmcheck_underreplicated_shards": "Shards with an unreachable or missing voter.",
         "dmcheck_users": "Users of the cluster.",
         "dmcheck_users_awaiting_second": "Users that wait for a second client.",

@@ -49,8 +49,8 @@ extension Endpoints {
             registry.failuresAllowedFor(member, isActive: true), registry.failuresAllowedFor(member, isActive: false)
         )
         guard after < before else { return order }
-        order.warning =
-            "without \(name) the cluster survives \(after) failures of nodes instead of \(before), until a node is added"
+        let left: String = after == 0 ? "no failure of a node" : "the failure of only \(after) of its nodes"
+        order.warning = "without \(name) the cluster survives \(left), until a node is added or undrained"
         return order
     }
 

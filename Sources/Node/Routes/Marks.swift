@@ -21,7 +21,7 @@ extension Endpoints {
 
     private func mark(_ operation: MarkUsers, _ call: Call) async throws -> MarkOutcome {
         let users: [ScreenName]? = if case .names(let users) = operation.users { try names(users) } else { nil }
-        let id: JobID? = users == nil ? newJobID() : nil
+        let id: JobID? = users == nil ? try jobID(operation.job) : nil
         let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
             let marking = Marking(service: part.service.text, priority: operation.priority)
             return part.users.map { .mark(call.caller, $0, marking) } ?? .markUnmarked(call.caller, marking, job: id)
@@ -50,7 +50,7 @@ extension Endpoints {
             throw MalformedCall(.invalidFields("Either users or olderThanSeconds must be given.", field: "users"))
         }
         let users = try operation.users.map(names)
-        let id: JobID? = users == nil ? newJobID() : nil
+        let id: JobID? = users == nil ? try jobID(operation.job) : nil
         let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
             let marking = Marking(service: part.service.text, priority: operation.priority)
             return operation.olderThanSeconds.map { .recheckOlder(call.caller, thanSeconds: $0, marking, job: id) }
@@ -76,9 +76,13 @@ extension Endpoints {
     }
 
     /// `nil` during an upgrade, while the shards keep no progress.
-    private func newJobID() -> JobID? {
+    private func jobID(_ chosen: String?) throws(MalformedCall) -> JobID? {
         guard environment.registry()?.stateVersion ?? 0 >= StateVersion.longHistories else { return nil }
-        return JobID(proxy: .random(in: 1 ... .max))
+        guard let chosen else { return JobID(proxy: .random(in: 1 ... .max)) }
+        guard let id = JobID(chosen) else {
+            throw MalformedCall(.invalidFields("job must be up to 16 hex digits.", field: "job"))
+        }
+        return id
     }
 
     private func status(of id: JobID, for caller: Caller) async throws -> JobStatus {

@@ -32,6 +32,9 @@ struct ShardCommand: AsyncParsableCommand {
                 ) { ClusterReport($0.value).pendingDigests }
             }
             Terminal.output(cluster.json ? try answer.json.line : ClusterReport(answer.value).shards)
+            guard digest, let missing = ClusterReport(answer.value).missingDigests else { return }
+            Terminal.printError("dmcheck: no digest of \(missing), perhaps because of a backup or a copy; try again")
+            throw ExitCode.failure
         }
     }
 

@@ -93,6 +93,16 @@ package struct ClusterReport: Sendable {
         return pending.isEmpty ? nil : "reading \(Wording.shards(pending))"
     }
 
+    /// Names the shards with a leader in which a voter on a live node has no digest; `nil` if there are none.
+    package var missingDigests: String? {
+        let alive: Set<String> = Set(members.filter { $0.health == "alive" }.map(\.name))
+        let lacking: [String] = cluster.shards.filter { shard in
+            shard.leader != nil
+                && shard.replicas.contains { $0.role != "learner" && alive.contains($0.node) && $0.digest == nil }
+        }.map(\.id)
+        return lacking.isEmpty ? nil : Wording.shards(lacking)
+    }
+
     /// Maximum moves in the summary. `shard list` shows all.
     private static let movesShown = 4
 

@@ -10,7 +10,7 @@ extension ClusterOptions {
         let answer: Verbatim<Answer> = try await connected { client in
             Terminal.progress("looking at the users")
             defer { Terminal.endProgress() }
-            let first: Verbatim<Answer> = try await client.send(call.verbatim)
+            let first: Verbatim<Answer> = try await client.begin(call.verbatim)
             guard let running = job(first.value), case .object(var fields) = first.json else { return first }
             Terminal.printError("dmcheck: \(running.progress); the job goes on even if this command is stopped")
             let ended: JobStatus = try await client.poll(
@@ -22,6 +22,18 @@ extension ClusterOptions {
             return try JSONCoding.decode(Verbatim<Answer>.self, from: JSONCoding.encode(JSONValue.object(fields)))
         }
         Terminal.output(json ? try answer.json.line : render(answer.value))
+    }
+}
+
+extension ClusterClient {
+    /// Names the job, so that the call starts no second one if it has to be repeated.
+    fileprivate func begin<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Answer {
+        do {
+            return try await send(call.asking("job", String(UInt64.random(in: 1 ... .max), radix: 16)))
+        } catch .refused(let problem) where problem.field == "job" {
+            // The node is older.
+            return try await send(call)
+        }
     }
 }
 

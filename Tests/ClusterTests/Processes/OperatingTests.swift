@@ -20,7 +20,7 @@ extension RealNodes {
             try await TestCluster.run(nodes: 3, shards: 2) { cluster in
                 #expect(try await run("node list", on: cluster).output.contains("survives the failure of 1 node"))
                 let drain = try await run("node drain n2 --wait", on: cluster)
-                #expect(drain.errorOutput.contains("warning: without n2 the cluster survives 0 failures"))
+                #expect(drain.errorOutput.contains("warning: without n2 the cluster survives no failure"))
                 try await eventually("the drain is complete") { try await cluster.view().isSettled }
                 #expect(try await run("node list", on: cluster).output.contains("or run dmcheck node undrain n2"))
                 _ = try await run("node undrain n2 --wait", on: cluster)
@@ -48,6 +48,25 @@ extension RealNodes {
                     #expect(try await api.operate(.DELETE, "/v1/users/user0_\(round)").status == 204)
                 }
                 #expect(seen.count == 2)
+            }
+        }
+
+        @Test("a job that is asked for twice under one id runs once, and keeps its total")
+        func job() async throws {
+            try await TestCluster.run(nodes: 1, shards: 2) { cluster in
+                let api = try cluster.api("n1")
+                var marked: [Int?] = []
+                for (round, id) in ["0abc", "abc", "def"].enumerated() {
+                    let users = (0..<30).map { JSON.object(["screenName": .string("user\(round)_\($0)")]) }
+                    _ = try await api.operate(.POST, "/v1/users", ["users": .array(users)])
+                    marked.append(
+                        try await api.operate(.POST, "/v1/marks?job=\(id)", ["users": "unmarked"]).json["marked"].int)
+                }
+                #expect(marked == [30, 30, 60])
+                let job = try await api.operate(.GET, "/v1/jobs/abc").json
+                #expect(job["state"].string == "done" && job["percent"].int == 100 && job["queued"].int == 30)
+                #expect(try await api.operate(.GET, "/v1/jobs/123").status == 404)
+                #expect(try await api.operate(.POST, "/v1/marks?job=xyz", ["users": "unmarked"]).status == 400)
             }
         }
 

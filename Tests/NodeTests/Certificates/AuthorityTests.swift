@@ -111,6 +111,17 @@ struct AuthorityTests {
         }
     }
 
+    @Test("a node starts after its authority has ended, because the remedy needs it")
+    func ended() throws {
+        try Self.withFolder { folder in
+            let made = try Self.prepare(folder, node: "n1")
+            try folder.removeAuthorityKey()
+            let later = made.authority.notValidAfter.addingTimeInterval(86400)
+            let loaded = try folder.prepare(cluster: "c", node: "n1", hosts: [], mayFound: false, now: later)
+            #expect(loaded.authority == made.authority)
+        }
+    }
+
     @Test(
         "a change of the authority that stops at any file leaves the old certificates or the new ones",
         arguments: ["node.new", "node.key", "ca.pem", "node.pem"])

@@ -104,6 +104,7 @@ final class StandInCoordinator: RequestPerforming {
             var receipt = ReportReceipt()
             receipt.accepted = rows.count
             return .success(.reported(receipt))
+        case .user(_, let name, _, _) where name.folded == "broken": return .failure(.internalError("a planted cause"))
         case .client(_, let id): return .success(.client(StandInRecords.client(id, "someone")))
         case .command(_, .revert, _), .command(_, .undoRevert, _):
             return .success(.outcome(.revert(StandInRecords.revert)))
@@ -130,6 +131,7 @@ final class StandInCoordinator: RequestPerforming {
             return record.map { .success(.user($0)) } ?? .failure(.notFound("No such user."))
         case .relations, .exportRelations: return .success(.relations(Listing(items: [], next: nil)))
         case .mark, .markUnmarked: return .success(.marked(MarkTally()))
+        case .queryOfAll(_, .job): return .success(.foundInAll([.job(JobProgress())]))
         case .recheck, .recheckOlder: return .success(.rechecked(RecheckTally()))
         case .counts, .statistics:
             if isLeaderless.withLock({ $0 }) { return .failure(.unavailable(.notApplied, retryAfterSeconds: 1)) }

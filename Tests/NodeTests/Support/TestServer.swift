@@ -23,6 +23,7 @@ struct TestServer {
         protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
         forward: @escaping @Sendable (ForwardedCall, RouteTimeout) async -> ForwardedAnswer = { _, _ in .notExecuted },
         forwardingRetryTime: Duration = .milliseconds(1200), answers: [String: Answer] = [:],
+        log: any LogHandler = SwiftLogNoOpLogHandler(),
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
         let coordinator = StandInCoordinator()
@@ -33,7 +34,7 @@ struct TestServer {
         var environment = HTTPEnvironment(
             performer: coordinator, settings: { settings.value }, now: { Timestamp(milliseconds: 1_767_225_600_000) },
             monotonicMilliseconds: { 0 }, metrics: PrometheusRegistry(),
-            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            logger: Logger(label: "test") { _ in log })
         environment.leaders = { LeaderTable([coordinator.leader.withLock { $0 }]) }
         environment.forward = { call, _, _, timeout in await forward(call, timeout) }
         environment.forwardingRetryTime = forwardingRetryTime

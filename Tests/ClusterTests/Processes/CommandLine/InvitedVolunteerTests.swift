@@ -1,6 +1,7 @@
 import Cryptography
 import Foundation
 import LocalCluster
+import NIOHTTP1
 import Node
 import TestSupport
 import Testing
@@ -139,6 +140,9 @@ extension RealNodes {
                     let run = try await shell.start(line, roots: roots).ended()
                     #expect(run.status == status, "\(url) with \(roots): \(run.errorOutput)")
                 }
+                let metrics = try await cluster.api("n1").call(.GET, "/metrics").text
+                #expect(metrics.contains(#/certificate_expiry_timestamp_seconds\{shown_to="browsers"\} [1-9]/#))
+                #expect(metrics.contains(#/dmcheck_authority_expiry_timestamp_seconds [1-9]/#))
                 _ = try shell.issuePublicCertificate()
                 try await shell.operate("counts --url \(byName)")
             }
