@@ -57,11 +57,12 @@ package struct CertificateFolder: Sendable {
         if let key = contents.authorityKey, isDue {
             let authority = CertificateAuthority(certificate: contents.authority, key: key)
             try renew(&contents, by: authority, node: node, hosts: hosts, now: now)
+            try store(contents)
         }
         return contents
     }
 
-    /// Issues a new certificate for the node's key and stores it with the authority's certificate.
+    /// Issues a new certificate for the node's key. It stores nothing.
     ///
     /// - Parameter chain: cross-certificates from earlier authorities to this one.
     package func renew(
@@ -74,7 +75,6 @@ package struct CertificateFolder: Sendable {
         }
         contents.authority = authority.certificate
         contents.node = NodeCertificate(certificate: certificate, key: key, chain: chain)
-        try store(contents)
     }
 
     /// Writes the authority, the node's certificates and its key to `node.new`, and then each to its own file. After a

@@ -56,8 +56,10 @@ struct CertificateRenewer: Service {
                 || contents.node.needsRenewal(hosts: [advertise], now: now)
         else { return }
         try certificates.renew(&contents, by: authority, chain: chain, node: node, hosts: [advertise], now: now)
-        network.peers.renew(try PeerCertificates(contents))
+        // Shown before it is stored: whoever reads a new `ca.pem` does not trust the old certificate.
         try served?.renew(contents.node.forClients())
+        try certificates.store(contents)
+        network.peers.renew(try PeerCertificates(contents))
         logger.notice("the certificate was renewed")
     }
 }

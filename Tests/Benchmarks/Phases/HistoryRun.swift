@@ -58,8 +58,7 @@ struct HistoryRun {
             return costs[0].sorted { $0.key < $1.key }.map { what, early in
                 Figure(
                     name + what, (costs[1][what] ?? 0) / early, "times", goal: .atMost(2),
-                    "the node's processor time after \(Self.checks.late) checks, against \(plain(1000 * early)) ms after 2"
-                )
+                    "\(what) of \(name) after \(Self.checks.late) checks, against \(plain(1000 * early)) ms after 2")
             }
         }
     }

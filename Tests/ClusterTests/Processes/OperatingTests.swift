@@ -66,7 +66,7 @@ extension RealNodes {
                 let job = try await api.operate(.GET, "/v1/jobs/abc").json
                 #expect(job["state"].string == "done" && job["percent"].int == 100 && job["queued"].int == 30)
                 #expect(try await api.operate(.GET, "/v1/jobs/123").status == 404)
-                #expect(try await api.operate(.POST, "/v1/marks?job=xyz", ["users": "unmarked"]).status == 400)
+                #expect(try await api.operate(.POST, "/v1/marks?job=xyz", ["users": "unmarked"]).status == 422)
             }
         }
 

@@ -80,6 +80,7 @@ struct AuthorityTests {
             contents.authorityKey = nil
             try folder.renew(
                 &contents, by: next.authority, chain: [next.crossCertificate], node: "n1", hosts: [], now: Self.now)
+            try folder.store(contents)
             let loaded = try #require(try folder.load())
             #expect(loaded.node.certificate.publicKey.fingerprint == key)
             #expect(loaded.authority == next.authority.certificate)
