@@ -31,6 +31,7 @@ struct HistoryRun {
             let names = Names(count: users).all()
             try await node.add(names, markedFor: checker.service)
             var costs: [[String: Double]] = []
+            var sizes: [Int] = []
             for check in 1...Self.checks.late {
                 try await node.work(checker, until: users)
                 guard check == Self.checks.early || check == Self.checks.late else {
@@ -38,6 +39,7 @@ struct HistoryRun {
                     continue
                 }
                 try await node.settle()
+                sizes.append(node.process.diskBytes().shards)
                 var cost: [String: Double] = [:]
                 for (what, query) in exports {
                     for _ in 1...Self.repeats {
@@ -55,11 +57,15 @@ struct HistoryRun {
                 guard try await node.done() == 0 else { throw LocalFailure("the recheck has left users out") }
                 costs.append(cost)
             }
-            return costs[0].sorted { $0.key < $1.key }.map { what, early in
-                Figure(
-                    name + what, (costs[1][what] ?? 0) / early, "times", goal: .atMost(2),
-                    "\(what) of \(name) after \(Self.checks.late) checks, against \(plain(1000 * early)) ms after 2")
-            }
+            let growth = Double(sizes[1] - sizes[0]) / Double(users * (Self.checks.late - Self.checks.early))
+            let disk = Figure(name + "Bytes", growth, "bytes", "disk for each further check of \(name)")
+            return [disk]
+                + costs[0].sorted { $0.key < $1.key }.map { what, early in
+                    Figure(
+                        name + what, (costs[1][what] ?? 0) / early, "times", goal: .atMost(2),
+                        "\(what) of \(name) after \(Self.checks.late) checks, against \(plain(1000 * early)) ms after 2"
+                    )
+                }
         }
     }
 

@@ -168,7 +168,11 @@ extension RealNodes {
             let run = try await CommandRun.of(line, scratch: scratch)
             #expect(run.status == 0, "\(line): \(run.errorOutput)")
             let isNotice = line.contains("--json") && run.errorOutput.hasPrefix("dmcheck: created the new service")
-            #expect(run.errorOutput.isEmpty || isNotice, "\(line)")
+            if line.first == "restore" {
+                #expect(run.errorOutput.hasPrefix("dmcheck: warning: users and datasets that were deleted after"))
+            } else {
+                #expect(run.errorOutput.isEmpty || isNotice, "\(line)")
+            }
             #expect(!run.output.isEmpty, "\(line)")
             guard line.contains("--json") else { return }
             // Streamed output has one line per item. Other output is one value.
