@@ -46,7 +46,7 @@ struct Run: Sendable {
             runLog.incident("the run was stopped by a signal (\(number)): skipping repairs and the remaining work")
             signal = number
         }
-        let checked = runRecord.check(seed: seed)
+        let checked = runRecord.check(seed: seed, shards: cluster.shards)
         let written = Result { try Artefacts(folder: folder).write(checked, log: runLog.all) }
         print(checked.lines.joined(separator: "\n"))
         let files = "timeline: \(folder)/timeline.html, \(folder)/timeline.txt; history: \(folder)/\(Artefacts.history)"

@@ -16,10 +16,12 @@ final class RunRecord: Sendable {
 
     func setFinalState(_ final: FinalState) { end.withLock { $0 = final } }
 
-    func check(seed: UInt64) -> CheckedHistory {
+    func check(seed: UInt64, shards: Int) -> CheckedHistory {
+        var settings = RunSummary.settings
+        settings.shards = shards
         let final = end.withLock { $0 }
         let history = History(
-            seed: seed, settings: RunSummary.settings, calls: recorder.all, faults: faults.all,
+            seed: seed, settings: settings, calls: recorder.all, faults: faults.all,
             final: final ?? FinalState(), incidents: runLog.incidents)
         return CheckedHistory(history, isComplete: final != nil)
     }

@@ -31,7 +31,8 @@ struct SmallDisk: Sendable {
         }
         try FileManager.default.moveItem(atPath: path, toPath: large)
         mkdir(path, 0o700)
-        let size = (bytes >> 10) + Limits.smallDiskKiB
+        // A node that has fallen behind needs room for a copy of its shards.
+        let size = 2 * (bytes >> 10) + Limits.smallDiskKiB
         try await ChildProcess.run(["mount", "-t", "tmpfs", "-o", "mode=700,size=\(size)k", "tmpfs", path])
         try await ChildProcess.run(["cp", "-a", large + "/.", path])
         try FileManager.default.removeItem(atPath: large)
