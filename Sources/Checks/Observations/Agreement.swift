@@ -22,7 +22,7 @@ struct Observation {
 /// whole bucket for each.
 ///
 /// A bucket is unpacked only when it is asked for again. So a reader that needs more buckets than fit here never
-/// unpacks one in vain.
+/// unpacks one that it reads only once.
 struct ObservationCache {
     fileprivate enum Entry {
         case askedOnce

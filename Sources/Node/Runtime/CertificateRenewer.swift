@@ -56,7 +56,7 @@ struct CertificateRenewer: Service {
                 || contents.node.needsRenewal(hosts: [advertise], now: now)
         else { return }
         try certificates.renew(&contents, by: authority, chain: chain, node: node, hosts: [advertise], now: now)
-        // Shown before it is stored: whoever reads a new `ca.pem` does not trust the old certificate.
+        // Shown before it is stored: a client with the new `ca.pem` does not trust the old certificate.
         try served?.renew(contents.node.forClients())
         try certificates.store(contents)
         network.peers.renew(try PeerCertificates(contents))
