@@ -93,7 +93,7 @@ package struct Coordinator: Sendable {
                 do throws(Refusal) {
                     try operations[id]?.advance(event, in: &context)
                 } catch {
-                    context.finish(with: .failure(error))
+                    context.finish(.failure(error))
                 }
                 if exchange(&context.hasEnded, with: false) { operations[id] = nil }
             }
@@ -142,12 +142,10 @@ struct NodeContext: Sendable {
     // MARK: Replying and waiting
 
     /// Ends the operation and answers its request, if it has one that is still open.
-    mutating func finish(with answer: Result<Response, Refusal>) {
+    fileprivate mutating func finish(_ answer: Result<any Sendable, Refusal>) {
         leasing.node.requests.reply(answer, from: current, in: &leasing.node.agenda)
         end()
     }
-
-    mutating func finish(_ response: Response) { finish(with: .success(response)) }
 
     /// Ends a duty.
     mutating func end() { hasEnded = true }
@@ -290,6 +288,17 @@ struct NodeContext: Sendable {
     mutating func askForReport(of peer: NodeID, _ next: Continuation) {
         node.call(.report, at: peer, ticket: ticket(next), within: Limits.reportTimeout)
     }
+}
+
+extension Operation {
+    /// Ends the operation and answers its caller, if it has one that still waits.
+    func finish(_ answer: Answer, in node: inout NodeContext) { node.finish(.success(answer)) }
+
+    func finish(with result: Result<Answer, Refusal>, in node: inout NodeContext) { node.finish(result.map { $0 }) }
+}
+
+extension Operation where Answer == Void {
+    func finish(in node: inout NodeContext) { finish((), in: &node) }
 }
 
 /// What only the lease exchange needs: the queue of a client's requests, hints of work, long polls and budgets.

@@ -102,7 +102,7 @@ struct NodeState: ClusterFacts, Sendable {
     mutating func handleInput(_ input: Input) {
         switch input {
         case .tick: break
-        case .request(let id, let request): begin(id, request)
+        case .request(let id, let submission): begin(id, submission.call, of: submission)
         case .forwarding(let shard): groups[shard.index + 1].watchLeader(in: &agenda)
         case .abandoned(let request): requests.abandon(request, in: &agenda)
         case .persisted(let ticket): handlePersisted(through: ticket)

@@ -29,7 +29,7 @@ final class Adversary: SimulatedActor {
     }
 
     func answered(
-        _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {}
 
     func lost(_ id: RequestID, as number: Int, in cluster: SimulatedCluster) {}

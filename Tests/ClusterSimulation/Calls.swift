@@ -5,7 +5,7 @@ import HashRing
 /// A client's call on its way through the cluster.
 private final class Call {
     let id: RequestID
-    let request: Request
+    let request: AnyRequest
     /// The node that the client talks to.
     let entry: SimulatedNode
     /// The actor that receives the answer. If `nil`, the answer is stored until a test fetches it.
@@ -14,7 +14,7 @@ private final class Call {
     let deadline: Duration
     var isAbandoned = false
 
-    init(id: RequestID, request: Request, entry: SimulatedNode, actor: Int?, deadline: Duration) {
+    init(id: RequestID, request: AnyRequest, entry: SimulatedNode, actor: Int?, deadline: Duration) {
         self.id = id
         self.request = request
         self.entry = entry
@@ -24,7 +24,7 @@ private final class Call {
 
     /// Whether it is safe to resubmit the call when its outcome is unknown.
     var isRepeatable: Bool {
-        if case .lease(_, let order) = request { order.key != nil } else { true }
+        if let order = request.submission.call as? LeaseOrder { order.key != nil } else { true }
     }
 }
 
@@ -42,7 +42,7 @@ struct CallTable {
     fileprivate var open: [RequestID: Call] = [:]
     /// Keyed by the request id that the node sees.
     fileprivate var hops: [RequestID: Hop] = [:]
-    fileprivate var answers: [RequestID: Result<Response, Refusal>] = [:]
+    fileprivate var answers: [RequestID: Result<AnyServed, Refusal>] = [:]
     /// Calls that were resubmitted after they got lost inside the cluster.
     fileprivate var resubmitted: Set<RequestID> = []
     private var last: UInt64 = 0
@@ -64,10 +64,17 @@ struct CallTable {
 extension SimulatedCluster {
     /// Submits a request to `entry`, or to a random node. Returns `nil` if that node is not running.
     @discardableResult
-    package func submit(_ request: Request, at entry: SimulatedNode? = nil, by actor: Int? = nil) -> RequestID? {
+    package func submit<Answer>(_ request: Request<Answer>, at entry: SimulatedNode? = nil) -> Pending<Answer>? {
+        submit(request, at: entry, by: nil).map { Pending(id: $0, read: request.read) }
+    }
+
+    /// The same for an actor, which is told the answer.
+    package func submit<Answer>(_ request: Request<Answer>, at entry: SimulatedNode? = nil, by actor: Int?)
+        -> RequestID?
+    {
         guard let entry = entry ?? randomEndpoint(), entry.isRunning else { return nil }
         let deadline = time + .seconds(10 + request.longPollSeconds)
-        let call = Call(id: calls.nextID(), request: request, entry: entry, actor: actor, deadline: deadline)
+        let call = Call(id: calls.nextID(), request: request.untyped, entry: entry, actor: actor, deadline: deadline)
         calls.open[call.id] = call
         deliver(call)
         // The client's own timeout.
@@ -76,7 +83,8 @@ extension SimulatedCluster {
     }
 
     /// Tells the nodes that the client has hung up. An answer that they still give is delivered.
-    package func abandon(_ id: RequestID) {
+    package func abandon<Answer>(_ request: Pending<Answer>) {
+        let id = request.id
         calls.open[id]?.isAbandoned = true
         for (hopID, hop) in calls.hops(where: { $0.call.id == id }) { hop.node.feed([.abandoned(hopID)]) }
     }
@@ -96,16 +104,18 @@ extension SimulatedCluster {
     }
 
     /// Runs the simulation until the request is answered. Returns `nil` if there is no answer within `limit`.
-    package func answer(
-        to request: Request, at entry: SimulatedNode? = nil, within limit: Duration = .seconds(60)
-    ) throws -> Result<Response, Refusal>? {
-        guard let id = submit(request, at: entry) else { return nil }
-        _ = try run(within: limit) { calls.answers[id] != nil }
-        return calls.answers.removeValue(forKey: id)
+    package func answer<Answer>(
+        to request: Request<Answer>, at entry: SimulatedNode? = nil, within limit: Duration = .seconds(60)
+    ) throws -> Result<Answer, Refusal>? {
+        guard let pending = submit(request, at: entry) else { return nil }
+        _ = try run(within: limit) { calls.answers[pending.id] != nil }
+        return takeAnswer(to: pending)
     }
 
     /// Removes and returns the answer, if it has arrived.
-    package func takeAnswer(to id: RequestID) -> Result<Response, Refusal>? { calls.answers.removeValue(forKey: id) }
+    package func takeAnswer<Answer>(to request: Pending<Answer>) -> Result<Answer, Refusal>? {
+        calls.answers.removeValue(forKey: request.id)?.map(request.read)
+    }
 
     /// Whether the call was resubmitted, so that it may be applied twice or late.
     func wasResubmitted(_ id: RequestID) -> Bool { calls.resubmitted.contains(id) }
@@ -130,14 +140,14 @@ extension SimulatedCluster {
             hop.node.feed([.forwarding(shard)])
         case .wait(let shard):
             calls.hops[id]?.isWaiting = true
-            hop.node.feed([.request(id, .awaitLeader(shard))])
+            hop.node.feed([.request(id, Submission(LeaderWait(shard: shard), by: .nobody))])
         case .refuse: respond(id, nil)
         }
     }
 
     private func serve(_ id: RequestID) {
         guard let hop = calls.hops[id] else { return }
-        hop.node.feed([.request(id, hop.call.request)] + (hop.call.isAbandoned ? [.abandoned(id)] : []))
+        hop.node.feed([.request(id, hop.call.request.submission)] + (hop.call.isAbandoned ? [.abandoned(id)] : []))
     }
 
     private func timeOut(_ call: Call) {
@@ -146,19 +156,21 @@ extension SimulatedCluster {
         if let actor = call.actor { actors[actor].lost(call.id, as: actor, in: self) }
     }
 
-    private func finish(_ call: Call, _ answer: Result<Response, Refusal>) {
+    private func finish(_ call: Call, _ answer: Result<AnyServed, Refusal>) {
         guard calls.open.removeValue(forKey: call.id) != nil else { return }
         guard let actor = call.actor else {
             calls.answers[call.id] = answer
             return
         }
         // Scheduled, so that the actor never gets the answer before `submit` has returned.
-        after(draw(0...1)) { [unowned self] in actors[actor].answered(call.id, answer, as: actor, in: self) }
+        after(draw(0...1)) { [unowned self] in
+            actors[actor].answered(call.id, answer.map(call.request.read), as: actor, in: self)
+        }
     }
 
     // MARK: Replies and forwarding
 
-    func handleReply(_ id: RequestID, _ answer: Result<Response, Refusal>) {
+    func handleReply(_ id: RequestID, _ answer: Result<AnyServed, Refusal>) {
         guard let hop = calls.hops[id], hop.isWaiting else { return respond(id, answer) }
         switch answer {
         case .success: hop.node.schedule(after: .zero) { [unowned self] _ in route(id) }
@@ -167,7 +179,7 @@ extension SimulatedCluster {
     }
 
     /// Ends a hop. Without an answer, the node has turned the call away.
-    private func respond(_ id: RequestID, _ answer: Result<Response, Refusal>?) {
+    private func respond(_ id: RequestID, _ answer: Result<AnyServed, Refusal>?) {
         guard let hop = calls.hops.removeValue(forKey: id) else { return }
         guard hop.isForwarded else {
             return finish(hop.call, answer ?? .failure(.unavailable(.notApplied, retryAfterSeconds: 1)))
@@ -254,19 +266,24 @@ extension SimulatedCluster {
 extension Request {
     /// The owner that the request's HTTP route declares.
     fileprivate var owner: Owner? {
-        switch self {
-        case .register(let client, _, _), .lease(.client(let client, _), _), .leases(.client(let client, _)),
-            .client(.client(let client, _), _), .unregister(.client(let client, _), _), .client(_, let client),
-            .unregister(_, let client), .reset(_, let client):
-            .client(client)
-        case .showLease(_, let lease), .renew(_, let lease), .giveBack(_, let lease), .report(_, let lease, _, _, _):
-            .shard(lease.shard)
+        let caller: Owner? = if case .client(let client, _) = submission.caller { .client(client) } else { nil }
+        return switch submission.call {
+        case _ where submission.isStale: nil
+        case let call as RegistrationCall: .client(call.client)
+        case is LeaseOrder, is LeasesCall: caller
+        case let call as ClientCall: caller ?? .client(call.client)
+        case let call as UnregisterCall: caller ?? .client(call.client)
+        case let call as ResetCall: .client(call.client)
+        case let call as LeaseCall<LeaseRecord>: .shard(call.lease.shard)
+        case let call as LeaseCall<Timestamp>: .shard(call.lease.shard)
+        case let call as LeaseCall<Void>: .shard(call.lease.shard)
+        case let call as ReportCall: .shard(call.lease.shard)
         default: nil
         }
     }
 
     /// How long the client is willing to wait for work.
     fileprivate var longPollSeconds: Int {
-        if case .lease(_, let order) = self { order.waitSeconds } else { 0 }
+        (submission.call as? LeaseOrder)?.waitSeconds ?? 0
     }
 }

@@ -14,14 +14,13 @@ final class DatasetOperator: SimulatedActor {
         case eraser
     }
 
-    /// Gets `nil` if the dataset or user is not found.
-    private typealias Continuation = (Response?) -> Void
+    private typealias Continuation = ((any Sendable)?) -> Void
 
     private let role: Role
     private let model: DatasetModel
     private let caller: Caller
     private unowned let cluster: SimulatedCluster
-    private var call: (request: Request, then: Continuation)?
+    private var call: (request: AnyRequest, then: Continuation)?
     /// Whether an attempt of the last call may still be applied at any time.
     private var isInDoubt = false
     private lazy var entry = model.newEntry()
@@ -45,7 +44,7 @@ final class DatasetOperator: SimulatedActor {
         if !isIdle || !isStopped { cluster.wake(number, after: cluster.draw(10...100)) }
     }
 
-    func answered(_ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster) {
+    func answered(_ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster) {
         if cluster.wasResubmitted(id) { isInDoubt = true }
         switch answer {
         case .success(let response): call.take()?.then(response)
@@ -61,13 +60,17 @@ final class DatasetOperator: SimulatedActor {
         cluster.wake(number, after: .milliseconds(250))
     }
 
-    private func send(_ request: Request, then: @escaping Continuation) { (call, isInDoubt) = ((request, then), false) }
+    /// - Parameter then: gets `nil` if the dataset or user is not found.
+    private func send<Answer>(_ call: some CoordinatorCall<Answer>, then: @escaping (Answer?) -> Void) {
+        self.call = (call.by(caller), { answer in then(answer.map { AnyServed($0).typed().answer }) })
+        isInDoubt = false
+    }
 
     private func step(
         _ command: DatasetCommand, at shard: ShardID = DatasetID.catalog, then: @escaping (DatasetStep) -> Void
     ) {
-        send(.command(caller, .dataset(command), to: .shard(shard))) { [self] response in
-            guard case .outcome(.dataset(let step))? = response else { return report("a step got \(response as Any)") }
+        send(CommandCall.dataset(command, at: shard)) { [self] response in
+            guard let step = response else { return report("\(command) found no dataset") }
             then(step)
         }
     }
@@ -134,7 +137,7 @@ final class DatasetOperator: SimulatedActor {
         if givesUp(upload) { return }
         guard !rows.isEmpty else { return adopt(upload) }
         let piece = rows.prefix(Int.random(in: 15...50, using: &cluster.random))
-        send(.datasetRows(caller, upload.record.id, Array(piece))) { [self] response in
+        send(DatasetRowsCall(dataset: upload.record.id, rows: Array(piece))) { [self] response in
             guard response != nil else { return report("a shard has dropped an upload that goes on") }
             store(rows.dropFirst(piece.count), of: upload)
         }
@@ -167,7 +170,7 @@ final class DatasetOperator: SimulatedActor {
             }
         }
         // The caller hangs up, so its node abandons the upload while it is being published. Either may come first.
-        cluster.submit(.command(caller, .dataset(command), to: .shard(DatasetID.catalog)))
+        cluster.submit(CommandCall.dataset(command).by(caller))
         step(.abandon(upload.record.id)) { [self] step in
             if step.dropped != nil { entry.expect(old) }
             entry.settle()
@@ -186,21 +189,21 @@ final class DatasetOperator: SimulatedActor {
 
     private func remove() {
         entry.expect(nil)
-        send(.command(caller, .dataset(.remove(entry.name)), to: .shard(DatasetID.catalog))) { [self] response in
+        send(CommandCall.dataset(.remove(entry.name))) { [self] response in
             entry.settle()
             if response == nil, !isInDoubt {
                 report("\(entry.name) was acknowledged, and its deletion did not find it")
             }
             // A late copy of the call would delete the next dataset of this name.
             if isInDoubt { entry = model.newEntry() }
-            if case .outcome(.dataset(let step))? = response { erase(step.dropped) }
+            if let step = response { erase(step.dropped) }
         }
     }
 
     private func deleteUser() {
         guard let name = DatasetModel.members.randomElement(using: &cluster.random) else { return }
         let deletion = model.beginDeletion(of: name, at: cluster.time)
-        send(.deleteUser(caller, name)) { [self] _ in
+        send(UserDeletionCall(name: name)) { [self] _ in
             (deletion.acknowledged, deletion.mayRecur) = (cluster.time, isInDoubt)
         }
     }
@@ -210,9 +213,8 @@ final class DatasetOperator: SimulatedActor {
     /// Reads a dataset as the export does, and compares it with the model.
     func export(_ entry: DatasetModel.Entry) {
         let (first, start) = (entry.settled, cluster.time)
-        send(.query(caller, .dataset(.named(entry.name)), of: .shard(DatasetID.catalog))) { [self] response in
-            var id: DatasetID?
-            if case .found(.dataset(.records(let records, _)))? = response { id = records.first?.id }
+        send(QueryCall.dataset(named: entry.name)) { [self] response in
+            let id = response??.id
             guard let state = entry.states[first...].firstIndex(where: { $0?.record.id == id }) else {
                 return report("\(entry.name) is shown as \(id as Any), which it cannot be now")
             }
@@ -235,11 +237,8 @@ final class DatasetOperator: SimulatedActor {
         _ id: DatasetID, from row: Int, after rows: [AnsweredRow], then: @escaping ([AnsweredRow]?) -> Void
     ) {
         let width = Int.random(in: 8...60, using: &cluster.random)
-        send(.queryOfAll(caller, .dataset(.rows(id, from: row, count: width, asOf: nil)))) { [self] response in
-            guard case .foundInAll(let results)? = response else { return then(nil) }
-            let pages = results.compactMap { if case .dataset(.rows(let page)) = $0 { page } else { nil } }
-            guard pages.count == cluster.allShards.count else { return report("not every shard answers with rows") }
-            let page = AnsweredPage(merging: pages)
+        send(QueryCall.rows(of: id, from: row, count: width, asOf: nil)) { [self] response in
+            guard let page = response else { return then(nil) }
             guard let next = page.next else { return then(rows + page.rows) }
             read(id, from: next, after: rows + page.rows, then: then)
         }

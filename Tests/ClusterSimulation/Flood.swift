@@ -34,27 +34,27 @@ final class Flood: SimulatedActor {
         }
     }
 
-    private func request(in cluster: SimulatedCluster) -> Request {
+    private func request(in cluster: SimulatedCluster) -> AnyRequest {
         guard isRegistered else {
             let registration = Registration(
                 screenName: "flood", secret: Self.secret, capability: Capability(usersPerWindow: 1_000_000),
                 invited: false)
-            return .register(Self.client, registration, invite: nil)
+            return RegistrationCall(client: Self.client, registration: registration).by(.nobody)
         }
-        if cluster.random.oneIn(2) { return .leases(caller) }
+        if cluster.random.oneIn(2) { return LeasesCall().by(caller) }
         let shards = cluster.allShards
         let shard = shards[Int.random(in: shards.indices, using: &cluster.random)]
         let invented = LeaseID(shard: shard, secret: UInt128(cluster.random.next() as UInt64))
-        return .report(caller, invented, rows: [], release: true)
+        return ReportCall(lease: invented, rows: [], release: true).by(caller)
     }
 
     func answered(
-        _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         open.remove(id)
         switch answer {
-        case .success(.registered): isRegistered = true
-        case .success(.leases(let leases)) where leases.isEmpty: break
+        case .success(is Upserted<ClientRecord>): isRegistered = true
+        case .success(let leases as [LeaseRecord]) where leases.isEmpty: break
         case .success(let response): findings.report("the flood was answered \(response)")
         case .failure(.internalError(let detail)): findings.report("internal error: \(detail)")
         case .failure: break

@@ -97,14 +97,16 @@ package final class NodeOperator: SimulatedActor {
         return candidates.randomElement(using: &cluster.random)
     }
 
-    private var request: Request? {
+    private var request: AnyRequest? {
         switch step {
         case .idle, .draining: nil
-        case .makingToken, .makingTokenToReturn: .createJoinToken(caller, uses: 1, expiresInSeconds: 3600)
-        case .returning(let node, let secret): .join(node.newcomer(tokenDigest: node.identity.digest(secret)))
-        case .joining(let new, let secret): .join(new.node.newcomer(tokenDigest: new.node.identity.digest(secret)))
-        case .removing(let node): .removeNode(caller, name: node.identity.name)
-        case .awaitingRemoval, .awaitingBalance: .cluster(caller, digest: false)
+        case .makingToken, .makingTokenToReturn: TokenCall.joinToken(uses: 1, expiresInSeconds: 3600).by(caller)
+        case .returning(let node, let secret):
+            JoinCall(node.newcomer(tokenDigest: node.identity.digest(secret))).by(.nobody)
+        case .joining(let new, let secret):
+            JoinCall(new.node.newcomer(tokenDigest: new.node.identity.digest(secret))).by(.nobody)
+        case .removing(let node): MemberCall.remove(node.identity.name).by(caller)
+        case .awaitingRemoval, .awaitingBalance: ClusterCall().by(caller)
         }
     }
 
@@ -184,7 +186,7 @@ package final class NodeOperator: SimulatedActor {
     package func lost(_ id: RequestID, as number: Int, in cluster: SimulatedCluster) { pending = nil }
 
     package func answered(
-        _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         pending = nil
         switch answer {
@@ -204,24 +206,25 @@ package final class NodeOperator: SimulatedActor {
         }
     }
 
-    private func handle(_ response: Response, in cluster: SimulatedCluster) {
+    private func handle(_ response: any Sendable, in cluster: SimulatedCluster) {
         switch (step, response) {
-        case (.makingToken(let new), .joinToken(let secret, _)): step = .joining(new, secret: secret)
-        case (.joining(let new, _), .joined(let image)): start(new, with: image, in: cluster)
-        case (.makingTokenToReturn(let node), .joinToken(let secret, _)): step = .returning(node, secret: secret)
-        case (.returning(let node, _), .joined(let image)):
+        case (.makingToken(let new), let token as IssuedToken<[UInt8]>): step = .joining(new, secret: token.secret)
+        case (.joining(let new, _), let image as [UInt8]): start(new, with: image, in: cluster)
+        case (.makingTokenToReturn(let node), let token as IssuedToken<[UInt8]>):
+            step = .returning(node, secret: token.secret)
+        case (.returning(let node, _), let image as [UInt8]):
             guard let registry = try? Registry(encoded: image) else {
                 return findings.report("an answer cannot be read")
             }
             node.feed([.contacts(registry.contacts)])
             step = .awaitingBalance
-        case (.removing(let node), .done): step = .awaitingRemoval(node)
-        case (.awaitingRemoval(let node), .cluster(let view)):
+        case (.removing(let node), is Void): step = .awaitingRemoval(node)
+        case (.awaitingRemoval(let node), let view as ClusterView):
             self.view = view
             guard !view.members.contains(where: { $0.id == node.identity.node }) else { return }
             retire(node, in: cluster)
             step = .awaitingBalance
-        case (.awaitingBalance, .cluster(let view)):
+        case (.awaitingBalance, let view as ClusterView):
             self.view = view
             if isSettled(view) { step = .idle }
         default: findings.report("the node operator was answered \(response) at \(step)")

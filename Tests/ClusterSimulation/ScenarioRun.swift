@@ -69,13 +69,13 @@ final class ScenarioRun {
                 .init(name: .epochSeconds, value: 3), .init(name: .coolDownSeconds, value: 4),
                 .init(name: .maxAttempts, value: 50), .init(name: .redundancy, value: scenario.redundancy),
             ])
-        _ = try cluster.answer(to: .changeRegistry(caller, .putService(.dmcheck, change)))
+        _ = try cluster.answer(to: RegistryCall(.putService(.dmcheck, change)).by(caller))
         var settings = ClusterSettings()
         settings.malfunction.enabled = false
         // All clients share one source address, and many leases are never reported.
         settings.unreportedUsersPerSource = 1_000_000
         settings.replaceAfterSeconds = 60
-        _ = try cluster.answer(to: .changeRegistry(caller, .putSettings(settings)))
+        _ = try cluster.answer(to: RegistryCall(.putSettings(settings)).by(caller))
         if scenario.samplesTrust { try prepareTrust() }
     }
 
@@ -87,7 +87,7 @@ final class ScenarioRun {
                 .init(name: .trust, value: 1), .init(name: .trustAfter, value: 20),
                 .init(name: .spotCheckShare, value: ServiceSettings.wholeShare / 5),
             ])
-        _ = try cluster.answer(to: .changeRegistry(caller, .putService(.dmcheck, change)))
+        _ = try cluster.answer(to: RegistryCall(.putService(.dmcheck, change)).by(caller))
         volunteers[0].lies = true
         for (number, volunteer) in volunteers.enumerated() {
             volunteer.source = Source("10.0.\(min(number, volunteers.count - 2)).\(number + 1)") ?? .local
@@ -183,7 +183,7 @@ final class ScenarioRun {
                     report("\(node.identity.name) does not serve after \(scenario.recovery): \(obstacles)")
                     break
                 }
-                if case .success(.readiness(let found)) = try cluster.answer(to: .readiness, at: node) {
+                if case .success(let found) = try cluster.answer(to: ReadinessCall().by(.nobody), at: node) {
                     obstacles = found
                 }
                 if !obstacles.isEmpty { try cluster.run(for: .milliseconds(100)) }
@@ -205,8 +205,8 @@ final class ScenarioRun {
                     report("\(node.identity.name) says the cluster is not balanced: \(view?.summary ?? "no answer")")
                     break
                 }
-                if case .success(.cluster(let found)) = try cluster.answer(
-                    to: .cluster(caller, digest: false), at: node)
+                if case .success(let found) = try cluster.answer(
+                    to: ClusterCall().by(caller), at: node)
                 {
                     view = found
                 }

@@ -7,7 +7,7 @@ import HashRing
 package protocol SimulatedActor: AnyObject {
     /// Takes one step. To take another, the actor calls ``SimulatedCluster/wake(_:after:)``.
     func act(as number: Int, in cluster: SimulatedCluster) throws
-    func answered(_ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster)
+    func answered(_ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster)
     /// The call will never be answered. It may have been applied, and it may still be applied later.
     func lost(_ id: RequestID, as number: Int, in cluster: SimulatedCluster)
 }

@@ -42,12 +42,12 @@ final class SimulatedCrawl {
 
         func act(as number: Int, in cluster: SimulatedCluster) {
             call = owner.crawl.next(for: worker)
-            if let call, cluster.submit(Request(call, by: owner.caller), by: number) != nil { return }
+            if let call, cluster.submit(AnyRequest(call, by: owner.caller), by: number) != nil { return }
             if !owner.crawl.isFinished { cluster.wake(number, after: cluster.draw(10...100)) }
         }
 
         func answered(
-            _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+            _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
         ) {
             cluster.wake(number, after: owner.crawl.take(CrawlAnswer(answer, to: call), for: worker))
         }
@@ -70,7 +70,7 @@ extension CrawlService {
     fileprivate var marking: Marking { Marking(service: name, lane: .normal) }
 }
 
-extension Request {
+extension AnyRequest {
     fileprivate init(_ call: CrawlCall, by caller: Caller) {
         let secret = SecretHash.simulated(200)
         func id(_ client: Int) -> ClientID { ClientID(rawValue: UInt64(client)) }
@@ -80,39 +80,42 @@ extension Request {
             let registration = Registration(
                 screenName: "crawler", secret: secret, capability: Capability(usersPerWindow: 1_000_000), invited: false
             )
-            self = .register(id(client), registration, invite: nil)
+            self = RegistrationCall(client: id(client), registration: registration).by(.nobody)
         case .lease(let client, let service, let key):
             let order = LeaseOrder(service: service.name, count: 1, waitSeconds: 0, key: .init(key: key, body: [1]))
-            self = .lease(.client(id(client), secret), order)
+            self = order.by(.client(id(client), secret))
         case .report(let client, let lease, let user, let rows):
             let results = rows.map { ReportedResult($0, about: name(user)) }
-            self = .report(.client(id(client), secret), valid(LeaseID(lease)), rows: results, release: false)
-        case .giveBack(let client, let lease): self = .giveBack(.client(id(client), secret), valid(LeaseID(lease)))
+            self = ReportCall(lease: valid(LeaseID(lease)), rows: results).by(.client(id(client), secret))
+        case .giveBack(let client, let lease):
+            self = LeaseCall.giveBack(valid(LeaseID(lease))).by(.client(id(client), secret))
         case .create(let service):
             let change = ServiceChange(
                 schema: service == .lists ? .users : .verdict,
                 settings: service.settings.map { .init(name: valid(ServiceSettingName(rawValue: $0)), value: $1) },
                 discoverFor: service == .lists ? CrawlService.allCases.map(\.name) : nil)
-            self = .changeRegistry(caller, .putService(service.name, change))
+            self = RegistryCall(.putService(service.name, change)).by(caller)
         case .add(let user):
-            self = .addUsers(caller, [UserReference(screenName: name(user))], mark: CrawlService.lists.marking)
-        case .recheck(let users, let service): self = .recheck(caller, users.map(name), service.marking)
-        case .delete(let user, let block): self = .deleteUser(caller, name(user), block: block)
+            self = AddUsersCall([UserReference(screenName: name(user))], mark: CrawlService.lists.marking).by(caller)
+        case .recheck(let users, let service): self = RecheckCall(users.map(name), service.marking).by(caller)
+        case .delete(let user, let block): self = UserDeletionCall(name: name(user), blocks: block).by(caller)
         case .revert(let client):
-            self = .command(caller, .revert(ClientWork(client: id(client))), to: .client(id(client)))
+            self = CommandCall.revert(ClientWork(client: id(client))).by(caller)
         case .undo(let revert):
             let revert = valid(RevertID(revert))
-            self = .command(caller, .undoRevert(revert), to: .revert(revert))
+            self = CommandCall.undoRevert(revert).by(caller)
         case .progress(let revert):
             let revert = valid(RevertID(revert))
-            self = .query(caller, .audit(.revert(revert)), of: .revert(revert))
-        case .reverts(let client): self = .list(caller, PagedQuery.reverts(of: id(client)).plan, PageRequest())
-        case .counts(let service): self = .counts(caller, service.name)
-        case .user(let user): self = .user(caller, name(user), asOf: nil)
+            self = QueryCall.revert(revert).by(caller)
+        case .reverts(let client): self = ListingCall(.reverts(of: id(client)), PageRequest()).by(caller)
+        case .counts(let service): self = CountsCall(service: service.name).by(caller)
+        case .user(let user): self = UserCall(name: name(user)).by(caller)
         case .relations(let user, let direction, let cursor, let limit):
-            self = .relations(
-                caller, name(user), direction == .out ? .out : .in, RelationFilter(service: CrawlService.lists.name),
-                PageRequest(cursor: cursor, limit: limit))
+            self = RelationsCall(
+                of: .user(name(user), direction == .out ? .out : .in),
+                filter: RelationFilter(service: CrawlService.lists.name),
+                page: PageRequest(cursor: cursor, limit: limit)
+            ).by(caller)
         }
     }
 }
@@ -132,22 +135,20 @@ extension ReportedResult {
 // MARK: Answers
 
 extension CrawlAnswer {
-    fileprivate init(_ answer: Result<Response, Refusal>, to call: CrawlCall?) {
+    fileprivate init(_ answer: AnyAnswer, to call: CrawlCall?) {
         switch answer {
-        case .success(.done), .success(.registered), .success(.service), .success(.added), .success(.rechecked):
+        case .success(is Void), .success(is Upserted<ClientRecord>), .success(is UserTally), .success(is RecheckTally):
             self = .done
-        case .success(.leased(let answer)):
+        case .success(let answer as LeaseAnswer):
             self = .leases(answer.leases.map { ("\($0.id)", $0.users.map(\.screenName.folded)) })
-        case .success(.reported(let receipt)):
+        case .success(let receipt as ReportReceipt):
             self = .receipt(accepted: receipt.accepted, replayed: receipt.replayed, discarded: receipt.discarded)
-        case .success(.outcome(.revert(let revert))), .success(.found(.audit(.revert(let revert)))):
+        case .success(let revert as RevertRecord):
             self = .revert(id: "\(revert.order.id)", isDone: revert.isDone)
-        case .success(.page(let parts, _)):
-            let counts = parts.map { if case .audit(.reverts(let part)) = $0 { part.items.count } else { 0 } }
-            self = .reverts(count: counts.reduce(0, +))
-        case .success(.counts(let counts)): self = .waiting(counts.pending + counts.bucketed + counts.leased)
-        case .success(.user(let user)): self = .user(Account(user))
-        case .success(.relations(let page)):
+        case .success(let page as Listing<RevertRecord>): self = .reverts(count: page.items.count)
+        case .success(let counts as ShardCounts): self = .waiting(counts.pending + counts.bucketed + counts.leased)
+        case .success(let user as UserRecord): self = .user(Account(user))
+        case .success(let page as Listing<Relation>):
             let isOutgoing = if case .relations(_, .out, _, _) = call { true } else { false }
             let relations = page.items.map {
                 Account.Relation(

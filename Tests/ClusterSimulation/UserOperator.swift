@@ -75,21 +75,22 @@ final class UserOperator: SimulatedActor {
     }
 
     private func send(_ action: Action, as number: Int, in cluster: SimulatedCluster) {
-        let request: Request
+        let request: AnyRequest
         switch action {
         case .add(let names, _):
             for name in names { noteChange(of: name) }
             let lane: Lane = cluster.random.oneIn(4) ? .urgent : .normal
-            request = .addUsers(
-                caller, names.map { UserReference(screenName: $0) }, mark: Marking(service: .dmcheck, lane: lane))
+            request = AddUsersCall(
+                names.map { UserReference(screenName: $0) }, mark: Marking(service: .dmcheck, lane: lane)
+            ).by(caller)
         case .delete(let name):
             noteChange(of: name)
             everDeleted.insert(name)
-            request = .deleteUser(caller, name)
+            request = UserDeletionCall(name: name).by(caller)
         case .recheck:
             let names = (0..<5).compactMap { _ in known.randomElement(using: &cluster.random) }
-            request = .recheck(caller, names, Marking(service: .dmcheck, lane: .normal))
-        case .read: request = .counts(caller, .dmcheck)
+            request = RecheckCall(names, Marking(service: .dmcheck, lane: .normal)).by(caller)
+        case .read: request = CountsCall(service: .dmcheck).by(caller)
         }
         if let id = cluster.submit(request, by: number) { pending[id] = action } else { retry = action }
     }
@@ -97,7 +98,7 @@ final class UserOperator: SimulatedActor {
     // MARK: Answers
 
     func answered(
-        _ request: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ request: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         guard let action = pending.removeValue(forKey: request) else { return }
         if cluster.wasResubmitted(request) { noteUnknownOutcome(action) }
@@ -110,7 +111,7 @@ final class UserOperator: SimulatedActor {
         retry = action
     }
 
-    private func handle(_ answer: Result<Response, Refusal>, to action: Action) {
+    private func handle(_ answer: AnyAnswer, to action: Action) {
         switch (action, answer) {
         case (.add(let names, _), .success):
             latest = names
@@ -197,11 +198,11 @@ final class Reader: SimulatedActor {
         guard !isStopped, pending.count < 8, let name = names.randomElement(using: &cluster.random),
             let expectedState = userOperator.expectedState(of: name)
         else { return }
-        if let id = cluster.submit(.user(caller, name, asOf: nil), by: number) { pending[id] = (name, expectedState) }
+        if let id = cluster.submit(UserCall(name: name).by(caller), by: number) { pending[id] = (name, expectedState) }
     }
 
     func answered(
-        _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         guard let (name, expectedState) = pending.removeValue(forKey: id),
             userOperator.expectedState(of: name) == expectedState

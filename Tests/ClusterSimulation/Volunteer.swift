@@ -169,27 +169,27 @@ final class Volunteer: SimulatedActor {
     // MARK: Sending
 
     private func send(_ action: Action, as number: Int, in cluster: SimulatedCluster) {
-        let request: Request =
+        let request: AnyRequest =
             switch action {
             case .register:
-                .register(
-                    id,
-                    Registration(
+                RegistrationCall(
+                    client: id,
+                    registration: Registration(
                         screenName: "volunteer_\(id)", secret: secret,
-                        capability: Capability(usersPerWindow: 1_000_000), invited: false), invite: nil)
-            case .unregister: .unregister(caller, id)
+                        capability: Capability(usersPerWindow: 1_000_000), invited: false)
+                ).by(.nobody)
+            case .unregister: UnregisterCall(client: id).by(caller)
             case .lease(let key):
-                .lease(
-                    caller,
-                    LeaseOrder(
-                        service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key,
-                        source: source))
-            case .leases: .leases(caller)
+                LeaseOrder(
+                    service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key,
+                    source: source
+                ).by(caller)
+            case .leases: LeasesCall().by(caller)
             case .report(let lease, let rows):
-                .report(caller, lease, rows: rows, release: !isSteady && cluster.random.oneIn(10))
-            case .strayReport(let lease, let rows): .report(caller, lease.id, rows: rows, release: false)
-            case .giveBack(let lease): .giveBack(caller, lease)
-            case .renew(let lease): .renew(caller, lease)
+                ReportCall(lease: lease, rows: rows, release: !isSteady && cluster.random.oneIn(10)).by(caller)
+            case .strayReport(let lease, let rows): ReportCall(lease: lease.id, rows: rows).by(caller)
+            case .giveBack(let lease): LeaseCall.giveBack(lease).by(caller)
+            case .renew(let lease): LeaseCall.renew(lease).by(caller)
             case .forbidden(let forbidden): request(for: forbidden)
             }
         guard let id = cluster.submit(request, by: number) else { return }
@@ -217,7 +217,7 @@ final class Volunteer: SimulatedActor {
     // MARK: Answers
 
     func answered(
-        _ request: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ request: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         if let action = pending.removeValue(forKey: request) { handle(answer, to: action, in: cluster) }
     }
@@ -234,24 +234,25 @@ final class Volunteer: SimulatedActor {
         }
     }
 
-    private func handle(_ answer: Result<Response, Refusal>, to action: Action, in cluster: SimulatedCluster) {
+    private func handle(_ answer: AnyAnswer, to action: Action, in cluster: SimulatedCluster) {
         switch (action, answer) {
         case (.forbidden(let forbidden), _): handle(answer, to: forbidden)
         case (.register, .success): isRegistered = true
         case (.unregister(let leases), .success), (.unregister(let leases), .failure(.unauthenticated)):
             isRegistered = false
             for lease in leases { drop(lease) }
-        case (.strayReport(let lease, _), .success(.reported(let receipt))):
+        case (.strayReport(let lease, _), .success(let receipt as ReportReceipt)):
             if receipt.accepted > 0 {
                 findings.report("I3: client \(id) had results counted under \(lease.id), which it does not hold")
             }
         case (.strayReport, .failure(.leaseNotYours)): break
-        case (.lease, .success(.leased(let answer))): handle(answer, in: cluster)
-        case (.leases, .success(.leases(let leases))):
+        case (.lease, .success(let answer as LeaseAnswer)): handle(answer, in: cluster)
+        case (.leases, .success(let leases as [LeaseRecord])):
             held = leases.filter { abandoned[$0.id] == nil }.map {
                 HeldLease(id: $0.id, users: $0.users.map(\.screenName), since: cluster.time)
             }
-        case (.report(let lease, let rows), .success(.reported(let receipt))): record(receipt, of: rows, under: lease)
+        case (.report(let lease, let rows), .success(let receipt as ReportReceipt)):
+            record(receipt, of: rows, under: lease)
         case (.giveBack(let lease), .success): drop(lease)
         case (.report(let lease, _), .failure(.leaseGone)), (.renew(let lease), .failure(.leaseGone)),
             (.giveBack(let lease), .failure(.leaseGone)):
@@ -338,27 +339,28 @@ final class Volunteer: SimulatedActor {
         case 0:
             let invented = LeaseID(shard: other.id.shard, secret: UInt128(cluster.random.next() as UInt64))
             return .inventedLease(invented, other.users.map { result(for: $0) })
-        case 1: return .impersonation(.leases(.client(other.client, secret)))
-        case 2: return .impersonation(.giveBack(.client(other.client, secret), other.id))
-        case 3: return .impersonation(.unregister(.client(other.client, secret), other.client))
+        case 1: return .impersonation(LeasesCall().by(.client(other.client, secret)))
+        case 2: return .impersonation(LeaseCall.giveBack(other.id).by(.client(other.client, secret)))
+        case 3: return .impersonation(UnregisterCall(client: other.client).by(.client(other.client, secret)))
         default:
             guard let lease = held.first(where: { granted[$0.id] != nil }) else { return nil }
             return .extraUsers(lease.id, (lease.users.prefix(2) + other.users).map { result(for: $0) })
         }
     }
 
-    private func request(for forbidden: ForbiddenCall) -> Request {
+    private func request(for forbidden: ForbiddenCall) -> AnyRequest {
         switch forbidden {
-        case .foreignLease(let lease, let givesBack): givesBack ? .giveBack(caller, lease.id) : .renew(caller, lease.id)
+        case .foreignLease(let lease, let givesBack):
+            givesBack ? LeaseCall.giveBack(lease.id).by(caller) : LeaseCall.renew(lease.id).by(caller)
         case .inventedLease(let lease, let rows), .extraUsers(let lease, let rows):
-            .report(caller, lease, rows: rows, release: false)
+            ReportCall(lease: lease, rows: rows).by(caller)
         case .impersonation(let request): request
         }
     }
 
-    private func handle(_ answer: Result<Response, Refusal>, to forbidden: ForbiddenCall) {
+    private func handle(_ answer: AnyAnswer, to forbidden: ForbiddenCall) {
         switch (forbidden, answer) {
-        case (.extraUsers(let lease, let rows), .success(.reported(let receipt))):
+        case (.extraUsers(let lease, let rows), .success(let receipt as ReportReceipt)):
             record(receipt, of: rows, under: lease)
             let refused = Set(receipt.rejected.map(\.row))
             for (position, row) in rows.enumerated() where granted[lease]?.contains(row.screenName) == false {
@@ -405,5 +407,5 @@ private enum ForbiddenCall {
     /// Reports under its own lease, but includes users that are not in it.
     case extraUsers(LeaseID, [ReportedResult])
     /// Uses another client's id with its own secret.
-    case impersonation(Request)
+    case impersonation(AnyRequest)
 }

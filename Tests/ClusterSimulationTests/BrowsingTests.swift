@@ -22,22 +22,22 @@ private struct Browsers {
     @discardableResult
     mutating func browse(_ count: Int) throws -> Int {
         let nodes = three.cluster.endpoints.filter(\.isRunning)
-        var asked: [(Caller, RequestID)] = []
+        var asked: [(Caller, Pending<LeaseAnswer>)] = []
         for number in 0..<count {
             last = ClientID(rawValue: last.rawValue + 1)
             let caller = try three.register(last, at: nodes[0])
             let order = LeaseOrder(service: .dmcheck, count: 3, waitSeconds: number % 2, key: nil, source: source)
-            let request = three.cluster.submit(.lease(caller, order), at: nodes[number % nodes.count])
+            let request = three.cluster.submit(order.by(caller), at: nodes[number % nodes.count])
             asked.append((caller, try #require(request)))
         }
         try three.cluster.run(for: .seconds(4))
         let before = shown.count
         for (number, (caller, request)) in asked.enumerated() {
-            guard case .success(.leased(let answer)) = three.cluster.takeAnswer(to: request) else { continue }
+            guard case .success(let answer) = three.cluster.takeAnswer(to: request) else { continue }
             if answer.leases.isEmpty { #expect(answer.retryAfterSeconds != nil) }
             shown += answer.leases.flatMap { $0.users.map(\.screenName) }
             for lease in answer.leases where !number.isMultiple(of: 3) {
-                _ = try three.answer(to: .giveBack(caller, lease.id), at: nodes[0])
+                _ = try three.answer(to: LeaseCall.giveBack(lease.id).by(caller), at: nodes[0])
             }
         }
         return shown.count - before
@@ -60,12 +60,12 @@ extension ThreeNodes {
         let node = try node("n1")
         var change = SettingsChange()
         change.unreportedUsersPerSource = Self.budget
-        _ = try answer(to: .changeRegistry(Self.caller, .patchSettings(change)), at: node)
+        _ = try answer(to: RegistryCall(.patchSettings(change)).by(Self.caller), at: node)
         let small = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 5)])
-        _ = try answer(to: .changeRegistry(Self.caller, .putService(.dmcheck, small)), at: node)
+        _ = try answer(to: RegistryCall(.putService(.dmcheck, small)).by(Self.caller), at: node)
         let users = (0..<600).compactMap { ScreenName("u\($0)").map { UserReference(screenName: $0) } }
         let marking = Marking(service: .dmcheck, lane: .normal)
-        _ = try answer(to: .addUsers(Self.caller, users, mark: marking), at: node)
+        _ = try answer(to: AddUsersCall(users, mark: marking).by(Self.caller), at: node)
         try cluster.run(for: .seconds(2))
     }
 
@@ -73,7 +73,10 @@ extension ThreeNodes {
         let registration = Registration(
             screenName: "c\(client)", secret: .simulated(1), capability: Capability(usersPerWindow: 1_000_000),
             invited: false)
-        guard case .success = try answer(to: .register(client, registration, invite: nil), at: node) else {
+        guard
+            case .success = try answer(
+                to: RegistrationCall(client: client, registration: registration).by(.nobody), at: node)
+        else {
             throw Unexpected(answer: "not registered")
         }
         return .client(client, .simulated(1))
@@ -94,11 +97,13 @@ struct BrowsingTests {
         #expect((ThreeNodes.budget - 5...ThreeNodes.budget).contains(browsers.shown.count), "seed \(seed)")
         // This refusal does not count as a client fault.
         guard
-            case .success(.client(let record)) = try three.answer(
-                to: .client(ThreeNodes.caller, browsers.last), at: node)
+            case .success(let record) = try three.answer(
+                to: ClientCall(client: browsers.last).by(ThreeNodes.caller), at: node)
         else { throw ThreeNodes.Unexpected(answer: "no client") }
         #expect(record.state == .active)
-        guard case .success(.counts(let counts)) = try three.answer(to: .counts(ThreeNodes.caller, .dmcheck), at: node)
+        guard
+            case .success(let counts) = try three.answer(
+                to: CountsCall(service: .dmcheck).by(ThreeNodes.caller), at: node)
         else { throw ThreeNodes.Unexpected(answer: "no counts") }
         #expect(counts.failed == 0, "seed \(seed)")
 
@@ -106,13 +111,13 @@ struct BrowsingTests {
         let honest = try three.register(ClientID(rawValue: 7), at: node)
         var order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 5, key: nil)
         order.source = try #require(Source("2001:db8::1"))
-        guard case .success(.leased(let answer)) = try three.answer(to: .lease(honest, order), at: node),
+        guard case .success(let answer) = try three.answer(to: order.by(honest), at: node),
             let lease = answer.leases.first
         else { throw ThreeNodes.Unexpected(answer: "no lease") }
         /// Reports from the browsers' network; returns how many more users they are shown then.
         func roomMade(by rows: [ReportedResult]) throws -> Int {
             _ = try three.answer(
-                to: .report(honest, lease.id, rows: rows, release: false, from: browsers.source), at: node)
+                to: ReportCall(lease: lease.id, rows: rows, from: browsers.source).by(honest), at: node)
             try three.cluster.run(for: .seconds(2))
             let before = browsers.shown.count
             try browsers.browseAll()

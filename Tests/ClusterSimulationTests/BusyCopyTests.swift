@@ -83,8 +83,8 @@ private final class BusyCluster {
 
     /// The first shard as a node sees it.
     func shard(at node: SimulatedNode) throws -> ClusterView.Shard {
-        let answer = try cluster.answer(to: .cluster(ThreeNodes.caller, digest: false), at: node)
-        guard case .success(.cluster(let view))? = answer else {
+        let answer = try cluster.answer(to: ClusterCall().by(ThreeNodes.caller), at: node)
+        guard case .success(let view)? = answer else {
             throw ThreeNodes.Unexpected(answer: String(describing: answer))
         }
         return view.shards[0]

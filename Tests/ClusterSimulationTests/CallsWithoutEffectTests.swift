@@ -17,10 +17,10 @@ struct CallsWithoutEffectTests {
         let registration = Registration(
             screenName: "volunteer_1", secret: .simulated(1),
             capability: Capability(usersPerWindow: 1_000_000, maxBuckets: 1), invited: false)
-        _ = try three.answer(to: .register(client, registration, invite: nil), at: entry)
+        _ = try three.answer(to: RegistrationCall(client: client, registration: registration).by(.nobody), at: entry)
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: entry) }
         let marking = Marking(service: .dmcheck, lane: .normal)
-        _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: marking), at: entry)
+        _ = try three.answer(to: AddUsersCall(users, mark: marking).by(ThreeNodes.caller), at: entry)
         // By then every node knows that there is work.
         try three.cluster.run(for: .seconds(3))
         return (three, try #require(try lease(in: three, at: entry).first))
@@ -28,8 +28,8 @@ struct CallsWithoutEffectTests {
 
     private static func lease(in three: ThreeNodes, at node: SimulatedNode) throws -> [LeaseRecord] {
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
-        let answer = try three.answer(to: .lease(caller, order), at: node)
-        guard case .success(.leased(let leased)) = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
+        let answer = try three.answer(to: order.by(caller), at: node)
+        guard case .success(let leased) = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
         return leased.leases
     }
 
@@ -54,35 +54,35 @@ struct CallsWithoutEffectTests {
                 screenName: $0, verdict: .dm, details: ResultDetails(note: String(repeating: "x", count: 200)))
         }
         let own = ReportedResult(screenName: lease.users[0].screenName, verdict: .dm)
-        func report(_ rows: [ReportedResult], at node: SimulatedNode) throws -> Result<Response, Refusal> {
-            try three.answer(to: .report(Self.caller, lease.id, rows: rows, release: false), at: node)
+        func report(_ rows: [ReportedResult], at node: SimulatedNode) throws -> Result<ReportReceipt, Refusal> {
+            try three.answer(to: ReportCall(lease: lease.id, rows: rows).by(Self.caller), at: node)
         }
         for number in 0..<9 {
             let answer = try report(strangers, at: three.cluster.endpoints[number % 3])
-            guard case .success(.reported(let receipt)) = answer else {
+            guard case .success(let receipt) = answer else {
                 throw ThreeNodes.Unexpected(answer: "\(answer)")
             }
             #expect(receipt.rejected.count == 1000 && receipt.state == .open)
         }
         let answer = try report(strangers + [own], at: three.node("n1"))
-        guard case .success(.reported(let receipt)) = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
+        guard case .success(let receipt) = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
         #expect(receipt.accepted == 1 && receipt.rejected.count == 1000 && receipt.state == .done)
         #expect(entries.bytes < 11 * 200, "seed \(seed): only ten faults and one result are logged")
 
         let before = entries.count
         for node in three.cluster.endpoints {
-            guard case .success(.reported(let again)) = try report([own], at: node) else {
+            guard case .success(let again) = try report([own], at: node) else {
                 throw ThreeNodes.Unexpected(answer: "not repeated")
             }
             #expect(again.replayed == 1 && again.state == .done)
             guard case .failure(.leaseGone) = try report(strangers, at: node),
-                case .failure(.leaseGone) = try three.answer(to: .renew(Self.caller, lease.id), at: node),
-                case .failure(.leaseGone) = try three.answer(to: .giveBack(Self.caller, lease.id), at: node)
+                case .failure(.leaseGone) = try three.answer(to: LeaseCall.renew(lease.id).by(Self.caller), at: node),
+                case .failure(.leaseGone) = try three.answer(to: LeaseCall.giveBack(lease.id).by(Self.caller), at: node)
             else { throw ThreeNodes.Unexpected(answer: "not gone") }
         }
         #expect(entries.count == before, "seed \(seed)")
-        let client = try three.answer(to: .client(Self.caller, Self.client), at: three.node("n2"))
-        guard case .success(.client(let record)) = client else { throw ThreeNodes.Unexpected(answer: "\(client)") }
+        let client = try three.answer(to: ClientCall(client: Self.client).by(Self.caller), at: three.node("n2"))
+        guard case .success(let record) = client else { throw ThreeNodes.Unexpected(answer: "\(client)") }
         #expect(record.statistics.unassignedUser == 10_000 && record.statistics.unknownBucket == 0)
     }
 }

@@ -51,12 +51,12 @@ private final class Lottery {
         let change = ServiceChange(
             schema: nil, settings: [.init(name: .bucketSize, value: 1), .init(name: .coolDownSeconds, value: 1)])
         try perform([
-            .changeRegistry(ThreeNodes.caller, .putSettings(settings)),
-            .changeRegistry(ThreeNodes.caller, .putService(.dmcheck, change)),
+            RegistryCall(.putSettings(settings)).by(ThreeNodes.caller),
+            RegistryCall(.putService(.dmcheck, change)).by(ThreeNodes.caller),
         ])
         try three.cluster.run(for: .seconds(1))
         let marking = Marking(service: .dmcheck, lane: .normal)
-        try perform([.addUsers(ThreeNodes.caller, users.map { UserReference(screenName: $0) }, mark: marking)])
+        try perform([AddUsersCall(users.map { UserReference(screenName: $0) }, mark: marking).by(ThreeNodes.caller)])
         try perform((1..<100).map(registration))
         try three.cluster.run(for: .seconds(1))
     }
@@ -69,11 +69,11 @@ private final class Lottery {
         asks += [(.givingBack, 1), (.waiting, 2 + round % 6), (.registeringAnew, newcomer)]
         for turn in round * 4..<round * 4 + 4 { asks.append((.honest, 10 + turn % 90)) }
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
-        var returns: [Request] = []
-        for (ask, response) in zip(asks, try perform(asks.map { .lease(caller($0.client), order) })) {
-            guard case .leased(let answer) = response, let lease = answer.leases.first else { continue }
+        var returns: [AnyRequest] = []
+        for (ask, answer) in zip(asks, try perform(asks.map { order.by(caller($0.client)) })) {
+            guard let lease = answer.leases.first else { continue }
             hits[ask.strategy, default: [:]][lease.users[0].screenName, default: 0] += 1
-            returns.append(.giveBack(caller(ask.client), lease.id))
+            returns.append(LeaseCall.giveBack(lease.id).by(caller(ask.client)))
         }
         try #require(!returns.isEmpty)
         grants += try perform(returns).count
@@ -82,19 +82,19 @@ private final class Lottery {
 
     private func caller(_ client: UInt64) -> Caller { .client(ClientID(rawValue: client), .simulated(1)) }
 
-    private func registration(_ client: UInt64) -> Request {
+    private func registration(_ client: UInt64) -> AnyRequest {
         let capability = Capability(usersPerWindow: 1_000_000)
         let registration = Registration(screenName: "c", secret: .simulated(1), capability: capability, invited: false)
-        return .register(ClientID(rawValue: client), registration, invite: nil)
+        return RegistrationCall(client: ClientID(rawValue: client), registration: registration).by(.nobody)
     }
 
     /// Sends the requests at the same moment, to the three nodes in turn.
     @discardableResult
-    private func perform(_ requests: [Request]) throws -> [Response] {
+    private func perform<Answer>(_ requests: [Request<Answer>]) throws -> [Answer] {
         let cluster = three.cluster
         let ids = requests.enumerated().compactMap { cluster.submit($1, at: cluster.nodes[$0 % 3]) }
         return try ids.map { id in
-            var answer: Result<Response, Refusal>?
+            var answer: Result<Answer, Refusal>?
             _ = try cluster.run(within: .seconds(60)) {
                 answer = answer ?? cluster.takeAnswer(to: id)
                 return answer != nil

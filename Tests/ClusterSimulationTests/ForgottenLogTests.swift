@@ -18,7 +18,8 @@ struct ForgottenLogTests {
             try three.view(at: one).shards.first { $0.leader.map { $0 != one.identity.node } ?? false }?.id)
         for _ in 0..<5 {
             let user = try three.user(in: shard, at: one)
-            guard case .success = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: one) else {
+            guard case .success = try three.answer(to: AddUsersCall([user], mark: nil).by(ThreeNodes.caller), at: one)
+            else {
                 Issue.record("seed \(seed): the write failed")
                 return
             }
@@ -35,7 +36,8 @@ struct ForgottenLogTests {
         let two = try three.node("n2")
         try three.cluster.run(for: .seconds(5))
         let user = try three.user(in: shard, at: two)
-        guard case .success = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: two) else {
+        guard case .success = try three.answer(to: AddUsersCall([user], mark: nil).by(ThreeNodes.caller), at: two)
+        else {
             Issue.record("seed \(seed): the other nodes accept no write")
             return
         }

@@ -14,20 +14,20 @@ struct FoundingOperatorTests {
         let three = try ThreeNodes(seed: seed, operatorsGoWithFounder: true)
         let (founder, other) = (try three.node("n1"), try three.node("n2"))
         let root = ThreeNodes.caller
-        guard case .failure(.conflict(let reason)) = try three.answer(to: .removeNode(root, name: "n1"), at: other)
+        guard case .failure(.conflict(let reason)) = try three.answer(to: MemberCall.remove("n1").by(root), at: other)
         else {
             Issue.record("seed \(seed): the cluster would have no operator")
             return
         }
         #expect(reason.contains("dmcheck operator create"))
-        _ = try three.answer(to: .changeRegistry(root, .changeOperator(.create(name: "ann", .simulated(1)))), at: other)
-        guard case .success = try three.answer(to: .removeNode(root, name: "n1"), at: other) else {
+        _ = try three.answer(to: RegistryCall(.changeOperator(.create(name: "ann", .simulated(1)))).by(root), at: other)
+        guard case .success = try three.answer(to: MemberCall.remove("n1").by(root), at: other) else {
             Issue.record("seed \(seed): not removed")
             return
         }
         guard
             case .failure(.conflict) = try three.answer(
-                to: .changeRegistry(root, .changeOperator(.revoke(name: "ann", nil))), at: other)
+                to: RegistryCall(.changeOperator(.revoke(name: "ann", nil))).by(root), at: other)
         else {
             Issue.record("seed \(seed): revoking the remaining operator was not refused")
             return
@@ -41,11 +41,11 @@ struct FoundingOperatorTests {
             return !isMember
         }
         #expect(isGone, "seed \(seed)")
-        guard case .failure(.unauthenticated) = try three.answer(to: .readRegistry(root), at: other) else {
+        guard case .failure(.unauthenticated) = try three.answer(to: RegistryReadCall().by(root), at: other) else {
             Issue.record("seed \(seed): a token from a removed node's folder opens the cluster")
             return
         }
-        guard case .success = try three.answer(to: .readRegistry(ann), at: other) else {
+        guard case .success = try three.answer(to: RegistryReadCall().by(ann), at: other) else {
             Issue.record("seed \(seed): the remaining operator has no access")
             return
         }

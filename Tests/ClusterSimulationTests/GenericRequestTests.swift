@@ -14,24 +14,24 @@ struct GenericRequestTests {
         let node = try three.node("n2")
         let user = try three.user(in: ShardID(index: 2), at: node)
         let (add, owner) = (Command.addUsers([user], mark: nil), Owner.user(user.screenName))
-        func answer(_ request: Request) throws -> Response { try three.answer(to: request, at: node).get() }
+        func answer<Answer>(_ call: some CoordinatorCall<Answer>, by caller: Caller = ThreeNodes.caller) throws
+            -> Answer
+        {
+            try three.answer(to: call.by(caller), at: node).get()
+        }
 
-        #expect(throws: Refusal.unauthenticated) { try answer(.command(.nobody, add, to: owner)) }
-        #expect(throws: Refusal.notFound("no such user")) {
-            try answer(.query(root, .user(user.screenName, asOf: nil), of: owner))
-        }
+        #expect(throws: Refusal.unauthenticated) { try answer(CommandCall(add, to: owner), by: .nobody) }
+        #expect(throws: Refusal.notFound("no such user")) { try answer(QueryCall.user(user.screenName)) }
         #expect(throws: Refusal.notFound("no such shard")) {
-            try answer(.command(root, add, to: .shard(ShardID(index: 4))))
+            try answer(CommandCall(add, to: .shard(ShardID(index: 4))))
         }
-        guard case .outcome(.added(let tally)) = try answer(.command(root, add, to: owner)),
-            case .foundInAll(let results) = try answer(.queryOfAll(root, .statistics)),
-            case .outcomes(let outcomes) = try answer(.commandToAll(root, .touch([]))),
-            case .registry(let registry) = try answer(.readRegistry(root))
-        else { throw ThreeNodes.Unexpected(answer: "a response of another type") }
-        let users = results.map { if case .statistics(let part) = $0 { part.users } else { -1 } }
-        #expect(tally.added == 1)
-        #expect(users == [0, 0, 1, 0])
-        #expect(outcomes == [.done, .done, .done, .done])
+        try answer(CommandCall(add, to: owner))
+        #expect(try answer(QueryCall.user(user.screenName)).user == user)
+        #expect(try answer(QueryCall.statistics()).totals.users == 1)
+        // Each of the four shards takes the user that a broadcast names.
+        try answer(BroadcastCall(add))
+        #expect(try answer(QueryCall.statistics()).totals.users == 4)
+        let registry = try answer(RegistryReadCall())
         #expect(registry.members.count == 3 && registry.secrets == Registry().secrets)
     }
 
@@ -40,11 +40,11 @@ struct GenericRequestTests {
         let three = try ThreeNodes(seed: 1)
         let node = try three.node("n2")
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: node) }
-        _ = try three.answer(to: .addUsers(root, users, mark: nil), at: node).get()
-        let call = try #require(three.cluster.submit(.counts(root, .dmcheck), at: node))
+        _ = try three.answer(to: AddUsersCall(users, mark: nil).by(root), at: node).get()
+        let call = try #require(three.cluster.submit(CountsCall(service: .dmcheck).by(root), at: node))
         three.cluster.abandon(call)
         try three.cluster.run(for: .seconds(1))
-        guard case .success(.counts(let counts)) = three.cluster.takeAnswer(to: call) else {
+        guard case .success(let counts) = three.cluster.takeAnswer(to: call) else {
             throw ThreeNodes.Unexpected(answer: "no counts")
         }
         #expect(counts.unmarked == 4)

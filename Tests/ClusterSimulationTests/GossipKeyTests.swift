@@ -10,7 +10,7 @@ struct GossipKeyTests {
     func heardByAll(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let leaving = try three.node("n3")
-        guard case .success = try three.answer(to: .removeNode(ThreeNodes.caller, name: "n3"), at: three.node("n1"))
+        guard case .success = try three.answer(to: MemberCall.remove("n3").by(ThreeNodes.caller), at: three.node("n1"))
         else {
             Issue.record("seed \(seed): not removed")
             return

@@ -36,7 +36,7 @@ struct HandoverTests {
         for target in ["n1", "n2", "n3"] {
             for shard in ShardID.all(count: 4) {
                 _ = try three.answer(
-                    to: .moveShard(ThreeNodes.caller, shard, to: target), at: try three.node("n1"))
+                    to: MoveCall(shard: shard, to: target).by(ThreeNodes.caller), at: try three.node("n1"))
             }
             try three.cluster.run(for: .seconds(5))
             #expect(try three.view(at: three.node("n1")).members.first { $0.name == target }?.leaders == 4)

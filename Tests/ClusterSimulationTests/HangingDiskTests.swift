@@ -16,7 +16,7 @@ struct HangingDiskTests {
         let (cluster, leader) = (three.cluster, try three.leader(of: shard))
         let change = ServiceChange(
             schema: nil, settings: [.init(name: .leaseSeconds, value: 5), .init(name: .graceSeconds, value: 2)])
-        _ = try three.answer(to: .changeRegistry(ThreeNodes.caller, .putService(.dmcheck, change)), at: leader).get()
+        _ = try three.answer(to: RegistryCall(.putService(.dmcheck, change)).by(ThreeNodes.caller), at: leader).get()
         try three.addWork(to: shard)
         _ = try three.answer(to: three.register(ClientID(rawValue: 1), waitSeconds: 5), at: leader).get()
         let name = try three.user(in: shard, at: leader).screenName
@@ -47,7 +47,7 @@ struct HangingDiskTests {
         let three = try ThreeNodes(seed: 2)
         let leader = try three.leader(of: shard)
         leader.hanging = .shards
-        let read = Request.counts(ThreeNodes.caller, .dmcheck)
+        let read = CountsCall(service: .dmcheck).by(ThreeNodes.caller)
         _ = three.cluster.submit(read, at: leader)
         try three.cluster.run(for: .seconds(20))
         #expect(throws: Never.self) { try three.answer(to: read, at: leader).get() }
@@ -86,14 +86,14 @@ struct HangingDiskTests {
 
     /// Adds a user of the shard, and returns whether that was confirmed.
     private func writes(_ three: ThreeNodes, at node: SimulatedNode) throws -> Bool {
-        let request = Request.addUsers(ThreeNodes.caller, [try three.user(in: shard, at: node)], mark: nil)
+        let request = AddUsersCall([try three.user(in: shard, at: node)], mark: nil).by(ThreeNodes.caller)
         return (try? three.answer(to: request, at: node).get()) != nil
     }
 
     /// Gives each applier of these nodes a job that has not ended after 20 seconds.
     private func occupy(_ nodes: [SimulatedNode], of three: ThreeNodes) throws {
         for node in nodes { node.hanging = .shards }
-        _ = three.cluster.submit(.cluster(ThreeNodes.caller, digest: true), at: nodes[0])
+        _ = three.cluster.submit(ClusterCall(digest: true).by(ThreeNodes.caller), at: nodes[0])
         try three.cluster.run(for: .seconds(20))
     }
 

@@ -16,7 +16,7 @@ struct MinorityTests {
         three.cluster.partition([alone])
         let cut = three.cluster.time
         let asked = users.map { user in
-            three.cluster.submit(.addUsers(ThreeNodes.caller, [user], mark: nil), at: alone)
+            three.cluster.submit(AddUsersCall([user], mark: nil).by(ThreeNodes.caller), at: alone)
         }
         var waiting = asked.compactMap(\.self)
         #expect(waiting.count == 4)
@@ -53,7 +53,7 @@ struct MinorityTests {
         try three.node("n3").crash()
         try three.cluster.run(for: .seconds(3))
         let shard = try #require(try three.view(at: one).shards.first { $0.leader != nil })
-        _ = try three.answer(to: .moveShard(ThreeNodes.caller, shard.id, to: "n3"), at: one)
+        _ = try three.answer(to: MoveCall(shard: shard.id, to: "n3").by(ThreeNodes.caller), at: one)
         try three.cluster.run(for: .seconds(1))
         let move = try three.view(at: one).shards.first { $0.id == shard.id }?.move
         #expect(move?.stage == .waiting)
@@ -63,12 +63,12 @@ struct MinorityTests {
     func drainedByTurns() throws {
         let three = try ThreeNodes(seed: 53)
         let three1 = try three.node("n1")
-        guard case .success = try three.answer(to: .drainNode(ThreeNodes.caller, name: "n2"), at: three1) else {
+        guard case .success = try three.answer(to: MemberCall.drain("n2").by(ThreeNodes.caller), at: three1) else {
             Issue.record("the first is refused")
             return
         }
         for request in [
-            Request.drainNode(ThreeNodes.caller, name: "n3"), .removeNode(ThreeNodes.caller, name: "n3"),
+            MemberCall.drain("n3").by(ThreeNodes.caller), MemberCall.remove("n3").by(ThreeNodes.caller),
         ] {
             guard case .failure(.conflict(let why)) = try three.answer(to: request, at: three1) else {
                 Issue.record("\(request) is not refused")
@@ -77,7 +77,7 @@ struct MinorityTests {
             #expect(why.contains("too few"))
         }
         // The same node may be drained again, and removed.
-        guard case .success = try three.answer(to: .removeNode(ThreeNodes.caller, name: "n2"), at: three1) else {
+        guard case .success = try three.answer(to: MemberCall.remove("n2").by(ThreeNodes.caller), at: three1) else {
             Issue.record("the drained one is not removed")
             return
         }
@@ -85,7 +85,7 @@ struct MinorityTests {
             try three.cluster.run(within: .seconds(60)) {
                 three.cluster.node(named: "n1")?.registry?.members.count == 2
             })
-        guard case .success = try three.answer(to: .drainNode(ThreeNodes.caller, name: "n3"), at: three1) else {
+        guard case .success = try three.answer(to: MemberCall.drain("n3").by(ThreeNodes.caller), at: three1) else {
             Issue.record("the next one is refused")
             return
         }

@@ -13,7 +13,7 @@ struct RegistryCallTests {
             let node = try three.node(name)
             let end = three.cluster.time + .seconds(12)
             while three.cluster.time < end {
-                let request = Request.createInvite(ThreeNodes.caller, uses: 1, expiresInSeconds: 1)
+                let request = TokenCall.invite(uses: 1, expiresInSeconds: 1).by(ThreeNodes.caller)
                 if case .failure(let refusal) = try three.answer(to: request, at: node) {
                     Issue.record("\(name) refuses at \(three.cluster.time): \(refusal)")
                     return

@@ -7,7 +7,7 @@ import Testing
 struct ReturnTests {
     /// The reasons why a node is not ready.
     private func obstacles(of node: SimulatedNode, in three: ThreeNodes) throws -> [String] {
-        guard case .success(.readiness(let found))? = try three.cluster.answer(to: .readiness, at: node) else {
+        guard case .success(let found)? = try three.cluster.answer(to: ReadinessCall().by(.nobody), at: node) else {
             return ["it does not answer"]
         }
         return found
@@ -47,7 +47,7 @@ struct ReturnTests {
         let (one, away) = (try three.node("n1"), try three.node("n2"))
         let before = try #require(one.registry?.secrets)
         away.crash()
-        guard case .success = try three.answer(to: .removeNode(ThreeNodes.caller, name: "n3"), at: one) else {
+        guard case .success = try three.answer(to: MemberCall.remove("n3").by(ThreeNodes.caller), at: one) else {
             Issue.record("seed \(seed): not removed")
             return
         }

@@ -14,7 +14,7 @@ struct StaleReadTests {
         let alone = try three.busiest()
         let other = try #require(three.cluster.endpoints.first { $0 !== alone })
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: alone) }
-        _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: nil), at: alone)
+        _ = try three.answer(to: AddUsersCall(users, mark: nil).by(ThreeNodes.caller), at: alone)
         try three.cluster.run(for: .seconds(2))
 
         three.cluster.partition([alone])
@@ -83,12 +83,12 @@ struct StaleReadTests {
         #expect(three.cluster.findings.isEmpty)
     }
 
-    private static let counts = Request.counts(ThreeNodes.caller, .dmcheck)
+    private static let counts = CountsCall(service: .dmcheck).by(ThreeNodes.caller)
 
     private func staleCount(at node: SimulatedNode, in three: ThreeNodes) throws -> (users: Int, bound: Duration)? {
-        let answer = try three.answer(to: .stale(Self.counts), at: node)
-        guard case .success(.stale(.counts(let counts), let seconds)) = answer else { return nil }
-        return (counts.unmarked, .seconds(seconds))
+        let answer = try three.answer(to: Self.counts.stale, at: node)
+        guard case .success(let served) = answer else { return nil }
+        return (served.answer.unmarked, .seconds(served.staleSeconds))
     }
 }
 
@@ -109,7 +109,7 @@ private final class StaleReader: SimulatedActor {
         let nodes = cluster.endpoints.filter(\.isRunning)
         if !nodes.isEmpty {
             let node = nodes[turns % nodes.count]
-            let request = Request.stale(.counts(ThreeNodes.caller, .dmcheck))
+            let request = CountsCall(service: .dmcheck).by(ThreeNodes.caller).stale
             if let id = cluster.submit(request, at: node, by: number) {
                 asked[id] = (cluster.time, node.identity.name)
             }
@@ -118,11 +118,12 @@ private final class StaleReader: SimulatedActor {
     }
 
     func answered(
-        _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         guard let (began, node) = asked.removeValue(forKey: id),
-            case .success(.stale(.counts(let counts), let seconds)) = answer
+            case .success(let served as Served<ShardCounts>) = answer
         else { return }
+        let (counts, seconds) = (served.answer, served.staleSeconds)
         answered += 1
         worst = max(worst, .seconds(seconds))
         let since = began - .seconds(seconds)

@@ -19,11 +19,12 @@ struct StrangerTests {
     /// A lease on the users of every shard, for a client that has just registered with `secret`.
     private func lease(_ secret: SecretHash, in three: ThreeNodes) throws -> LeaseID {
         let entry = try three.node("n1")
-        _ = try three.answer(to: .register(Self.client, registration(secret), invite: nil), at: entry)
+        _ = try three.answer(
+            to: RegistrationCall(client: Self.client, registration: registration(secret)).by(.nobody), at: entry)
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 30, key: nil)
         guard
-            case .success(.leased(let answer)) = try three.answer(
-                to: .lease(.client(Self.client, secret), order), at: entry),
+            case .success(let answer) = try three.answer(
+                to: order.by(.client(Self.client, secret)), at: entry),
             let lease = answer.leases.first
         else { throw ThreeNodes.Unexpected(answer: "no lease") }
         return lease.id
@@ -33,27 +34,30 @@ struct StrangerTests {
         let entry = try three.node("n1")
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: entry) }
         let marking = Marking(service: .dmcheck, lane: .normal)
-        _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: marking), at: entry)
+        _ = try three.answer(to: AddUsersCall(users, mark: marking).by(ThreeNodes.caller), at: entry)
         // By then every node knows that there is work.
         try three.cluster.run(for: .seconds(3))
     }
 
     /// Every call that a client can make, on a lease that exists and on one that does not.
-    private func calls(of caller: Caller, on lease: LeaseID) -> [Request] {
+    private func calls(of caller: Caller, on lease: LeaseID) -> [AnyRequest] {
         let never = LeaseID(shard: lease.shard, secret: 5)
         let rows = ["somebody", "else"].compactMap { ScreenName($0) }.map {
             ReportedResult(screenName: $0, verdict: .dm)
         }
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
-        return [lease, never].flatMap { id -> [Request] in
+        return [lease, never].flatMap { id -> [AnyRequest] in
             [
-                .report(caller, id, rows: rows, release: true), .renew(caller, id), .giveBack(caller, id),
-                .showLease(caller, id), .stale(.showLease(caller, id)),
+                ReportCall(lease: id, rows: rows, release: true).by(caller), LeaseCall.renew(id).by(caller),
+                LeaseCall.giveBack(id).by(caller),
+                LeaseCall.show(id).by(caller), LeaseCall.show(id).by(caller).stale.untyped,
             ]
         } + [
-            .lease(caller, order), .leases(caller), .malformedReport(caller), .unknownLease(caller),
-            .client(caller, Self.client), .unregister(caller, Self.client), .authenticate(caller, as: .either),
-            .stale(.leases(caller)),
+            order.by(caller), LeasesCall().by(caller), AuthenticationCall(counting: .malformed).by(caller),
+            AuthenticationCall(counting: .unknownBucket).by(caller),
+            ClientCall(client: Self.client).by(caller), UnregisterCall(client: Self.client).by(caller),
+            AuthenticationCall(as: .either).by(caller),
+            LeasesCall().by(caller).stale.untyped,
         ]
     }
 
@@ -80,7 +84,7 @@ struct StrangerTests {
                         continue
                     }
                 }
-                let taken = Request.register(Self.client, registration(.simulated(9)), invite: nil)
+                let taken = RegistrationCall(client: Self.client, registration: registration(.simulated(9))).by(.nobody)
                 guard case .failure(.identityTaken) = try three.answer(to: taken, at: entry) else {
                     Issue.record("seed \(seed): the id was given to somebody else")
                     continue
@@ -88,8 +92,9 @@ struct StrangerTests {
             }
         }
         #expect(entries.count == 0, "seed \(seed)")
-        let own = try three.answer(to: .giveBack(.client(Self.client, .simulated(1)), lease), at: three.node("n2"))
-        guard case .success(.done) = own else {
+        let own = try three.answer(
+            to: LeaseCall.giveBack(lease).by(.client(Self.client, .simulated(1))), at: three.node("n2"))
+        guard case .success = own else {
             Issue.record("seed \(seed): the client itself is answered \(own)")
             return
         }
@@ -101,7 +106,7 @@ struct StrangerTests {
         let three = try ThreeNodes(seed: seed)
         try addUsers(to: three)
         let old = try lease(.simulated(1), in: three)
-        _ = try three.answer(to: .reset(ThreeNodes.caller, Self.client), at: three.node("n3"))
+        _ = try three.answer(to: ResetCall(client: Self.client).by(ThreeNodes.caller), at: three.node("n3"))
         let entries = try ClientEntries(in: three)
         for entry in three.cluster.endpoints {
             for request in calls(of: .client(Self.client, .simulated(1)), on: old) {
@@ -114,9 +119,13 @@ struct StrangerTests {
         }
         #expect(entries.count == 0, "seed \(seed)")
         let new = Caller.client(Self.client, .simulated(2))
-        _ = try three.answer(to: .register(Self.client, registration(.simulated(2)), invite: nil), at: three.node("n1"))
+        _ = try three.answer(
+            to: RegistrationCall(client: Self.client, registration: registration(.simulated(2))).by(.nobody),
+            at: three.node("n1"))
         for entry in three.cluster.endpoints {
-            for request in [.showLease(new, old), .renew(new, old), .giveBack(new, old)] as [Request] {
+            for request in [LeaseCall.show(old).by(new), LeaseCall.renew(old).by(new), LeaseCall.giveBack(old).by(new)]
+                as [AnyRequest]
+            {
                 let answer = try three.answer(to: request, at: entry)
                 guard case .failure(.leaseGone) = answer else {
                     Issue.record("seed \(seed): \(request) is answered \(answer)")
@@ -124,7 +133,9 @@ struct StrangerTests {
                 }
             }
         }
-        guard case .success(.client(let record)) = try three.answer(to: .client(new, Self.client), at: three.node("n2"))
+        guard
+            case .success(let record) = try three.answer(
+                to: ClientCall(client: Self.client).by(new), at: three.node("n2"))
         else { throw ThreeNodes.Unexpected(answer: "no client") }
         #expect(record.statistics.unknownBucket == 0, "a late call on its own former lease is not a fault")
     }
@@ -145,8 +156,9 @@ struct StrangerTests {
         }
         let lease = try lease(.simulated(1), in: three)
         let caller = Caller.client(Self.client, .simulated(1))
-        let answer = try three.answer(to: .report(caller, lease, rows: [], release: true), at: three.node("n2"))
-        guard case .success(.reported) = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
+        let answer = try three.answer(
+            to: ReportCall(lease: lease, rows: [], release: true).by(caller), at: three.node("n2"))
+        guard case .success = answer else { throw ThreeNodes.Unexpected(answer: "\(answer)") }
         #expect(questions == 0, "seed \(seed)")
     }
 }

@@ -11,12 +11,12 @@ struct SurvivalTests {
         let three = try ThreeNodes(seed: 71)
         let node = try three.node("n1")
         #expect(try three.view(at: node).survivesFailures == 1)
-        _ = try three.answer(to: .drainNode(ThreeNodes.caller, name: "n2"), at: node).get()
+        _ = try three.answer(to: MemberCall.drain("n2").by(ThreeNodes.caller), at: node).get()
         try three.cluster.run(for: .seconds(30))
         let drained = try three.view(at: node)
         #expect(drained.balanced && drained.survivesFailures == 0)
         #expect(drained.members.first { $0.name == "n2" }?.shards == 0)
-        for _ in 1...2 { _ = try three.answer(to: .undrainNode(ThreeNodes.caller, name: "n2"), at: node).get() }
+        for _ in 1...2 { _ = try three.answer(to: UndrainCall(name: "n2").by(ThreeNodes.caller), at: node).get() }
         try three.cluster.run(for: .seconds(30))
         let back = try three.view(at: node)
         #expect(back.balanced && back.survivesFailures == 1 && back.members.allSatisfy { $0.shards == 4 })
@@ -31,10 +31,10 @@ struct SurvivalTests {
         _ = try three.cluster.run(for: .seconds(5))
         #expect(try three.view(at: node).survivesFailures == 0)
         try three.node("n2").hanging = .shards
-        _ = try three.answer(to: .removeNode(ThreeNodes.caller, name: "n3"), at: node).get()
+        _ = try three.answer(to: MemberCall.remove("n3").by(ThreeNodes.caller), at: node).get()
         guard
             case .failure(.conflict(let why)) = try three.answer(
-                to: .undrainNode(ThreeNodes.caller, name: "n3"), at: node)
+                to: UndrainCall(name: "n3").by(ThreeNodes.caller), at: node)
         else {
             Issue.record("it is not refused")
             return
@@ -49,11 +49,7 @@ struct SurvivalTests {
         let three = try ThreeNodes(seed: 73)
         let (node, hanging) = (try three.node("n1"), try three.node("n3"))
         func reasons() throws -> [String]? {
-            if case .readiness(let reasons) = try three.answer(to: .readiness, at: hanging).get() {
-                reasons
-            } else {
-                nil
-            }
+            try three.answer(to: ReadinessCall().by(.nobody), at: hanging).get()
         }
         hanging.hanging = files
         three.cluster.add(Writer(entry: node, pause: .milliseconds(200)))
@@ -74,11 +70,11 @@ struct SurvivalTests {
         func create(_ number: Int) throws -> Bool {
             let change = RegistryCommand.putService(
                 try #require(ServiceName("s\(number)")), ServiceChange(schema: .verdict, settings: []))
-            return (try? three.answer(to: .changeRegistry(ThreeNodes.caller, change), at: node).get()) != nil
+            return (try? three.answer(to: RegistryCall(change).by(ThreeNodes.caller), at: node).get()) != nil
         }
         let refused = try #require(try (0...100).first { try !create($0) })
         let revoke = RegistryCommand.setServiceState(try #require(ServiceName("s0")), .revoked)
-        _ = try three.answer(to: .changeRegistry(ThreeNodes.caller, revoke), at: node).get()
+        _ = try three.answer(to: RegistryCall(revoke).by(ThreeNodes.caller), at: node).get()
         #expect(try create(refused) && !create(refused + 1))
     }
 }

@@ -21,7 +21,7 @@ struct UnknownOutcomeTests {
         let home = entry.identity.placement(.client(Self.volunteer))
         // One node checks the sender, and another executes the report.
         let other = try #require(three.cluster.endpoints.first { $0 !== entry }?.identity.name)
-        _ = try three.answer(to: .moveShard(ThreeNodes.caller, home, to: other), at: entry)
+        _ = try three.answer(to: MoveCall(shard: home, to: other).by(ThreeNodes.caller), at: entry)
         try three.cluster.run(for: .seconds(5))
         try #require(home != lease.shard)
 
@@ -32,7 +32,7 @@ struct UnknownOutcomeTests {
             wasReported = true
             for lost in cluster.endpoints where lost !== entry { cluster.after(.zero) { lost.crash() } }
         }
-        let answer = try three.answer(to: .report(Self.caller, lease, rows: [], release: true), at: entry)
+        let answer = try three.answer(to: ReportCall(lease: lease, rows: [], release: true).by(Self.caller), at: entry)
         #expect(wasReported, "seed \(seed)")
         guard case .failure(let refusal) = answer else { return }
         switch refusal {
@@ -48,13 +48,14 @@ struct UnknownOutcomeTests {
         let shard = try #require(ShardID.all(count: 4).first { $0 != home })
         let marking = Marking(service: .dmcheck, lane: .normal)
         let users = [try three.user(in: shard, at: entry)]
-        _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: marking), at: entry)
+        _ = try three.answer(to: AddUsersCall(users, mark: marking).by(ThreeNodes.caller), at: entry)
         let registration = Registration(
             screenName: "volunteer_1", secret: .simulated(1), capability: Capability(usersPerWindow: 1_000_000),
             invited: false)
-        _ = try three.answer(to: .register(Self.volunteer, registration, invite: nil), at: entry)
+        _ = try three.answer(
+            to: RegistrationCall(client: Self.volunteer, registration: registration).by(.nobody), at: entry)
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 30, key: nil)
-        guard case .success(.leased(let answer)) = try three.answer(to: .lease(Self.caller, order), at: entry),
+        guard case .success(let answer) = try three.answer(to: order.by(Self.caller), at: entry),
             let lease = answer.leases.first
         else { throw ThreeNodes.Unexpected(answer: "no lease") }
         return lease.id

@@ -13,16 +13,16 @@ struct UsageWindowTests {
         let node = try three.node("n1")
         let users = try ShardID.all(count: 4).map { try three.user(in: $0, at: node) }
         let marking = Marking(service: .dmcheck, lane: .normal)
-        _ = try three.answer(to: .addUsers(ThreeNodes.caller, users, mark: marking), at: node)
+        _ = try three.answer(to: AddUsersCall(users, mark: marking).by(ThreeNodes.caller), at: node)
         let client = ClientID(rawValue: 1)
         let registration = Registration(screenName: "ann", secret: .simulated(1), capability: nil, invited: false)
-        _ = try three.answer(to: .register(client, registration, invite: nil), at: node)
+        _ = try three.answer(to: RegistrationCall(client: client, registration: registration).by(.nobody), at: node)
         try three.cluster.run(for: .seconds(1))
 
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
         for _ in users {
-            let response = try three.answer(to: .lease(.client(client, .simulated(1)), order), at: node)
-            guard case .success(.leased(let answer)) = response else {
+            let response = try three.answer(to: order.by(.client(client, .simulated(1))), at: node)
+            guard case .success(let answer) = response else {
                 throw ThreeNodes.Unexpected(answer: "\(response)")
             }
             #expect(answer.leases.count == 1)

@@ -24,7 +24,7 @@ struct WrongClockTests {
         try three.cluster.run(for: .seconds(10))
         for shard in ShardID.all(count: 4) {
             let user = try three.user(in: shard, at: right)
-            guard case .success = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: right)
+            guard case .success = try three.answer(to: AddUsersCall([user], mark: nil).by(ThreeNodes.caller), at: right)
             else {
                 Issue.record("seed \(seed): shard \(shard) does not serve")
                 continue
@@ -75,7 +75,7 @@ struct WrongClockTests {
         try three.cluster.run(for: .seconds(1))
         for shard in ShardID.all(count: 4) {
             let user = try three.user(in: shard, at: ahead)
-            let answer = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: ahead)
+            let answer = try three.answer(to: AddUsersCall([user], mark: nil).by(ThreeNodes.caller), at: ahead)
             guard case .success = answer else {
                 Issue.record("seed \(seed): shard \(shard) does not serve: \(answer)")
                 continue

@@ -18,7 +18,8 @@ struct AbandonedCallsTests {
             if case .register = command { .refused(.notFinished) } else { nil }
         }
         let registration = Registration(screenName: "late", secret: .simulated(2), capability: nil, invited: false)
-        let request = try #require(test.node.submit(.register(test.client, registration, invite: nil)))
+        let request = try #require(
+            test.node.submit(RegistrationCall(client: test.client, registration: registration).by(.nobody)))
         try test.node.run(for: .seconds(1))
         let tried = commands(test, "register")
         #expect(tried > 1)
@@ -31,7 +32,7 @@ struct AbandonedCallsTests {
     @Test("a client that hangs up before its registration was read is not unregistered later")
     func unregistration() throws {
         let test = try TestNode()
-        let request = try #require(test.node.submit(.unregister(test.caller, test.client)))
+        let request = try #require(test.node.submit(UnregisterCall(client: test.client).by(test.caller)))
         test.node.abandon(request)
         try test.node.run(for: .seconds(5))
         #expect(test.script.exchange.isEmpty)
@@ -44,11 +45,11 @@ struct AbandonedCallsTests {
             if case .addUsers = command { .added(UserTally()) } else { nil }
         }
         let users = (0..<18_000).compactMap { ScreenName("u\($0)") }.map { UserReference(screenName: $0) }
-        let request = try #require(test.node.submit(.addUsers(test.operatorCaller, users, mark: nil)))
+        let request = try #require(test.node.submit(AddUsersCall(users, mark: nil).by(test.operatorCaller)))
         test.node.abandon(request)
         try test.node.run(for: .seconds(5))
         let sent = commands(test, "addUsers")
-        _ = try test.answer(to: .addUsers(test.operatorCaller, users, mark: nil))
+        _ = try test.answer(to: AddUsersCall(users, mark: nil).by(test.operatorCaller))
         #expect(sent < commands(test, "addUsers") - sent)
     }
 }

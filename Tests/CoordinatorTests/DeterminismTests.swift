@@ -37,9 +37,9 @@ struct DeterminismTests {
         try test.announce(test.shards)
         for count in 1...5 { test.node.submit(test.order(count: count, waitSeconds: count, key: "k\(count)")) }
         let names = (0..<2000).compactMap { ScreenName("user\($0)") }
-        test.node.submit(.mark(test.operatorCaller, names, Marking(service: .dmcheck, lane: .urgent)))
-        test.node.submit(.statistics(test.operatorCaller))
-        test.node.submit(.cluster(test.operatorCaller, digest: true))
+        test.node.submit(MarkCall(names, Marking(service: .dmcheck, lane: .urgent)).by(test.operatorCaller))
+        test.node.submit(QueryCall.statistics().by(test.operatorCaller))
+        test.node.submit(ClusterCall(digest: true).by(test.operatorCaller))
         try test.node.run(for: .seconds(20))
         test.node.crash()
         try test.node.run(for: .seconds(5))

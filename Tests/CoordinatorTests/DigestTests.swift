@@ -8,10 +8,8 @@ import Testing
 struct DigestTests {
     /// What the cluster's view shows of each shard's only replica.
     private func digests(_ test: TestNode, stale: Bool = false) throws -> [ShardID: [UInt8]] {
-        let request = Request.cluster(test.operatorCaller, digest: true)
-        var answer = try test.answer(to: stale ? .stale(request) : request)
-        if case .success(.stale(let response, _)) = answer { answer = .success(response) }
-        guard case .success(.cluster(let view)) = answer else { return [:] }
+        let request = ClusterCall(digest: true).by(test.operatorCaller)
+        let view = try stale ? test.answer(to: request.stale).get().answer : test.answer(to: request).get()
         return Dictionary(
             uniqueKeysWithValues: view.shards.compactMap { shard in
                 shard.replicas.first?.digest.map { (shard.id, $0) }

@@ -25,11 +25,11 @@ private final class SilentClient {
         lease = LeaseID(shard: ShardID.all(count: 1)[0], secret: 0)
         try set(.leaseSeconds, Self.leaseSeconds)
         let registration = Registration(screenName: "silent", secret: .simulated(2), capability: nil, invited: false)
-        _ = try node.answer(to: .register(ClientID(rawValue: 7), registration, invite: nil))
+        _ = try node.answer(to: RegistrationCall(client: ClientID(rawValue: 7), registration: registration).by(.nobody))
         let users = (0..<3).compactMap { ScreenName("user\($0)") }.map { UserReference(screenName: $0) }
-        _ = try node.answer(to: .addUsers(boss, users, mark: Marking(service: .dmcheck, lane: .normal)))
+        _ = try node.answer(to: AddUsersCall(users, mark: Marking(service: .dmcheck, lane: .normal)).by(boss))
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 5, key: nil)
-        lease = try #require(try node.answer(to: .lease(client, order))?.leases?.first?.id)
+        lease = try #require(try node.answer(to: order.by(client))?.leases?.first?.id)
         node.cluster.onApply = { [unowned self] _, _, entry, _ in
             switch entry.command.flatMap({ try? CommandEnvelope(encoded: $0).command }) {
             case .lapse: expiries[entry.index] = "lapse"
@@ -41,13 +41,13 @@ private final class SilentClient {
 
     func set(_ name: ServiceSettingName, _ value: Int) throws {
         let change = ServiceChange(schema: nil, settings: [.init(name: name, value: value)])
-        _ = try node.answer(to: .changeRegistry(boss, .putService(.dmcheck, change)))
+        _ = try node.answer(to: RegistryCall(.putService(.dmcheck, change)).by(boss))
     }
 
     func run(_ seconds: Int) throws { try node.run(for: .seconds(seconds)) }
 
     func renew() throws {
-        guard case .success(.renewed) = try node.answer(to: .renew(client, lease)) else {
+        guard case .success = try node.answer(to: LeaseCall.renew(lease).by(client)) else {
             Issue.record("the lease is not renewed")
             return
         }
@@ -55,7 +55,7 @@ private final class SilentClient {
 
     /// The users that are leased.
     func leased() throws -> Int {
-        guard case .success(.counts(let counts)) = try node.answer(to: .counts(boss, .dmcheck)) else { return -1 }
+        guard case .success(let counts) = try node.answer(to: CountsCall(service: .dmcheck).by(boss)) else { return -1 }
         return counts.leased
     }
 }

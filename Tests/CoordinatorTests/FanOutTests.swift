@@ -25,8 +25,8 @@ struct FanOutTests {
             tally.accountMismatches = rows.indices.filter { rows[$0].screenName == odd }
             return .added(tally)
         }
-        let answer = try test.answer(to: .addUsers(test.operatorCaller, users(3000), mark: nil))
-        guard case .success(.added(let tally)) = answer else {
+        let answer = try test.answer(to: AddUsersCall(users(3000), mark: nil).by(test.operatorCaller))
+        guard case .success(let tally) = answer else {
             Issue.record("\(answer)")
             return
         }
@@ -37,7 +37,7 @@ struct FanOutTests {
     @Test("more rows than one request may carry are refused, and nothing is committed")
     func tooMany() throws {
         let test = try TestNode()
-        let answer = try test.answer(to: .addUsers(test.operatorCaller, users(18_001), mark: nil))
+        let answer = try test.answer(to: AddUsersCall(users(18_001), mark: nil).by(test.operatorCaller))
         guard case .failure(.invalidFields(let field, _)) = answer else {
             Issue.record("\(answer)")
             return
@@ -57,7 +57,7 @@ struct FanOutTests {
             return .marked(tally)
         }
         let marking = Marking(service: .dmcheck, lane: .normal)
-        guard case .success(.marked(let tally)) = try test.answer(to: .mark(test.operatorCaller, names, marking)) else {
+        guard case .success(let tally) = try test.answer(to: MarkCall(names, marking).by(test.operatorCaller)) else {
             Issue.record("not marked")
             return
         }
@@ -84,8 +84,7 @@ struct FanOutTests {
         var pages = 0
         repeat {
             let page = PageRequest(cursor: cursor, limit: 3)
-            let response = try test.answer(to: .list(test.operatorCaller, allUsers.plan, page)).get()
-            let listing = try #require(response.items(of: allUsers))
+            let listing = try test.answer(to: ListingCall(allUsers, page).by(test.operatorCaller)).get()
             #expect(listing.items.count <= 3)
             names += listing.items.map(\.user.screenName.folded)
             cursor = listing.next
@@ -100,7 +99,7 @@ struct FanOutTests {
     func badCursor(cursor: [UInt8]) throws {
         let test = try TestNode()
         let page = PageRequest(cursor: cursor, limit: 3)
-        let answer = try test.answer(to: .list(test.operatorCaller, allUsers.plan, page))
+        let answer = try test.answer(to: ListingCall(allUsers, page).by(test.operatorCaller))
         guard case .failure(.invalidRequest(let field, _)) = answer else {
             Issue.record("\(answer)")
             return
@@ -118,7 +117,8 @@ struct FanOutTests {
             counts.byVerdict = [VerdictCount(verdict: .dm, count: 2)]
             return .counts(counts)
         }
-        guard case .success(.counts(let counts)) = try test.answer(to: .counts(test.operatorCaller, .dmcheck)) else {
+        guard case .success(let counts) = try test.answer(to: CountsCall(service: .dmcheck).by(test.operatorCaller))
+        else {
             Issue.record("no counts")
             return
         }
@@ -129,22 +129,22 @@ struct FanOutTests {
     @Test("a cursor is refused if its shard could not continue from it")
     func badShardCursor() throws {
         let test = try TestNode(shards: 1)
-        func asksShard(_ kind: ListingPlan.Kind, _ after: [UInt8], _ request: (PageRequest) -> Request) throws -> Bool {
+        func asksShard(_ kind: ListingKind, _ after: [UInt8], _ request: (PageRequest) -> AnyRequest) throws -> Bool {
             let answer = try test.answer(to: request(PageRequest(cursor: [1, kind.rawValue, 0, 1, 1] + after)))
             return answer.refusal != .invalidRequest(field: "cursor", detail: "not a cursor of this listing")
         }
-        let listings: [(ListingPlan, valid: [UInt8])] = [
-            (allUsers.plan, [2]), (PagedQuery.clients.plan, [2]), (PagedQuery.reverts(of: test.client).plan, [2]),
-            (PagedQuery.observations(ClientWork(client: test.client)).plan, [2, 0]),
-        ]
-        for (plan, valid) in listings {
+        func check<Item>(_ query: PagedQuery<Item>, valid: [UInt8]) throws {
             let asked = try [valid, valid + [0], [0x80], []].map {
-                try asksShard(plan.kind, $0) { .list(.node, plan, $0) }
+                try asksShard(query.kind, $0) { ListingCall(query, $0).by(.node) }
             }
             #expect(asked == [true, false, false, false])
         }
+        try check(allUsers, valid: [2])
+        try check(.clients, valid: [2])
+        try check(.reverts(of: test.client), valid: [2])
+        try check(.observations(ClientWork(client: test.client)), valid: [2, 0])
         let asked = try [[1, 0, 0, 0], [1]].map {
-            try asksShard(.edges, $0) { .exportRelations(.node, RelationFilter(), $0) }
+            try asksShard(.edges, $0) { RelationsCall(of: .everyone, filter: RelationFilter(), page: $0).by(.node) }
         }
         #expect(asked == [true, false])
     }

@@ -13,7 +13,7 @@ struct LeaseCallTests {
         test.script.onCommand = { command, _ in
             if case .report = command { .refused(.notYours) } else { nil }
         }
-        let answer = try test.answer(to: .report(test.caller, id, rows: [], release: true))
+        let answer = try test.answer(to: ReportCall(lease: id, rows: [], release: true).by(test.caller))
         #expect(answer.refusal == .leaseNotYours)
         #expect(
             test.script.exchange.last?.command == .fault(test.client, .notOwnBucket, count: 1, lease: id))
@@ -30,7 +30,9 @@ struct LeaseCallTests {
             if case .authenticate = query { .refused(.unauthenticated) } else { nil }
         }
         let id = LeaseID(shard: test.shards[1], secret: 3)
-        #expect(try test.answer(to: .report(test.caller, id, rows: [], release: true)).refusal == .unauthenticated)
+        #expect(
+            try test.answer(to: ReportCall(lease: id, rows: [], release: true).by(test.caller)).refusal
+                == .unauthenticated)
         #expect(!test.script.exchange.contains { name(of: $0.command) == "fault" })
     }
 
@@ -46,10 +48,12 @@ struct LeaseCallTests {
             }
         }
         try test.announce(test.shards)
-        let requests: [Request] = [
-            .report(test.caller, id, rows: [], release: true), .renew(test.caller, id), .giveBack(test.caller, id),
-            test.order(), .unregister(test.caller, test.client), .malformedReport(test.caller),
-            .unknownLease(test.caller),
+        let requests: [AnyRequest] = [
+            ReportCall(lease: id, rows: [], release: true).by(test.caller), LeaseCall.renew(id).by(test.caller),
+            LeaseCall.giveBack(id).by(test.caller),
+            test.order().untyped, UnregisterCall(client: test.client).by(test.caller),
+            AuthenticationCall(counting: .malformed).by(test.caller),
+            AuthenticationCall(counting: .unknownBucket).by(test.caller),
         ]
         for request in requests { #expect(try test.answer(to: request).refusal == .unauthenticated, "\(request)") }
         #expect(test.script.exchange.isEmpty)
@@ -75,15 +79,17 @@ struct LeaseCallTests {
             }
         }
         let rows = [ReportedResult(screenName: try #require(ScreenName("a")), verdict: .dm)]
-        let report = Request.report(test.caller, id, rows: rows, release: false)
+        let report = ReportCall(lease: id, rows: rows).by(test.caller)
         if isKnown {
-            #expect(try test.answer(to: .giveBack(test.caller, id)).isDone)
+            #expect(try test.answer(to: LeaseCall.giveBack(id).by(test.caller)).isDone)
             #expect(try test.answer(to: report).receipt == receipt)
-            for gone in [Request.renew(test.caller, id), .showLease(test.caller, id)] {
+            for gone in [LeaseCall.renew(id).by(test.caller), LeaseCall.show(id).by(test.caller)] as [AnyRequest] {
                 #expect(try test.answer(to: gone).refusal == .leaseGone)
             }
         } else {
-            for request in [.giveBack(test.caller, id), report, .renew(test.caller, id)] {
+            for request in [
+                LeaseCall.giveBack(id).by(test.caller), report.untyped, LeaseCall.renew(id).by(test.caller),
+            ] as [AnyRequest] {
                 #expect(try test.answer(to: request).refusal == .unauthenticated)
             }
         }
@@ -109,7 +115,7 @@ struct LeaseCallTests {
             receipt.remaining = 4
             return .reported(receipt)
         }
-        let answer = try #require(try test.answer(to: .report(test.caller, id, rows: rows, release: false)).receipt)
+        let answer = try #require(try test.answer(to: ReportCall(lease: id, rows: rows).by(test.caller)).receipt)
         #expect(answer.accepted == 1 && answer.replayed == 1 && answer.remaining == 4)
         #expect(answer.rejected == foretold.receipt.rejected)
         #expect(
@@ -121,7 +127,7 @@ struct LeaseCallTests {
         // No remaining row has an effect.
         foretold.rows = []
         test.script.forget()
-        #expect(try test.answer(to: .report(test.caller, id, rows: rows, release: false)).receipt == foretold.receipt)
+        #expect(try test.answer(to: ReportCall(lease: id, rows: rows).by(test.caller)).receipt == foretold.receipt)
         #expect(test.script.exchange.map { name(of: $0.command) } == ["fault"])
     }
 
@@ -135,7 +141,7 @@ struct LeaseCallTests {
         }
         var refusals: Set<Refusal?> = []
         for _ in 0..<300 {
-            refusals.insert(try test.answer(to: .report(test.caller, id, rows: rows, release: false)).refusal)
+            refusals.insert(try test.answer(to: ReportCall(lease: id, rows: rows).by(test.caller)).refusal)
         }
         #expect(refusals == [nil, .unavailable(.notApplied, retryAfterSeconds: 1)])
         #expect(test.script.exchange.count <= 100)
@@ -152,7 +158,7 @@ struct LeaseCallTests {
             guard case .leaseAsGranted = query else { return nil }
             return wasOwn ? .lease(lease(id, deadline: Timestamp(milliseconds: 5))) : .refused(.leaseGone)
         }
-        #expect(try test.answer(to: .renew(test.caller, id)).refusal == .leaseGone)
+        #expect(try test.answer(to: LeaseCall.renew(id).by(test.caller)).refusal == .leaseGone)
         let faults = test.script.exchange.filter { name(of: $0.command) == "fault" }
         #expect(faults.count == (wasOwn ? 0 : 1))
     }
@@ -161,7 +167,7 @@ struct LeaseCallTests {
     func noSuchShard() throws {
         let test = try TestNode()
         let id = LeaseID(shard: try #require(ShardID(rawValue: 900)), secret: 3)
-        #expect(try test.answer(to: .giveBack(test.caller, id)).refusal == .leaseGone)
+        #expect(try test.answer(to: LeaseCall.giveBack(id).by(test.caller)).refusal == .leaseGone)
         #expect(test.script.exchange.map { name(of: $0.command) } == ["fault"])
     }
 
@@ -177,7 +183,7 @@ struct LeaseCallTests {
             default: nil
             }
         }
-        guard case .success(.leases(let leases)) = try test.answer(to: .leases(test.caller)) else {
+        guard case .success(let leases) = try test.answer(to: LeasesCall().by(test.caller)) else {
             Issue.record("no leases")
             return
         }
@@ -188,13 +194,18 @@ struct LeaseCallTests {
     func kindsOfCallers() throws {
         let test = try TestNode()
         let id = LeaseID(shard: test.shards[1], secret: 3)
-        #expect(try test.answer(to: .renew(test.operatorCaller, id)).refusal == .forbidden("only a client may do this"))
         #expect(
-            try test.answer(to: .readRegistry(test.caller)).refusal == .forbidden("only an operator may do this"))
-        #expect(try test.answer(to: .readRegistry(.nobody)).refusal == .unauthenticated)
+            try test.answer(to: LeaseCall.renew(id).by(test.operatorCaller)).refusal
+                == .forbidden("only a client may do this"))
         #expect(
-            try test.answer(to: .readRegistry(.operator(name: "root", .simulated(9)))).refusal == .unauthenticated)
+            try test.answer(to: RegistryReadCall().by(test.caller)).refusal
+                == .forbidden("only an operator may do this"))
+        #expect(try test.answer(to: RegistryReadCall().by(.nobody)).refusal == .unauthenticated)
         #expect(
-            try test.answer(to: .readRegistry(.operator(name: "toor", .simulated(1)))).refusal == .unauthenticated)
+            try test.answer(to: RegistryReadCall().by(.operator(name: "root", .simulated(9)))).refusal
+                == .unauthenticated)
+        #expect(
+            try test.answer(to: RegistryReadCall().by(.operator(name: "toor", .simulated(1)))).refusal
+                == .unauthenticated)
     }
 }

@@ -113,7 +113,7 @@ struct LeaseExchangeTests {
         let requests = try (10..<20 as Range<UInt64>).map { number in
             let order = LeaseOrder(service: .dmcheck, count: 10, waitSeconds: 0, key: nil)
             let caller = Caller.client(ClientID(rawValue: number), .simulated(2))
-            return try #require(test.node.submit(.lease(caller, order)))
+            return try #require(test.node.submit(order.by(caller)))
         }
         try test.node.run(for: .seconds(2))
         for request in requests { #expect(test.node.takeAnswer(to: request)?.leases?.count == 1) }
@@ -144,7 +144,7 @@ struct LeaseExchangeTests {
         let answer = try test.answer(to: test.order())
         #expect(answer.leases == [])
         #expect(test.script.exchange.isEmpty)
-        guard case .success(.leased(let empty)) = answer else { return }
+        guard case .success(let empty) = answer else { return }
         #expect(empty.retryAfterSeconds != nil)
     }
 
@@ -159,7 +159,7 @@ struct LeaseExchangeTests {
             if case .reserve = command { .reserved(refused) } else { nil }
         }
         let answer = try test.answer(to: test.order())
-        guard case .success(.leased(let empty)) = answer else {
+        guard case .success(let empty) = answer else {
             Issue.record("\(answer)")
             return
         }
@@ -192,7 +192,7 @@ struct LeaseExchangeTests {
             }
         }
         try test.announce([shard])
-        _ = try test.answer(to: .giveBack(test.caller, LeaseID(shard: shard, secret: 5)))
+        _ = try test.answer(to: LeaseCall.giveBack(LeaseID(shard: shard, secret: 5)).by(test.caller))
         let answer = try test.answer(to: test.order())
         #expect(answer.leases == [])
         #expect(delivered)

@@ -21,7 +21,7 @@ struct OutboxTests {
             return [(target, event)]
         }
         let name = try #require(test.name(on: source))
-        for _ in 0..<100 { test.node.submit(.deleteUser(test.operatorCaller, name)) }
+        for _ in 0..<100 { test.node.submit(UserDeletionCall(name: name).by(test.operatorCaller)) }
         try test.node.run(for: .seconds(10))
         var next: UInt64 = 1
         var counts: [Int] = []
@@ -50,7 +50,7 @@ struct OutboxTests {
         for round in 0..<20 {
             test.script.forget()
             for shard in [source, target] {
-                _ = try test.answer(to: .deleteUser(test.operatorCaller, #require(test.name(on: shard))))
+                _ = try test.answer(to: UserDeletionCall(name: #require(test.name(on: shard))).by(test.operatorCaller))
             }
             guard case .inbox = test.script.commands.first(where: { $0.shard == target })?.command else {
                 Issue.record("the event was overtaken in round \(round)")
@@ -65,7 +65,7 @@ struct OutboxTests {
     @Test("without another command, the end of a lease waits only for a moment")
     func shortWait() throws {
         let (test, source, target) = try nodeThatEndsLeases()
-        _ = try test.answer(to: .deleteUser(test.operatorCaller, #require(test.name(on: source))))
+        _ = try test.answer(to: UserDeletionCall(name: #require(test.name(on: source))).by(test.operatorCaller))
         try test.node.run(for: .milliseconds(50))
         #expect(test.script.commands.count { $0.shard == target } == 1)
     }

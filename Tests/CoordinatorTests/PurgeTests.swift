@@ -1,4 +1,5 @@
 import Checks
+import ClusterSimulation
 import Coordinator
 import Testing
 
@@ -20,7 +21,7 @@ struct PurgeTests {
         for _ in 0..<5 {
             script.nextPurge = Timestamp(milliseconds: test.node.now.wall.milliseconds + 2000)
             // The shard reports the time with the next entry that it applies.
-            _ = try test.node.answer(to: .deleteUser(test.operatorCaller, name))
+            _ = try test.node.answer(to: UserDeletionCall(name: name).by(test.operatorCaller))
             try test.node.run(for: .seconds(5))
         }
         #expect(purges == 5)

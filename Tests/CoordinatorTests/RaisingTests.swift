@@ -41,7 +41,7 @@ struct RaisingTests {
         let script = Script()
         let node = try LoneNode(seed: 1, shards: 2, store: script, design: design)
         try node.runUntilReady()
-        let request = Request.deleteUser(.node, try #require(ScreenName("ann.example")))
+        let request = UserDeletionCall(name: try #require(ScreenName("ann.example"))).by(.node)
         let answer = try node.answer(to: request)
         let isConflict = if case .conflict? = answer?.refusal { true } else { false }
         #expect(isConflict)
@@ -96,7 +96,7 @@ struct RaisingTests {
         try node.runUntilReady()
         let fans = try #require(ServiceName("fans"))
         let change = ServiceChange(schema: .users, settings: [], direction: .followers)
-        let request = Request.changeRegistry(.node, .putService(fans, change))
+        let request = RegistryCall(.putService(fans, change)).by(.node)
         #expect(try node.answer(to: request)?.refusal != nil)
         node.upgrade()
         try node.run(for: .seconds(10))
@@ -153,7 +153,7 @@ struct RaisingTests {
         func isAccepted() throws -> Bool {
             let caller = Caller.client(ClientID(rawValue: 1), .simulated(2))
             let lease = LeaseID(shard: ShardID(index: 0), secret: 1)
-            return try node.answer(to: .report(caller, lease, rows: [row], release: false))?.receipt != nil
+            return try node.answer(to: ReportCall(lease: lease, rows: [row]).by(caller))?.receipt != nil
         }
         #expect(try isAccepted())
         row.details["language"] = .text("en")

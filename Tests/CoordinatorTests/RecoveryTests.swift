@@ -89,7 +89,7 @@ struct RecoveryTests {
     @Test("after every restart each shard is handed the registry's configuration before it serves")
     func configuration() throws {
         let test = try TestNode()
-        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .setServiceState(.dmcheck, .paused)))
+        _ = try test.answer(to: RegistryCall(.setServiceState(.dmcheck, .paused)).by(test.operatorCaller))
         test.script.forget()
         test.node.crash()
         try test.node.runUntilReady()
@@ -108,15 +108,14 @@ struct RecoveryTests {
         let name = try #require(ServiceName("extra"))
         let change = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 50)])
         guard
-            case .success(.service(_, created: true)) = try test.answer(
-                to: .changeRegistry(test.operatorCaller, .putService(name, change)))
+            try test.answer(to: RegistryCall.putService(name, change).by(test.operatorCaller)).get().isNew
         else {
             Issue.record("seed \(seed): not created")
             return
         }
         test.node.crash()
         try test.node.runUntilReady()
-        guard case .success(.registry(let registry)) = try test.answer(to: .readRegistry(test.operatorCaller)),
+        guard case .success(let registry) = try test.answer(to: RegistryReadCall().by(test.operatorCaller)),
             let service = registry.service(name)
         else {
             Issue.record("seed \(seed): lost")

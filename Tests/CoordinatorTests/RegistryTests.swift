@@ -9,7 +9,7 @@ struct RegistryTests {
     @Test("a new cluster has the service that checks messages, a paused sample, and default settings")
     func N1_founding() throws {
         let test = try TestNode()
-        guard case .success(.registry(let registry)) = try test.answer(to: .readRegistry(test.operatorCaller)) else {
+        guard case .success(let registry) = try test.answer(to: RegistryReadCall().by(test.operatorCaller)) else {
             Issue.record("no services")
             return
         }
@@ -29,7 +29,7 @@ struct RegistryTests {
     func N1_changesReachShards() throws {
         let test = try TestNode()
         let change = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 20)])
-        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putService(.dmcheck, change)))
+        _ = try test.answer(to: RegistryCall(.putService(.dmcheck, change)).by(test.operatorCaller))
         let configured = test.script.commands.compactMap { entry -> (ShardID, Int?)? in
             guard case .configure(let domain) = entry.command else { return nil }
             return (entry.shard, domain.services.first { $0.name == .dmcheck }?.settings.bucketSize)
@@ -44,7 +44,7 @@ struct RegistryTests {
         let change = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 0)])
         guard
             case .failure(.invalidFields(let field, _)) = try test.answer(
-                to: .changeRegistry(test.operatorCaller, .putService(.dmcheck, change)))
+                to: RegistryCall(.putService(.dmcheck, change)).by(test.operatorCaller))
         else {
             Issue.record("taken")
             return
@@ -69,7 +69,7 @@ struct RegistryTests {
         let change = ServiceChange(schema: nil, settings: settings)
         guard
             case .failure(.invalidFields(let named, _)) = try test.answer(
-                to: .changeRegistry(test.operatorCaller, .putService(.dmcheck, change)))
+                to: RegistryCall(.putService(.dmcheck, change)).by(test.operatorCaller))
         else {
             Issue.record("taken")
             return
@@ -80,10 +80,10 @@ struct RegistryTests {
     @Test("a revoked service stays revoked")
     func N1_revoked() throws {
         let test = try TestNode()
-        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .setServiceState(.dmcheck, .revoked)))
+        _ = try test.answer(to: RegistryCall(.setServiceState(.dmcheck, .revoked)).by(test.operatorCaller))
         guard
             case .failure(.conflict) = try test.answer(
-                to: .changeRegistry(test.operatorCaller, .setServiceState(.dmcheck, .active)))
+                to: RegistryCall(.setServiceState(.dmcheck, .active)).by(test.operatorCaller))
         else {
             Issue.record("resumed")
             return
@@ -95,10 +95,11 @@ struct RegistryTests {
         let test = try TestNode()
         var settings = ClusterSettings()
         settings.enrollment = .invite
-        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putSettings(settings)))
+        _ = try test.answer(to: RegistryCall(.putSettings(settings)).by(test.operatorCaller))
         guard
-            case .success(.invite(let text, _)) = try test.answer(
-                to: .createInvite(test.operatorCaller, uses: 1, expiresInSeconds: 60))
+            case .success(let text) = try test.answer(
+                to: TokenCall.invite(uses: 1, expiresInSeconds: 60).by(test.operatorCaller)
+            ).map(\.secret)
         else {
             Issue.record("no invite")
             return
@@ -109,9 +110,11 @@ struct RegistryTests {
             guard registration.invited else { return .refused(.inviteRequired) }
             return .registered(record(of: id), created: true)
         }
-        func register(_ id: UInt64, _ invite: String?) throws -> Result<Response, Refusal> {
+        func register(_ id: UInt64, _ invite: String?) throws -> Result<Upserted<ClientRecord>, Refusal> {
             let registration = Registration(screenName: "me", secret: .simulated(2), capability: nil, invited: false)
-            return try test.answer(to: .register(ClientID(rawValue: id), registration, invite: invite))
+            return try test.answer(
+                to: RegistrationCall(client: ClientID(rawValue: id), registration: registration, invite: invite).by(
+                    .nobody))
         }
         #expect(try register(1, nil).refusal == .inviteRequired)
         #expect(try register(1, "guessed").refusal == .inviteRequired)
@@ -125,7 +128,7 @@ struct RegistryTests {
         let test = try TestNode()
         var settings = ClusterSettings()
         settings.enrollment = .invite
-        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putSettings(settings)))
+        _ = try test.answer(to: RegistryCall(.putSettings(settings)).by(test.operatorCaller))
         test.script.onQuery = { query, _ in
             if case .mayRegister(_, let registration) = query, !registration.invited {
                 .refused(.inviteRequired)
@@ -138,10 +141,11 @@ struct RegistryTests {
             if case .persist(_, let write) = effect, write.group == .registry { entries += write.entries.count }
         }
         let registration = Registration(screenName: "me", secret: .simulated(2), capability: nil, invited: false)
-        let guess = Request.register(ClientID(rawValue: 1), registration, invite: "guessed")
+        let guess = RegistrationCall(client: ClientID(rawValue: 1), registration: registration, invite: "guessed").by(
+            .nobody)
         #expect(try test.answer(to: guess).refusal == .inviteRequired)
         #expect(entries == 0 && test.script.exchange.isEmpty)
-        _ = try test.answer(to: .createInvite(test.operatorCaller, uses: 1, expiresInSeconds: 60))
+        _ = try test.answer(to: TokenCall.invite(uses: 1, expiresInSeconds: 60).by(test.operatorCaller)).map(\.secret)
         #expect(entries == 1)
     }
 
@@ -150,10 +154,11 @@ struct RegistryTests {
         let test = try TestNode()
         var settings = ClusterSettings()
         settings.enrollment = .invite
-        _ = try test.answer(to: .changeRegistry(test.operatorCaller, .putSettings(settings)))
+        _ = try test.answer(to: RegistryCall(.putSettings(settings)).by(test.operatorCaller))
         guard
-            case .success(.invite(let text, _)) = try test.answer(
-                to: .createInvite(test.operatorCaller, uses: 5, expiresInSeconds: 60))
+            case .success(let text) = try test.answer(
+                to: TokenCall.invite(uses: 5, expiresInSeconds: 60).by(test.operatorCaller)
+            ).map(\.secret)
         else {
             Issue.record("no invite")
             return
@@ -164,7 +169,8 @@ struct RegistryTests {
         }
         try test.node.run(for: .seconds(61))
         let registration = Registration(screenName: "me", secret: .simulated(2), capability: nil, invited: false)
-        let answer = try test.answer(to: .register(ClientID(rawValue: 1), registration, invite: text))
+        let answer = try test.answer(
+            to: RegistrationCall(client: ClientID(rawValue: 1), registration: registration, invite: text).by(.nobody))
         #expect(answer.refusal == .inviteRequired)
     }
 

@@ -9,32 +9,29 @@ struct StaleReadTests {
     @Test("is linearizable, because no other replica exists")
     func exact() throws {
         let test = try TestNode()
-        let reads: [Request] = [
-            .counts(test.operatorCaller, .dmcheck), .statistics(test.operatorCaller),
-            .readRegistry(test.operatorCaller),
-            .readRegistry(test.operatorCaller), .list(test.operatorCaller, PagedQuery.clients.plan, PageRequest()),
-            .leases(test.caller),
-            .authenticate(test.operatorCaller, as: .operator), .cluster(test.operatorCaller, digest: true),
+        let reads: [AnyRequest] = [
+            CountsCall(service: .dmcheck).by(test.operatorCaller), QueryCall.statistics().by(test.operatorCaller),
+            RegistryReadCall().by(test.operatorCaller),
+            RegistryReadCall().by(test.operatorCaller), ListingCall(.clients, PageRequest()).by(test.operatorCaller),
+            LeasesCall().by(test.caller),
+            AuthenticationCall(as: .operator).by(test.operatorCaller),
+            ClusterCall(digest: true).by(test.operatorCaller),
         ]
         for read in reads {
-            guard case .success(.stale(let response, seconds: 0)) = try test.answer(to: .stale(read)) else {
-                Issue.record("\(read)")
-                continue
-            }
-            if case .stale = response { Issue.record("the answer to \(read) is wrapped as stale twice") }
+            #expect(try test.answer(to: read.stale).get().staleSeconds == 0, "\(read)")
         }
     }
 
     @Test("changes nothing: no last access is written, no digest is taken")
     func leavesNoTrace() throws {
         let test = try TestNode()
-        _ = try test.answer(to: .stale(.leases(test.caller)))
-        _ = try test.answer(to: .stale(.cluster(test.operatorCaller, digest: true)))
+        _ = try test.answer(to: LeasesCall().by(test.caller).stale)
+        _ = try test.answer(to: ClusterCall(digest: true).by(test.operatorCaller).stale)
         try test.node.run(for: .seconds(5))
         #expect(!test.script.commands.contains { if case .touch = $0.command { true } else { false } })
         #expect(test.script.exchange.isEmpty)
 
-        _ = try test.answer(to: .leases(test.caller))
+        _ = try test.answer(to: LeasesCall().by(test.caller))
         try test.node.run(for: .seconds(5))
         #expect(test.script.commands.contains { if case .touch = $0.command { true } else { false } })
     }
@@ -46,7 +43,7 @@ struct StaleReadTests {
         test.script.onQuery = { query, _ in
             if case .lease = query { .refused(.notYours) } else { nil }
         }
-        #expect(try test.answer(to: .stale(.showLease(test.caller, id))).refusal == .leaseNotYours)
+        #expect(try test.answer(to: LeaseCall.show(id).by(test.caller).stale).refusal == .leaseNotYours)
         try test.node.run(for: .seconds(1))
         #expect(test.script.exchange.map(\.command) == [.fault(test.client, .notOwnBucket, count: 1, lease: id)])
     }
@@ -55,7 +52,7 @@ struct StaleReadTests {
     func refused() throws {
         let test = try TestNode()
         let stranger = Caller.operator(name: "root", .simulated(9))
-        #expect(try test.answer(to: .stale(.counts(stranger, .dmcheck))).refusal == .unauthenticated)
-        #expect(try test.answer(to: .stale(.counts(.nobody, .dmcheck))).refusal == .unauthenticated)
+        #expect(try test.answer(to: CountsCall(service: .dmcheck).by(stranger).stale).refusal == .unauthenticated)
+        #expect(try test.answer(to: CountsCall(service: .dmcheck).by(.nobody).stale).refusal == .unauthenticated)
     }
 }

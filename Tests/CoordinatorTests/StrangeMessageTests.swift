@@ -1,4 +1,5 @@
 import Checks
+import ClusterSimulation
 import Consensus
 import Coordinator
 import HashRing
@@ -8,7 +9,7 @@ import Testing
 struct StrangeMessageTests {
     /// Whether the node still answers.
     private func serves(_ test: TestNode) throws -> Bool {
-        if case .success = try test.answer(to: .readRegistry(test.operatorCaller)) { true } else { false }
+        if case .success = try test.answer(to: RegistryReadCall().by(test.operatorCaller)) { true } else { false }
     }
 
     @Test("a snapshot without contents is dropped")

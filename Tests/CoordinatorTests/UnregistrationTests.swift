@@ -17,7 +17,7 @@ struct UnregistrationTests {
         let test = try TestNode()
         let slots = [ask(1, at: test.shards[0], secret: 4), ask(2, at: test.shards[3], secret: 5)]
         begin(test, open: slots)
-        #expect(try test.answer(to: .unregister(test.caller, test.client)).isDone)
+        #expect(try test.answer(to: UnregisterCall(client: test.client).by(test.caller)).isDone)
         let steps = test.script.exchange.map { name(of: $0.command) }
         #expect(steps.first == "beginUnregister")
         #expect(steps.last == "finishUnregister")
@@ -41,7 +41,7 @@ struct UnregistrationTests {
         test.script.onCommand = { command, _ in
             if case .beginUnregister = command { .refused(.registeredAgain) } else { nil }
         }
-        let answer = try test.answer(to: .unregister(test.caller, test.client))
+        let answer = try test.answer(to: UnregisterCall(client: test.client).by(test.caller))
         #expect(answer.refusal == .unavailable(.notApplied, retryAfterSeconds: 1))
         #expect(
             test.script.exchange.map(\.command) == [
@@ -63,7 +63,7 @@ struct UnregistrationTests {
             default: return nil
             }
         }
-        #expect(try test.answer(to: .unregister(test.caller, test.client)).isDone)
+        #expect(try test.answer(to: UnregisterCall(client: test.client).by(test.caller)).isDone)
         #expect(test.script.exchange.contains { $0.command == .cancel(late.lease, client: test.client) })
     }
 
@@ -73,7 +73,7 @@ struct UnregistrationTests {
         begin(test, open: [])
         let request = try #require(test.node.submit(test.order(waitSeconds: 20)))
         try test.node.run(for: .seconds(1))
-        #expect(try test.answer(to: .unregister(test.caller, test.client)).isDone)
+        #expect(try test.answer(to: UnregisterCall(client: test.client).by(test.caller)).isDone)
         try test.node.run(for: .seconds(1))
         #expect(test.node.takeAnswer(to: request)?.refusal == .unauthenticated)
     }
@@ -83,12 +83,12 @@ struct UnregistrationTests {
         let test = try TestNode()
         let other = ClientID(rawValue: 99)
         #expect(
-            try test.answer(to: .unregister(test.caller, other)).refusal
+            try test.answer(to: UnregisterCall(client: other).by(test.caller)).refusal
                 == .forbidden("a client may only do this for itself"))
         test.script.onQuery = { query, _ in
             if case .authenticate = query { .refused(.unauthenticated) } else { nil }
         }
-        #expect(try test.answer(to: .unregister(test.caller, other)).refusal == .unauthenticated)
+        #expect(try test.answer(to: UnregisterCall(client: other).by(test.caller)).refusal == .unauthenticated)
         #expect(test.script.exchange.isEmpty)
     }
 }

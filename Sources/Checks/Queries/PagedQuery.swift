@@ -2,34 +2,8 @@ import Coding
 
 /// A listing that callers read page by page, from one shard or from all.
 ///
-/// To add one, add its ``Query``, a ``ListingPlan/Kind`` and an extension like those below.
+/// To add one, add its ``Query``, a ``ListingKind`` and an extension like those below.
 package struct PagedQuery<Item: Hashable & Sendable>: Sendable {
-    package let plan: ListingPlan
-    /// A shard's part of a page; `nil` if the result has another type.
-    package let part: @Sendable (QueryResult) -> Listing<Item>?
-
-    /// - Parameter cursor: the type that the shard decodes its cursor as; `nil` if any bytes are a cursor.
-    private init(
-        _ kind: ListingPlan.Kind, in scope: ListingPlan.Scope, cursor: (any (Coded & Sendable).Type)?,
-        query: @escaping @Sendable (Page) -> Query, part: @escaping @Sendable (QueryResult) -> Listing<Item>?
-    ) {
-        self.part = part
-        plan = ListingPlan(
-            kind: kind, scope: scope, query: query, extent: { part($0).map { ($0.items.count, $0.next) } },
-            isCursor: { cursor?.canDecode($0) ?? true })
-    }
-}
-
-/// What a node must know to collect a page of a ``PagedQuery``. It does not depend on the type of the items.
-package struct ListingPlan: Sendable {
-    /// Part of each cursor, so that a listing refuses the cursors of others. A number is never reused.
-    package enum Kind: UInt8, Sendable {
-        case clients = 1, users, export, activity, events
-        case relationsOut = 60, relationsIn, edges
-        case reverts = 80, observations
-        case follows = 90, askedAccounts
-    }
-
     package enum Scope: Sendable {
         case allShards
         /// All shards, after the client's home has confirmed that the client exists.
@@ -38,15 +12,32 @@ package struct ListingPlan: Sendable {
         case shard(of: ScreenName)
     }
 
-    package let kind: Kind
+    package let kind: ListingKind
     package let scope: Scope
     package let query: @Sendable (Page) -> Query
-    /// The number of items in a shard's result, and its next cursor; `nil` if the result has another type.
-    package let extent: @Sendable (QueryResult) -> (count: Int, next: [UInt8]?)?
+    /// A shard's part of a page; `nil` if the result has another type.
+    package let part: @Sendable (QueryResult) -> Listing<Item>?
     /// Whether a shard can continue from these bytes.
     package let isCursor: @Sendable ([UInt8]) -> Bool
 
     package var needs: Needs { query(Page(limit: 1)).needs }
+
+    /// - Parameter cursor: the type that the shard decodes its cursor as; `nil` if any bytes are a cursor.
+    private init(
+        _ kind: ListingKind, in scope: Scope, cursor: (any (Coded & Sendable).Type)?,
+        query: @escaping @Sendable (Page) -> Query, part: @escaping @Sendable (QueryResult) -> Listing<Item>?
+    ) {
+        (self.kind, self.scope, self.query, self.part) = (kind, scope, query, part)
+        isCursor = { cursor?.canDecode($0) ?? true }
+    }
+}
+
+/// Part of each cursor, so that a listing refuses the cursors of others. A number is never reused.
+package enum ListingKind: UInt8, Sendable {
+    case clients = 1, users, export, activity, events
+    case relationsOut = 60, relationsIn, edges
+    case reverts = 80, observations
+    case follows = 90, askedAccounts
 }
 
 extension PagedQuery<ClientRecord> {

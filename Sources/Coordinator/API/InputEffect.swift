@@ -63,7 +63,7 @@ package struct PersistTicket: Hashable, Comparable, Sendable {
 package enum Input: Sendable {
     /// Time passed; due by ``Coordinator/nextDeadline`` at the latest.
     case tick
-    case request(RequestID, Request)
+    case request(RequestID, Submission)
     /// A call was forwarded to the shard's leader. The coordinator watches that node and may emit ``Effect/silent(_:)``.
     case forwarding(ShardID)
     /// The caller no longer waits. A long poll is dropped; a mutation that has started continues.
@@ -124,7 +124,7 @@ package enum Effect: Sendable {
     case apply(ShardID, [CommittedEntry])
     /// Query the shard after all earlier `apply` effects. `at` is the wall time of the query.
     case query(QueryID, ShardID, Query, at: Timestamp)
-    case reply(RequestID, Result<Response, Refusal>)
+    case reply(RequestID, Result<AnyServed, Refusal>)
     /// Compact the group's log through this index. The configuration is the one in force at that index or later.
     case compact(GroupKey, through: LogIndex, Configuration)
     /// The registry changed; the runtime reads limits and settings from it (rate limits, enrollment).

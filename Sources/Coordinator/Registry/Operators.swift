@@ -149,7 +149,7 @@ extension Registry {
 
 /// The last use of each operator on this node. The registry is updated at most once an hour per operator, so using a
 /// token causes almost no writes.
-struct OperatorUses: Sendable {
+package struct OperatorUses: Sendable {
     private struct Use {
         var at: Timestamp
         /// When a use was last reported to the registry, on the monotonic clock.
@@ -207,5 +207,23 @@ private struct OperatorUseReport: Duty {
     func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
         if reply.loss != nil { node.note(.operatorUseLost(caller.secret)) }
         node.end()
+    }
+}
+
+/// An operator as the API shows it.
+package struct OperatorRecord: Hashable, Sendable {
+    /// Without `op-`.
+    package var name: String
+    package var createdAt: Timestamp
+    /// May be up to an hour out of date. `nil` if the token was never used.
+    package var lastUsedAt: Timestamp?
+    /// The founding node, for the operator that is revoked together with it.
+    package var node: String?
+
+    package init(name: String, createdAt: Timestamp, lastUsedAt: Timestamp?, node: String?) {
+        self.name = name
+        self.createdAt = createdAt
+        self.lastUsedAt = lastUsedAt
+        self.node = node
     }
 }

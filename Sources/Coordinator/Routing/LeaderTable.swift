@@ -85,13 +85,21 @@ extension LeaderTable {
 }
 
 /// Answers as soon as a shard has a reachable leader, or refuses after the time of a normal election.
-struct LeaderWait: Operation {
+package struct LeaderWait: CoordinatorCall, Operation {
+    package typealias Answer = Void
+
     let shard: ShardID
+
+    package init(shard: ShardID) { self.shard = shard }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
+        Plan(self, as: nil, unless: cluster.unknownShardRefusal(of: .shard(shard)))
+    }
 
     var delivery: DeliveryOutcome { .notApplied }
 
     func begin(in node: inout NodeContext) {
-        guard node.awaitLeader(of: shard) else { return node.finish(.done) }
+        guard node.awaitLeader(of: shard) else { return finish(in: &node) }
         node.wake(after: Limits.leaderWait, thenResume)
     }
 
@@ -103,7 +111,7 @@ struct LeaderWait: Operation {
     func handle(_ notice: Notice, in node: inout NodeContext) throws(Refusal) {
         node.stopAwaitingLeader(of: shard)
         switch notice {
-        case .ready: node.finish(.done)
+        case .ready: finish(in: &node)
         case .abandoned: throw .timeout(.notApplied)
         case .shuttingDown, .ending: throw Loss.noLeader.refusal
         }

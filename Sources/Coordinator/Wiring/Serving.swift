@@ -5,37 +5,36 @@ import HashRing
 // Whether the node takes a request, and how it stops taking them.
 
 extension NodeState {
-    /// Checks a request and starts its operation.
-    mutating func begin(_ id: RequestID, _ request: Request) {
-        if case .readiness = request { return agenda.emit(.reply(id, .success(.readiness(obstacles)))) }
-        var (asked, isStale) = (request, false)
-        if case .stale(let read) = request { (asked, isStale) = (read, true) }
-        let plan = plan(for: asked)
+    /// Checks a call and starts its operation.
+    mutating func begin(_ id: RequestID, _ call: some CoordinatorCall, of submission: Submission) {
         do throws(Refusal) {
-            guard let operation = try accept(plan) else {
-                var age: Duration?
+            switch try accept(call.plan(for: submission.caller, in: self), from: submission.caller) {
+            case .operation(let operation): requests.start(operation, for: id, isStale: submission.isStale, in: &agenda)
+            case .result(let result):
                 // Only the registry was read, so its staleness is that of the answer.
-                if isStale, case .operator = plan.caller { age = staleness(of: 0) ?? .zero }
-                return agenda.emit(.reply(id, .success(Response.done.asOld(as: age))))
+                let age: Duration? = submission.isStale ? staleness(of: 0) : nil
+                agenda.emit(.reply(id, result.map { AnyServed($0, age: age) }))
             }
-            requests.start(operation, for: id, isStale: isStale, in: &agenda)
         } catch {
             agenda.emit(.reply(id, .failure(error)))
         }
     }
 
-    /// Checks the caller and what the request needs, and returns the request's operation.
-    private mutating func accept(_ plan: Plan) throws(Refusal) -> (any Operation)? {
+    /// Checks the caller and what the call needs, and returns the work to do.
+    private mutating func accept<Answer>(_ plan: Plan<Answer>, from caller: Caller) throws(Refusal) -> Plan<Answer>.Work
+    {
+        // A node that takes no more calls must still say so.
+        if plan.role == nil, case .result(.success) = plan.work { return plan.work }
         guard requests.hasRoom else { throw Loss.noLeader.refusal }
         if registry.version > 0, registry.stateVersion < plan.needs.version {
             throw .conflict("this request needs the new program on every node; finish the upgrade")
         }
-        switch (plan.caller, plan.role) {
+        switch (caller, plan.role) {
         case (_, nil), (.client, .client), (.client, .either): break
         case (.nobody, _): throw .unauthenticated
         case (.client(let client, let secret), .operator):
             // Only the client's home can tell whether the answer is "unauthenticated" or "forbidden".
-            return CredentialCheck(client: client, secret: secret, answer: .failure(.operatorsOnly))
+            return .operation(CredentialCheck<Answer>(client: client, secret: secret, answer: .failure(.operatorsOnly)))
         case (.operator(let name, let secret), let role):
             guard let caller = registry.operator(name, secret) else { throw .unauthenticated }
             requests.operatorUses.note(caller, in: &agenda)
@@ -43,11 +42,9 @@ extension NodeState {
         case (.node, let role): if role == .client { throw .clientsOnly }
         }
         if let service = plan.needs.service, registry.service(service) == nil { throw Refusal(.unknownService) }
-        if let refusal = plan.refusal { throw refusal }
-        return plan.operation
+        return plan.work
     }
 
-    /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
     var obstacles: [String] {
         var reasons: [String] = []
         if registry.version == 0 { reasons.append("there is no registry yet") }

@@ -14,10 +14,10 @@ package struct DatasetAccess: Sendable {
 
     let environment: HTTPEnvironment
     let caller: Caller
-    /// Kept here, because the body of a streamed answer is made outside the task of its call.
-    private let stale: StaleRead? = StaleRead.current
+    private let stale: StaleRead?
 
-    init(_ environment: HTTPEnvironment, caller: Caller) {
+    init(_ environment: HTTPEnvironment, caller: Caller, stale: StaleRead? = nil) {
+        self.stale = stale
         self.environment = environment
         self.caller = caller
     }
@@ -26,19 +26,18 @@ package struct DatasetAccess: Sendable {
 
     /// - Parameter patiently: repeats the request while a shard has no leader. The first request of a call does not,
     ///   so that its caller learns at once that the cluster is down.
-    func perform(_ request: Request, patiently: Bool = true) async throws -> Response {
+    func run<Answer>(_ call: some CoordinatorCall<Answer>, patiently: Bool = true) async throws -> Answer {
         var attemptsLeft: Int = patiently ? Self.attempts : 1
         let end: ContinuousClock.Instant = .now + Self.pause * Self.attempts
         var mayBeApplied: Bool = false
         while true {
-            do {
-                return try await environment.perform(request, stale: stale)
-            } catch let refusal as Refusal where refusal.isPassing {
-                attemptsLeft -= 1
-                mayBeApplied = mayBeApplied || refusal == refusal.afterAChange
-                guard attemptsLeft > 0, .now < end else { throw mayBeApplied ? refusal.afterAChange : refusal }
-                try await Task.sleep(for: Self.pause)
-            }
+            let result: Result<Answer, Refusal> = await environment.performer.result(
+                of: call, for: caller, stale: stale)
+            guard case .failure(let refusal) = result, refusal.isPassing else { return try result.get() }
+            attemptsLeft -= 1
+            mayBeApplied = mayBeApplied || refusal == refusal.afterAChange
+            guard attemptsLeft > 0, .now < end else { throw mayBeApplied ? refusal.afterAChange : refusal }
+            try await Task.sleep(for: Self.pause)
         }
     }
 
@@ -46,31 +45,26 @@ package struct DatasetAccess: Sendable {
     func step(_ command: DatasetCommand, at shard: ShardID = DatasetID.catalog, patiently: Bool = true) async throws
         -> DatasetStep
     {
-        let response: Response = try await perform(
-            .command(caller, .dataset(command), to: .shard(shard)), patiently: patiently)
-        guard case .outcome(.dataset(let step)) = response else {
-            throw Endpoints.UnexpectedResponse(response: response)
-        }
-        return step
+        try await run(CommandCall.dataset(command, at: shard), patiently: patiently)
     }
 
     /// Has every shard repeat a command until it has ended there, and returns the sum of the steps.
     @discardableResult
     func runInAllShards(_ command: @escaping @Sendable (_ row: Int) -> DatasetCommand) async throws -> DatasetStep {
-        var waiting: ArraySlice<ShardID> = ShardID.all(count: try await registry().shardCount)[...]
+        var waiting: ArraySlice<ShardID> = ShardID.all(count: try await run(RegistryReadCall()).shardCount)[...]
         return try await withThrowingTaskGroup(of: DatasetStep.self) { group in
             var sum = DatasetStep()
-            for shard in waiting.prefix(Self.shardsAtOnce) { group.addTask { try await run(command, at: shard) } }
+            for shard in waiting.prefix(Self.shardsAtOnce) { group.addTask { try await complete(command, at: shard) } }
             waiting = waiting.dropFirst(Self.shardsAtOnce)
             while let part = try await group.next() {
                 sum.add(part)
-                if let shard = waiting.popFirst() { group.addTask { try await run(command, at: shard) } }
+                if let shard = waiting.popFirst() { group.addTask { try await complete(command, at: shard) } }
             }
             return sum
         }
     }
 
-    private func run(_ command: (Int) -> DatasetCommand, at shard: ShardID) async throws -> DatasetStep {
+    private func complete(_ command: (Int) -> DatasetCommand, at shard: ShardID) async throws -> DatasetStep {
         var sum = DatasetStep(next: 0)
         while let row = sum.next {
             try Task.checkCancellation()
@@ -81,26 +75,11 @@ package struct DatasetAccess: Sendable {
         return sum
     }
 
-    func registry() async throws -> Registry {
-        let response: Response = try await perform(.readRegistry(caller))
-        guard case .registry(let registry) = response else { throw Endpoints.UnexpectedResponse(response: response) }
-        return registry
-    }
-
-    /// The results of all shards, in their order.
-    func askAll(_ query: Query, patiently: Bool = true) async throws -> [QueryResult] {
-        let response: Response = try await perform(.queryOfAll(caller, query), patiently: patiently)
-        guard case .foundInAll(let results) = response else { throw Endpoints.UnexpectedResponse(response: response) }
-        return results
-    }
-
     /// Passes all items of a listing to `each`, page by page.
     func readAll<Item>(_ query: PagedQuery<Item>, pageSize: Int, each: ([Item]) async throws -> Void) async throws {
         var cursor: [UInt8]?
         repeat {
-            let response: Response = try await perform(
-                .list(caller, query.plan, PageRequest(cursor: cursor, limit: pageSize)))
-            guard let page = response.items(of: query) else { throw Endpoints.UnexpectedResponse(response: response) }
+            let page: Listing<Item> = try await run(ListingCall(query, PageRequest(cursor: cursor, limit: pageSize)))
             try await each(page.items)
             cursor = page.next
         } while cursor != nil
@@ -110,26 +89,15 @@ package struct DatasetAccess: Sendable {
 
     /// - Throws: a ``Refusal`` if there is no such dataset.
     package func record(named name: DatasetName, patiently: Bool = false) async throws -> DatasetRecord {
-        guard let record = try await catalog(.named(name), patiently: patiently).records.first else {
+        guard let record = try await run(QueryCall.dataset(named: name), patiently: patiently) else {
             throw Refusal(.unknownDataset)
         }
         return record
     }
 
-    func catalog(_ query: DatasetQuery, patiently: Bool = false) async throws -> (
-        records: [DatasetRecord], hasMore: Bool
-    ) {
-        let response: Response = try await perform(
-            .query(caller, .dataset(query), of: .shard(DatasetID.catalog)), patiently: patiently)
-        guard case .found(.dataset(.records(let records, let hasMore))) = response else {
-            throw Endpoints.UnexpectedResponse(response: response)
-        }
-        return (records, hasMore)
-    }
-
     /// The dataset of a node that has at most one.
     package func onlyDataset() async throws -> DatasetRecord? {
-        try await catalog(.all(after: "", limit: 1), patiently: true).records.first
+        try await run(QueryCall.datasets(after: "", limit: 1)).records.first
     }
 
     func remove(_ name: DatasetName) async throws {

@@ -27,14 +27,8 @@ package struct DatasetRows: Sendable {
     /// The next rows with their numbers; `nil` after the last.
     package mutating func next(patiently: Bool = true) async throws -> [(number: Int, row: AnswerRow)]? {
         guard let first = position else { return nil }
-        let query: Query = .dataset(.rows(record.id, from: first, count: width, asOf: asOf))
-        let pages: [AnsweredPage] = try await access.askAll(query, patiently: patiently).map { result in
-            guard case .dataset(.rows(let page)) = result else {
-                throw Endpoints.UnexpectedResponse(response: .found(result))
-            }
-            return page
-        }
-        let page = AnsweredPage(merging: pages)
+        let page: AnsweredPage = try await access.run(
+            QueryCall.rows(of: record.id, from: first, count: width, asOf: asOf), patiently: patiently)
         position = page.next
         width = min(max(Self.widths.lowerBound, 2 * ((page.next ?? first) - first)), Self.widths.upperBound)
         return try page.rows.map { ($0.number, try AnswerRow($0, columns: record.headings.count)) }

@@ -6,16 +6,7 @@ import Coordinator
 extension DatasetAccess {
     /// The sum of all shards' counts; `nil` for a dataset that was dropped since its record was read.
     package func progress(of records: [DatasetRecord], patiently: Bool = false) async throws -> [DatasetProgress?] {
-        var sums: [DatasetProgress?] = records.map { _ in DatasetProgress() }
-        for result in try await askAll(.dataset(.progress(records.map(\.id))), patiently: patiently) {
-            guard case .dataset(.progress(let parts)) = result, parts.count == sums.count else {
-                throw Endpoints.UnexpectedResponse(response: .found(result))
-            }
-            for (index, part) in parts.enumerated() {
-                if let part { sums[index]?.add(part) } else { sums[index] = nil }
-            }
-        }
-        return sums
+        try await run(QueryCall.progress(of: records.map(\.id)), patiently: patiently)
     }
 
     /// Leaves out the datasets that were dropped meanwhile.
@@ -35,16 +26,12 @@ extension DatasetAccess {
     package func acceptedResults() async throws -> UInt64 { try await totals().resultsAccepted }
 
     private func totals() async throws -> ShardStatistics {
-        let response: Response = try await perform(.statistics(caller))
-        guard case .statistics(let statistics) = response else {
-            throw Endpoints.UnexpectedResponse(response: response)
-        }
-        return statistics.totals
+        try await run(QueryCall.statistics()).totals
     }
 
     private func obstacles() async throws -> Obstacles {
         let busy: [ServiceName] = try await totals().services.filter { $0.counts.leased > 0 }.map(\.service)
-        return Obstacles(registry: try await registry(), busy: Set(busy))
+        return Obstacles(registry: try await run(RegistryReadCall()), busy: Set(busy))
     }
 }
 

@@ -67,7 +67,7 @@ package struct DatasetUpload: Sendable {
             }
             count += rows.count
             hasAccount = hasAccount || rows.contains { $0.user != nil }
-            _ = try await access.perform(.datasetRows(access.caller, id, numbered))
+            try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
         }
         guard hasAccount else { throw TableError.noAccount(in: layout) }
         var record = DatasetRecord(id: id, name: name)

@@ -5,7 +5,7 @@ import Logging
 
 /// The dependencies of the HTTP server.
 package struct HTTPEnvironment: Sendable {
-    package var performer: any RequestPerforming
+    package var performer: any CallPerforming
     /// The settings in force.
     package var settings: @Sendable () -> ClusterSettings
     /// Wall-clock time, for responses.
@@ -49,7 +49,7 @@ package struct HTTPEnvironment: Sendable {
     package var scratchFolder: String = "/tmp"
 
     package init(
-        performer: any RequestPerforming, settings: @escaping @Sendable () -> ClusterSettings,
+        performer: any CallPerforming, settings: @escaping @Sendable () -> ClusterSettings,
         now: @escaping @Sendable () -> Timestamp, monotonicMilliseconds: @escaping @Sendable () -> Int64,
         store: @escaping @Sendable () -> StoreFigures = { StoreFigures() }, ownCaller: Caller? = nil,
         authorityFingerprint: @escaping @Sendable () -> [UInt8] = { [] },

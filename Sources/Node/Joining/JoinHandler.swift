@@ -8,9 +8,9 @@ import NIOCore
 /// Handles join requests. The registry checks the token, then this node issues the certificate.
 package struct JoinHandler: Sendable {
     /// Sends requests to the registry; `nil` while the node is starting.
-    private let performer: (any RequestPerforming)?
+    private let performer: (any CallPerforming)?
 
-    package init(performer: (any RequestPerforming)?) { self.performer = performer }
+    package init(performer: (any CallPerforming)?) { self.performer = performer }
 
     /// - Parameter key: the public key proved in the TLS handshake, as `SubjectPublicKeyInfo`.
     package func answer(_ bytes: [UInt8], key: [UInt8]?) async -> [UInt8] {
@@ -27,9 +27,8 @@ package struct JoinHandler: Sendable {
         guard let key = try? shown.map({ try PublicKey(der: $0) }) else { throw JoinRefusal.keyless }
         let image: [UInt8]
         switch try await join(request.newcomer(with: key.fingerprint)) {
-        case .success(.joined(let registry)): image = registry
+        case .success(let registry): image = registry
         case .failure(let refusal): throw JoinRefusal(refusal)
-        case .success: throw JoinRefusal("the cluster gave no answer; try again", isTemporary: true)
         }
         let registry = try Registry(encoded: image)
         let authority = try CertificateAuthority(
@@ -40,9 +39,9 @@ package struct JoinHandler: Sendable {
             registry: Base64URL.encode(image))
     }
 
-    private func join(_ newcomer: JoiningNode) async throws -> Result<Response, Refusal> {
+    private func join(_ newcomer: JoiningNode) async throws -> Result<[UInt8], Refusal> {
         guard let performer else { throw JoinRefusal("this node is just starting; try again", isTemporary: true) }
-        return await performer.perform(.join(newcomer))
+        return await performer.result(of: JoinCall(newcomer), for: .nobody)
     }
 }
 

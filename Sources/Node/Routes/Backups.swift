@@ -12,7 +12,7 @@ extension Endpoints {
     var backups: [Route] {
         [
             Route(BeginBackup.self) { _, call in
-                _ = try await perform(.authenticate(call.caller, as: .operator))
+                try await call.run(AuthenticationCall(as: .operator))
                 guard let found = try environment.backups?.registry() else {
                     throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
                 }
@@ -72,7 +72,7 @@ extension Endpoints {
     /// Returns the call's shard after checking the caller and that the shard exists.
     private func authorizedShard(_ id: String, _ call: Call) async throws -> ShardID {
         let shard = try ShardID(path: id)
-        _ = try await environment.performer.perform(.backUp(call.caller, shard)).get()
+        try await environment.performer.run(ShardAccessCall(shard: shard), for: call.caller)
         return shard
     }
 

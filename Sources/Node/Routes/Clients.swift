@@ -9,33 +9,33 @@ extension Endpoints {
             Route(custom: RegisterClient.self, at: .clientsHome, handler: register),
             Route(ShowClient.self, at: .callersHome) { operation, call in
                 let isOwn = if case .client = call.caller { true } else { false }
-                return Client(try await client(ClientID(path: operation.id), call), isOwn: isOwn)
+                return Client(try await call.run(ClientCall(client: ClientID(path: operation.id))), isOwn: isOwn)
             },
             Route(ListOfferedServices.self, at: .callersHome, handler: offeredServices),
             Route(UnregisterClient.self, at: .callersHome) { operation, call in
-                _ = try await perform(.unregister(call.caller, ClientID(path: operation.id)))
+                try await call.run(UnregisterCall(client: ClientID(path: operation.id)))
                 return Done()
             },
             Route(ListClients.self) { _, call in
-                let page = try await list(.clients, call.page, for: call.caller)
+                let page = try await call.list(.clients)
                 return Page(page) { Client($0, isOwn: false) }
             },
             Route(ListClientActivity.self) { operation, call in
                 let (from, to) = (Timestamp(field: operation.from), Timestamp(field: operation.to))
                 let id = try ClientID(path: operation.id)
-                let page = try await list(.activity(of: id, from: from, to: to), call.page, for: call.caller)
+                let page = try await call.list(.activity(of: id, from: from, to: to))
                 return Page(page, API.Event.init)
             },
             Route(QuarantineClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) {
-                    .command(call.caller, .quarantine($0, reason: operation.reason), to: .client($0))
+                    CommandCall(.quarantine($0, reason: operation.reason), to: .client($0))
                 }
             },
             Route(ReinstateClient.self, at: .clientsHome) { operation, call in
-                try await administer(operation.id, call) { .command(call.caller, .reinstate($0), to: .client($0)) }
+                try await administer(operation.id, call) { CommandCall(.reinstate($0), to: .client($0)) }
             },
             Route(ResetClient.self, at: .clientsHome) { operation, call in
-                try await administer(operation.id, call) { .reset(call.caller, $0) }
+                try await administer(operation.id, call) { ResetCall(client: $0) }
             },
         ]
     }
@@ -51,16 +51,16 @@ extension Endpoints {
         let registration = Checks.Registration(
             screenName: given.screenName, secret: secret, capability: given.capability.map { Checks.Capability($0) },
             invited: false)
-        let response = try await perform(.register(id, registration, invite: given.invite.map(InviteLinks.invite)))
-        guard case .registered(let record, let isNew) = response else { throw UnexpectedResponse(response: response) }
-        return Answer(isNew ? 201 : 200, Client(record, isOwn: true))
+        let registered: Upserted<ClientRecord> = try await call.run(
+            RegistrationCall(client: id, registration: registration, invite: given.invite.map(InviteLinks.invite)))
+        return Answer(registered.isNew ? 201 : 200, Client(registered.record, isOwn: true))
     }
 
     /// Reads this node's copy of the registry, which may be a moment behind. Settings are for operators and left out.
     private func offeredServices(_ operation: ListOfferedServices, _ call: Call) async throws
         -> API.Page<OfferedService>
     {
-        let client = try await client(ClientID(path: operation.id), call)
+        let client = try await call.run(ClientCall(client: ClientID(path: operation.id)))
         let offered = (environment.registry()?.services ?? []).filter {
             $0.state != .revoked && client.capability.services?.contains($0.name) != false
         }
@@ -74,18 +74,13 @@ extension Endpoints {
         }
     }
 
-    private func client(_ id: ClientID, _ call: Call) async throws -> ClientRecord {
-        guard case .client(let record) = try await perform(.client(call.caller, id)) else {
-            throw Problem.notFound("No such client.")
-        }
-        return record
-    }
-
-    /// Performs a request about a client, and answers with the updated client.
-    private func administer(_ id: String, _ call: Call, _ request: (ClientID) -> Request) async throws -> Client {
+    /// Changes a client, and answers with the updated client.
+    private func administer(_ id: String, _ call: Call, _ change: (ClientID) -> some CoordinatorCall<Void>) async throws
+        -> Client
+    {
         let id = try ClientID(path: id)
-        _ = try await perform(request(id))
-        return Client(try await client(id, call), isOwn: false)
+        try await call.run(change(id))
+        return Client(try await call.run(ClientCall(client: id)), isOwn: false)
     }
 }
 

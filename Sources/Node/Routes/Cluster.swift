@@ -9,36 +9,30 @@ extension Endpoints {
     var cluster: [Route] {
         [
             Route(ShowCluster.self) { operation, call in
-                let response = try await perform(.cluster(call.caller, digest: operation.digest))
-                guard case .cluster(let view) = response else { throw UnexpectedResponse(response: response) }
-                return Cluster(view)
+
+                Cluster(try await call.run(ClusterCall(digest: operation.digest)))
             },
             Route(DrainNode.self) { operation, call in
-                try await begin(.drainNode(call.caller, name: nodeName(operation.name)))
+                try await call.run(MemberCall.drain(nodeName(operation.name)))
                 return departure(of: operation.name, from: environment.registry())
             },
             Route(UndrainNode.self) { operation, call in
-                try await begin(.undrainNode(call.caller, name: nodeName(operation.name)))
+                try await call.run(UndrainCall(name: nodeName(operation.name)))
                 return .with { $0.name = operation.name }
             },
             Route(RemoveNode.self) { operation, call in
                 let name = try nodeName(operation.name)
                 let before: Registry? = environment.registry()
-                try await begin(.removeNode(call.caller, name: name, isCompromised: operation.compromised))
+                try await call.run(MemberCall.remove(name, isCompromised: operation.compromised))
                 return departure(of: name, from: before)
             },
             Route(MoveShard.self) { operation, call in
                 let shard = try ShardID(path: operation.id)
-                try await begin(.moveShard(call.caller, shard, to: operation.to))
+                try await call.run(MoveCall(shard: shard, to: operation.to))
                 return .with { ($0.id, $0.to) = ("\(shard)", operation.to) }
             },
             Route(CreateJoinToken.self, handler: createJoinToken),
         ]
-    }
-
-    private func begin(_ request: Request) async throws {
-        let response = try await perform(request)
-        guard case .done = response else { throw UnexpectedResponse(response: response) }
     }
 
     /// The answer to a drain or a removal. It warns if the cluster will survive fewer failures than with the node.
@@ -65,12 +59,11 @@ extension Endpoints {
 
     /// The coordinator generates and registers the secret. This adds the authority's fingerprint.
     private func createJoinToken(_ operation: CreateJoinToken, _ call: Call) async throws -> API.JoinToken {
-        let response = try await perform(
-            .createJoinToken(call.caller, uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
-        guard case .joinToken(let secret, let expiresAt) = response,
-            let token = JoinToken(authorityFingerprint: environment.authorityFingerprint(), secret: secret)
-        else { throw UnexpectedResponse(response: response) }
-        return .with { ($0.token, $0.expiresAt) = (token.text, expiresAt.text) }
+        let issued: IssuedToken<[UInt8]> = try await call.run(
+            TokenCall.joinToken(uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
+        guard let token = JoinToken(authorityFingerprint: environment.authorityFingerprint(), secret: issued.secret)
+        else { throw Refusal.internalError("this node has no certificate authority") }
+        return .with { ($0.token, $0.expiresAt) = (token.text, issued.expiresAt.text) }
     }
 
 }

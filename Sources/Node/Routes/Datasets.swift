@@ -18,7 +18,7 @@ extension Endpoints {
             Route(ListDatasets.self) { _, call in
                 let after = String(decoding: call.page.cursor ?? [], as: UTF8.self)
                 guard after.isEmpty || DatasetName(after) != nil else { throw MalformedCall.invalidCursor }
-                let (records, hasMore) = try await access(call).catalog(.all(after: after, limit: call.page.limit))
+                let (records, hasMore) = try await call.run(QueryCall.datasets(after: after, limit: call.page.limit))
                 return API.Page(
                     items: try await access(call).summaries(of: records),
                     nextCursor: hasMore ? records.last.map { Base64URL.encode($0.name.text.utf8) } : nil)
@@ -44,7 +44,7 @@ extension Endpoints {
         ]
     }
 
-    func access(_ call: Call) -> DatasetAccess { DatasetAccess(environment, caller: call.caller) }
+    func access(_ call: Call) -> DatasetAccess { DatasetAccess(environment, caller: call.caller, stale: call.stale) }
 
     private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
         guard let name = DatasetName(operation.name) else {

@@ -6,7 +6,7 @@ import HashRing
 import Tables
 
 /// The handlers of the operations that the module `API` describes, in files of the same names. A handler gets a
-/// validated operation, sends a request to the coordinator and fills the answer. The coordinator makes all decisions.
+/// validated operation, runs calls of the coordinator and fills the answer. The coordinator makes all decisions.
 package struct Endpoints: Sendable {
     let environment: HTTPEnvironment
     let rates = RateMeter()
@@ -27,46 +27,6 @@ package struct Endpoints: Sendable {
         ]
         let routes = Array(topics.joined())
         return RouteTable(routes + [OpenAPIDocument.route(describing: routes)])
-    }
-
-    func perform(_ request: Request) async throws -> Response {
-        try await environment.perform(request, stale: StaleRead.current)
-    }
-
-    func list<Item>(_ query: PagedQuery<Item>, _ page: PageRequest, for caller: Caller) async throws -> Listing<Item> {
-        let response = try await perform(.list(caller, query.plan, page))
-        guard let items = response.items(of: query) else { throw UnexpectedResponse(response: response) }
-        return items
-    }
-
-    func registry(for caller: Caller) async throws -> Registry {
-        let response = try await perform(.readRegistry(caller))
-        guard case .registry(let registry) = response else { throw UnexpectedResponse(response: response) }
-        return registry
-    }
-
-    func service(_ name: ServiceName, for caller: Caller) async throws -> Checks.Service {
-        guard let service = try await registry(for: caller).service(name) else { throw Refusal(.unknownService) }
-        return service
-    }
-
-    /// The coordinator's response does not match the request. This is a bug and gives `500`.
-    struct UnexpectedResponse: Error, CustomStringConvertible {
-        let response: Response
-        var description: String { "unexpected response: \(response)" }
-    }
-}
-
-extension HTTPEnvironment {
-    /// - Parameter stale: the state of a call that accepts stale data.
-    func perform(_ request: Request, stale: StaleRead?) async throws -> Response {
-        guard let stale else { return try await performer.perform(request).get() }
-        let response = try await performer.perform(.stale(request)).get()
-        guard case .stale(let read, let seconds) = response else {
-            throw Endpoints.UnexpectedResponse(response: response)
-        }
-        stale.note(seconds)
-        return read
     }
 }
 

@@ -34,11 +34,11 @@ extension Endpoints {
             throw MalformedCall(.invalidRequest("asOf belongs to an export of follows or relations.", field: "asOf"))
         }
         if let service = operation.service.flatMap({ ServiceName($0) }) {
-            return try await stream(format, [{ try await list(.export(service), $0, for: call.caller) }])
+            return try await stream(format, [{ try await call.run(ListingCall(.export(service), $0)) }])
         }
-        let readers: [PageReader<ExportRow>] = try await platformsWithUsers(for: call.caller).map { platform, service in
+        let readers: [PageReader<ExportRow>] = try await platformsWithUsers(for: call).map { platform, service in
             { page in
-                var listing: Listing<ExportRow> = try await list(.export(service), page, for: call.caller)
+                var listing: Listing<ExportRow> = try await call.run(ListingCall(.export(service), page))
                 listing.items.removeAll { $0.user.screenName.platform != platform }
                 return listing
             }
@@ -47,14 +47,13 @@ extension Endpoints {
     }
 
     /// The platforms that have users, each with its service for `dm`. X is left out only if it has none and Bluesky has.
-    private func platformsWithUsers(for caller: Caller) async throws -> [(Platform, ServiceName)] {
+    private func platformsWithUsers(for call: Call) async throws -> [(Platform, ServiceName)] {
         func hasUsers(_ service: ServiceName) async throws -> Bool {
-            let response: Response = try await perform(.counts(caller, service))
-            guard case .counts(let counts) = response else { throw UnexpectedResponse(response: response) }
+            let counts: ShardCounts = try await call.run(CountsCall(service: service))
             return counts.unmarked + counts.pending + counts.bucketed + counts.leased + counts.done + counts.failed > 0
         }
         // An operator may have given the name to a service for X before Bluesky had one.
-        guard try await registry(for: caller).service(.dmcheckBluesky)?.platform == .bluesky else {
+        guard try await call.run(RegistryReadCall()).service(.dmcheckBluesky)?.platform == .bluesky else {
             return Platform.allCases.map { ($0, .dmcheck) }
         }
         guard try await hasUsers(.dmcheckBluesky) else { return [(.x, .dmcheck)] }
@@ -64,15 +63,16 @@ extension Endpoints {
     private func exportFollows(_ operation: Export, _ call: Call, as format: GraphFormat) async throws -> Answer {
         let named: ServiceName? = operation.service.flatMap { ServiceName($0) }
         // This also finds out, before the stream begins, whether the service exists and the cluster can answer.
-        _ = try await list(.follows(FollowFilter(service: named)), PageRequest(limit: 1), for: call.caller)
-        for service in try await registry(for: call.caller).services where named == nil || named == service.name {
+        _ = try await call.run(ListingCall(.follows(FollowFilter(service: named)), PageRequest(limit: 1)))
+        for service in try await call.run(RegistryReadCall()).services where named == nil || named == service.name {
             guard service.direction == nil else { continue }
             guard service.schema == .users else {
                 if named == nil { continue }
                 throw Refusal.conflict("the service \(service.name) reads no lists; leave the service out")
             }
-            let relations = try await relations(
-                .exportRelations(call.caller, RelationFilter(service: service.name), PageRequest(limit: 1)))
+            let relations = try await call.run(
+                RelationsCall(of: .everyone, filter: RelationFilter(service: service.name), page: PageRequest(limit: 1))
+            )
             guard named == nil, relations.items.isEmpty else {
                 throw Refusal.conflict(
                     "it is not known whether the lists of \(service.name) are followings or followers; run \"dmcheck service "
@@ -87,7 +87,8 @@ extension Endpoints {
         async throws -> Answer
     {
         let filter = RelationFilter(service: operation.service, time: operation.asOf)
-        return try await stream(format, [{ try await relations(.exportRelations(call.caller, filter, $0)) }])
+        return try await stream(
+            format, [{ try await call.run(RelationsCall(of: .everyone, filter: filter, page: $0)) }])
     }
 
     private typealias PageReader<Item: Hashable & Sendable> = @Sendable (PageRequest) async throws -> Listing<Item>
@@ -97,7 +98,6 @@ extension Endpoints {
         -> Answer
     {
         // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
-        let stale = StaleRead.current
         let first = try await listings[0](PageRequest(limit: HTTPLimits.exportPage))
         return .stream(format.contentType) { write in
             var (format, page, listings) = (format, first, listings[...])
@@ -106,9 +106,7 @@ extension Endpoints {
                 try await write(format.encode(page.items))
                 if page.next == nil { listings.removeFirst() }
                 guard let read = listings.first else { break }
-                page = try await StaleRead.$current.withValue(stale) { [next = page.next] in
-                    try await read(PageRequest(cursor: next, limit: HTTPLimits.exportPage))
-                }
+                page = try await read(PageRequest(cursor: page.next, limit: HTTPLimits.exportPage))
             }
             if let footer = format.footer { try await write(Array(footer.utf8)) }
         }

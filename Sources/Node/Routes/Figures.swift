@@ -8,9 +8,9 @@ import Tables
 extension Endpoints {
     var figures: [Route] {
         [
-            Route(ShowStats.self) { _, call in Stats(try await statistics(call.caller)) },
+            Route(ShowStats.self) { _, call in Stats(try await statistics(call)) },
             Route(ListLimits.self) { _, call in
-                _ = try await perform(.authenticate(call.caller, as: .operator))
+                try await call.run(AuthenticationCall(as: .operator))
                 return try Page(call.page, of: limits(environment.settings())) { limit in
                     .with {
                         $0.name = limit.name
@@ -22,7 +22,7 @@ extension Endpoints {
             },
             Route(custom: ShowMetrics.self) { _, call in
                 if let caller = call.caller == .nobody ? environment.ownCaller : call.caller {
-                    await bringUpToDate(for: caller)
+                    await bringUpToDate(call.made(by: caller))
                 }
                 return .text(200, PrometheusRegistry.contentType, environment.metrics.exposition())
             },
@@ -30,9 +30,8 @@ extension Endpoints {
     }
 
     /// The cluster's totals and recent rates.
-    func statistics(_ caller: Caller) async throws -> StatisticsReport {
-        let response = try await perform(.statistics(caller))
-        guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
+    func statistics(_ call: Call) async throws -> StatisticsReport {
+        let statistics: ClusterStatistics = try await call.run(QueryCall.statistics())
         let totals = statistics.totals
         let rate = rates.rate(
             grants: totals.leasesGranted, results: totals.resultsAccepted,
@@ -42,16 +41,16 @@ extension Endpoints {
     }
 
     /// Refreshes the gauges. If a shard is unavailable, they keep their last values and the scrape still succeeds.
-    private func bringUpToDate(for caller: Caller) async {
-        async let statistics = try? perform(.statistics(caller))
-        async let cluster = try? perform(.cluster(caller, digest: false))
-        if case .statistics(let statistics)? = await statistics {
+    private func bringUpToDate(_ call: Call) async {
+        async let statistics = try? call.run(QueryCall.statistics())
+        async let cluster = try? call.run(ClusterCall())
+        if let statistics = await statistics {
             gauges.show(statistics, environment.store(), at: environment.now())
         }
         let view = await cluster
         guard let figures = environment.figures() else { return }
         clusterGauges.show(figures)
-        if case .cluster(let view)? = view { clusterGauges.show(view, by: figures.node) }
+        if let view { clusterGauges.show(view, by: figures.node) }
     }
 
     /// Each limit, and how it was measured or derived (requirement N9).

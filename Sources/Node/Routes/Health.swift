@@ -7,9 +7,8 @@ extension Endpoints {
     var health: [Route] {
         [
             Route(ShowHealth.self) { _, _ in API.Health() },
-            Route(ShowReadiness.self) { _, _ in
-                let response = try await perform(.readiness)
-                guard case .readiness(let reasons) = response else { throw UnexpectedResponse(response: response) }
+            Route(ShowReadiness.self) { _, call in
+                let reasons: [String] = try await call.run(ReadinessCall())
                 guard reasons.isEmpty else {
                     var problem = Problem.unavailable(reasons.joined(separator: "; "))
                     problem.reasons = reasons

@@ -43,7 +43,7 @@ extension Endpoints {
             if let (batch, stored) = try await storing.take()?.value { tally.add(batch, stored) }
         }
         do {
-            _ = try await perform(.authenticate(call.caller, as: .operator))
+            try await call.run(AuthenticationCall(as: .operator))
             // A wrong question is refused before the file is read.
             _ = try parts(of: [], service: mark?.service, ask: mark?.ask)
             var batch = ImportBatch()
@@ -84,10 +84,8 @@ extension Endpoints {
     {
         func send(_ users: [Checks.UserReference], _ service: ServiceName?) async throws -> UserTally {
             let marking = service.map { Marking(service: $0.text, priority: mark?.priority) }
-            let response = try await perform(
-                .addUsers(call.caller, users, mark: marking, replacingAccounts: operation.replaceAccountIDs))
-            guard case .added(let counts) = response else { throw UnexpectedResponse(response: response) }
-            return counts
+            return try await call.run(
+                AddUsersCall(users, mark: marking, replacingAccounts: operation.replaceAccountIDs))
         }
         let users = batch.rows.map(\.user)
         guard let mark else { return try await send(users, nil) }

@@ -12,8 +12,7 @@ extension Endpoints {
                 try await grant($0.request, $1)
             },
             Route(custom: ListLeases.self, at: .callersHome) { _, call in
-                let response = try await perform(.leases(call.caller))
-                guard case .leases(let leases) = response else { throw UnexpectedResponse(response: response) }
+                let leases: [LeaseRecord] = try await call.run(LeasesCall())
                 let page = try Page(call.page, of: Array(leases.indices), \.self)
                 return .json {
                     $0.write(
@@ -23,17 +22,15 @@ extension Endpoints {
                 }
             },
             Route(custom: ShowLease.self, at: .lease) { operation, call in
-                let response = try await perform(.showLease(call.caller, leaseID(operation.lease, call)))
-                guard case .lease(let lease) = response else { throw UnexpectedResponse(response: response) }
+                let lease: LeaseRecord = try await call.run(LeaseCall.show(leaseID(operation.lease, call)))
                 return .json { $0.members(of: lease, now: environment.now(), registry: environment.registry()) }
             },
             Route(RenewLease.self, at: .lease) { operation, call in
-                let response = try await perform(.renew(call.caller, leaseID(operation.lease, call)))
-                guard case .renewed(let deadline) = response else { throw UnexpectedResponse(response: response) }
+                let deadline: Timestamp = try await call.run(LeaseCall.renew(leaseID(operation.lease, call)))
                 return .with { $0.deadline = deadline.date }
             },
             Route(GiveBackLease.self, at: .lease) { operation, call in
-                _ = try await perform(.giveBack(call.caller, leaseID(operation.lease, call)))
+                try await call.run(LeaseCall.giveBack(leaseID(operation.lease, call)))
                 return Done()
             },
         ]
@@ -43,7 +40,7 @@ extension Endpoints {
     /// the fault.
     func leaseID(_ text: String, _ call: Call) async throws -> LeaseID {
         if let lease = LeaseID(text) { return lease }
-        _ = try await perform(.unknownLease(call.caller))
+        try await call.run(AuthenticationCall(counting: .unknownBucket))
         throw Problem.leaseGone
     }
 
@@ -52,9 +49,7 @@ extension Endpoints {
             service: ServiceName(field: request.service), count: request.count ?? 1,
             waitSeconds: request.waitSeconds ?? 0, key: try idempotencyKey(call),
             source: call.peer.source)
-        let response =
-            try await order.waitSeconds > 0 ? longPoll(call, order) : perform(.lease(call.caller, order))
-        guard case .leased(let grant) = response else { throw UnexpectedResponse(response: response) }
+        let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
         let users = grant.leases.reduce(0) { $0 + $1.users.count }
         let answer = Answer.json(capacity: 512 + 64 * users) {
             $0.field("requested", grant.requested)
@@ -69,16 +64,16 @@ extension Endpoints {
     }
 
     /// Waits for work. An interrupted poll has no effect, so the client can retry on another node at once.
-    private func longPoll(_ call: Call, _ order: LeaseOrder) async throws -> Response {
+    private func longPoll(_ call: Call, _ order: LeaseOrder) async throws -> LeaseAnswer {
         let performer = environment.performer
         let (result, wasEvicted) = await environment.longPolls.wait(for: call.caller, from: call.peer.source) {
-            await performer.perform(.lease(call.caller, order))
+            await performer.result(of: order, for: call.caller)
         }
         if wasEvicted, case .failure(.timeout(.notApplied)) = result {
             // The poll was evicted. Ask once more without waiting.
             var now = order
             now.waitSeconds = 0
-            return try await perform(.lease(call.caller, now))
+            return try await call.run(now)
         }
         if case .failure(.timeout(.notApplied)) = result, PeerPresence.current?.isGone == true {
             throw Problem.unavailable(

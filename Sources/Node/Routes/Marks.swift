@@ -11,10 +11,10 @@ extension Endpoints {
             Route(RecheckUsers.self, handler: recheck),
             Route(ShowJob.self) { operation, call in
                 guard let id = JobID(operation.id) else { throw MalformedCall.invalidPath("no such job") }
-                return try await status(of: id, for: call.caller)
+                return try await status(of: id, for: call)
             },
             Route(CountTasks.self) { operation, call in
-                Counts(try await counts(of: meantServices(operation.service), for: call.caller), now: environment.now())
+                Counts(try await counts(of: meantServices(operation.service), for: call), now: environment.now())
             },
         ]
     }
@@ -22,20 +22,17 @@ extension Endpoints {
     private func mark(_ operation: MarkUsers, _ call: Call) async throws -> MarkOutcome {
         let users: [ScreenName]? = if case .names(let users) = operation.users { try names(users) } else { nil }
         let id: JobID? = users == nil ? try jobID(operation.job) : nil
-        let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
-            let marking = Marking(service: part.service.text, priority: operation.priority)
-            return part.users.map { .mark(call.caller, $0, marking) } ?? .markUnmarked(call.caller, marking, job: id)
-        }
+        let parts = try parts(of: users, service: operation.service, ask: operation.ask)
+        let markings: [Marking] = parts.map { Marking(service: $0.service.text, priority: operation.priority) }
         var sum = MarkTally()
-        for response in try await perform(all: requests) {
-            if case .done = response { continue }
-            guard case .marked(let tally) = response else { throw UnexpectedResponse(response: response) }
-            sum.marked += tally.marked
-            sum.already += tally.already
-            sum.unknown += tally.unknown
-            sum.unsuitable += tally.unsuitable
+        if users == nil {
+            sum.marked = try await call.run(all: markings.map { JobCall($0, id: id) }).reduce(0, +)
+        } else {
+            for tally in try await call.run(all: zip(parts, markings).map { MarkCall($0.users ?? [], $1) }) {
+                sum.add(tally)
+            }
         }
-        let job: JobStatus? = if let id, !requests.isEmpty { try await status(of: id, for: call.caller) } else { nil }
+        let job: JobStatus? = if let id, !parts.isEmpty { try await status(of: id, for: call) } else { nil }
         return .with {
             // While the job runs, the number of unmarked users at its start is the better figure.
             if let job, job.state == "done" { $0.marked = job.queued } else { ($0.marked, $0.job) = (sum.marked, job) }
@@ -51,21 +48,18 @@ extension Endpoints {
         }
         let users = try operation.users.map(names)
         let id: JobID? = users == nil ? try jobID(operation.job) : nil
-        let requests: [Request] = try parts(of: users, service: operation.service, ask: operation.ask).map { part in
-            let marking = Marking(service: part.service.text, priority: operation.priority)
-            return operation.olderThanSeconds.map { .recheckOlder(call.caller, thanSeconds: $0, marking, job: id) }
-                ?? .recheck(call.caller, part.users ?? [], marking)
-        }
+        let parts = try parts(of: users, service: operation.service, ask: operation.ask)
+        let markings: [Marking] = parts.map { Marking(service: $0.service.text, priority: operation.priority) }
         var sum = RecheckTally()
-        for response in try await perform(all: requests) {
-            if case .done = response { continue }
-            guard case .rechecked(let tally) = response else { throw UnexpectedResponse(response: response) }
-            sum.requeued += tally.requeued
-            sum.running += tally.running
-            sum.unknown += tally.unknown
-            sum.unsuitable += tally.unsuitable
+        if let seconds = operation.olderThanSeconds {
+            let jobs: [JobCall] = markings.map { JobCall($0, olderThanSeconds: seconds, id: id) }
+            sum.requeued = try await call.run(all: jobs).reduce(0, +)
+        } else {
+            for tally in try await call.run(all: zip(parts, markings).map { RecheckCall($0.users ?? [], $1) }) {
+                sum.add(tally)
+            }
         }
-        let job: JobStatus? = if let id, !requests.isEmpty { try await status(of: id, for: call.caller) } else { nil }
+        let job: JobStatus? = if let id, !parts.isEmpty { try await status(of: id, for: call) } else { nil }
         return .with {
             $0.requeued = job?.queued ?? sum.requeued
             $0.job = job?.state == "done" ? nil : job
@@ -85,13 +79,9 @@ extension Endpoints {
         return id
     }
 
-    private func status(of id: JobID, for caller: Caller) async throws -> JobStatus {
-        let response = try await perform(.queryOfAll(caller, .job(id)))
-        guard case .foundInAll(let parts) = response else { throw UnexpectedResponse(response: response) }
-        var sum = JobProgress()
-        for part in parts {
-            guard case .job(let progress?) = part else { throw Refusal.notFound("no such job, or it ended long ago") }
-            sum.add(progress)
+    private func status(of id: JobID, for call: Call) async throws -> JobStatus {
+        guard let sum = try await call.run(QueryCall.job(id)) else {
+            throw Refusal.notFound("no such job, or it ended long ago")
         }
         return .with {
             ($0.id, $0.state, $0.queued) = (id.description, sum.remaining == 0 ? "done" : "running", sum.queued)

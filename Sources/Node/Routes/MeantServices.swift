@@ -28,22 +28,10 @@ extension Endpoints {
     /// The named service, or else the question `dm` on each platform.
     func meantServices(_ name: String?) -> MeantServices { MeantServices(named: name, in: environment.registry()) }
 
-    /// Performs the requests at the same time, so that their waits do not add up. The responses are in their order.
-    func perform(all requests: [Request]) async throws -> [Response] {
-        if requests.count == 1 { return [try await perform(requests[0])] }
-        return try await withThrowingTaskGroup(of: (Int, Response).self) { group in
-            for (index, request) in requests.enumerated() { group.addTask { (index, try await perform(request)) } }
-            var responses: [(index: Int, response: Response)] = []
-            for try await response in group { responses.append(response) }
-            return responses.sorted { $0.index < $1.index }.map(\.response)
-        }
-    }
-
     /// The sum of the services' counts.
-    func counts(of services: MeantServices, for caller: Caller) async throws -> ShardCounts {
+    func counts(of services: MeantServices, for call: Call) async throws -> ShardCounts {
         var sum = ShardCounts()
-        for response in try await perform(all: services.all.map { .counts(caller, $0) }) {
-            guard case .counts(var counts) = response else { throw UnexpectedResponse(response: response) }
+        for var counts in try await call.run(all: services.all.map(CountsCall.init)) {
             // These are figures of the whole cluster, which the counts of every service repeat.
             counts.deleted = max(0, counts.deleted - sum.deleted)
             counts.possiblyRenamed = max(0, counts.possiblyRenamed - sum.possiblyRenamed)

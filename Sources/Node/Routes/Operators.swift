@@ -8,9 +8,8 @@ extension Endpoints {
     var operators: [Route] {
         [
             Route(ListOperators.self) { _, call in
-                let response = try await perform(.operators(call.caller))
-                guard case .operators(let operators) = response else { throw UnexpectedResponse(response: response) }
-                return try Page(call.page, of: operators, Operator.init)
+
+                try Page(call.page, of: await call.run(OperatorsCall()), Operator.init)
             },
             Route(CreateOperator.self) { operation, call in
                 let token = OperatorToken(for: operation.name)
@@ -28,8 +27,7 @@ extension Endpoints {
     }
 
     private func change(_ change: OperatorChange, _ call: Call) async throws {
-        let response = try await perform(.changeRegistry(call.caller, .changeOperator(change)))
-        guard case .done = response else { throw UnexpectedResponse(response: response) }
+        try await call.run(RegistryCall(.changeOperator(change)))
         call.logger.notice("\(change)", metadata: ["by": "\(call.caller)"])
     }
 

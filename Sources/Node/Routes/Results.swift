@@ -7,7 +7,7 @@ import Tables
 /// Reporting results.
 extension Endpoints {
     var results: [Route] {
-        [Route(ReportResults.self, at: .lease, whenMalformed: { .malformedReport($0) }, handler: report)]
+        [Route(ReportResults.self, at: .lease, faultIfMalformed: .malformed, handler: report)]
     }
 
     private func report(_ operation: ReportResults, _ call: Call) async throws -> Receipt {
@@ -35,13 +35,10 @@ extension Endpoints {
             throw MalformedCall(.invalidFields("None of the rows is well-formed." + first, field: "results"))
         }
         do {
-            let response = try await perform(
-                .report(
-                    call.caller, leaseID(operation.lease, call), rows: report.rows, release: operation.report.release,
-                    from: call.peer.source)
-            )
-            guard case .reported(let receipt) = response else { throw UnexpectedResponse(response: response) }
-            return receipt
+            return try await call.run(
+                ReportCall(
+                    lease: leaseID(operation.lease, call), rows: report.rows, release: operation.report.release,
+                    from: call.peer.source))
         } catch let refusal as Refusal where refusal == .wrongSchema && !report.rows.isEmpty {
             // Only the lease's shard knows which schema the rows must have.
             report.rejectForOtherSchema()

@@ -8,23 +8,23 @@ extension Endpoints {
         [
             Route(custom: RevertClient.self, handler: revertClient),
             Route(ListReverts.self) { operation, call in
-                let page = try await list(.reverts(of: ClientID(path: operation.id)), call.page, for: call.caller)
+                let page = try await call.list(.reverts(of: ClientID(path: operation.id)))
                 return Page(page, Revert.init)
             },
             Route(ShowRevert.self) { operation, call in
                 let id = try RevertID(path: operation.revert)
-                return try await revert(.query(call.caller, .audit(.revert(id)), of: .revert(id)))
+                return Revert(try await call.run(QueryCall.revert(id)))
             },
             Route(UndoRevert.self) { operation, call in
                 let id = try RevertID(path: operation.revert)
-                return try await revert(.command(call.caller, .undoRevert(id), to: .revert(id)))
+                return Revert(try await call.run(CommandCall.undoRevert(id)))
             },
             Route(ShowOrigin.self, handler: origin),
             Route(ListObservations.self) { operation, call in
                 let work = ClientWork(
                     client: try ClientID(path: operation.id), from: Timestamp(field: operation.from),
                     to: Timestamp(field: operation.to), lease: operation.lease.flatMap { LeaseID($0) })
-                let page = try await list(.observations(work), call.page, for: call.caller)
+                let page = try await call.list(.observations(work))
                 return Page(page, Detailed.init)
             },
         ]
@@ -37,9 +37,9 @@ extension Endpoints {
         }
         let work = ClientWork(client: try ClientID(path: operation.id), from: from, to: to)
         guard operation.dryRun else {
-            return Answer(202, try await revert(.command(call.caller, .revert(work), to: .client(work.client))))
+            return Answer(202, Revert(try await call.run(CommandCall.revert(work))))
         }
-        let counts = try await count(work, for: call.caller)
+        let counts = try await count(work, for: call)
         let dryRun = RevertDryRun.with {
             $0.client = work.client.description
             $0.dryRun = true
@@ -51,16 +51,8 @@ extension Endpoints {
         return Answer(200, dryRun)
     }
 
-    private func revert(_ request: Request) async throws -> Revert {
-        switch try await perform(request) {
-        case .outcome(.revert(let record)), .found(.audit(.revert(let record))): Revert(record)
-        case let response: throw UnexpectedResponse(response: response)
-        }
-    }
-
-    func count(_ work: ClientWork, for caller: Caller) async throws -> API.WorkCounts {
-        let response = try await perform(.countWork(caller, work))
-        guard case .workCounts(let counts) = response else { throw UnexpectedResponse(response: response) }
+    private func count(_ work: ClientWork, for call: Call) async throws -> API.WorkCounts {
+        let counts: Checks.WorkCounts = try await call.run(WorkCountCall(work: work))
         return .with {
             $0.observations = counts.observations
             $0.users = counts.users
@@ -72,18 +64,16 @@ extension Endpoints {
     private func origin(_ operation: ShowOrigin, _ call: Call) async throws -> API.VerdictOrigin {
         let name = try ScreenName(path: operation.screenName)
         let service = meantServices(operation.service).service(on: name.platform)
-        let response = try await perform(
-            .query(call.caller, .audit(.origin(name, service, asOf: Timestamp(field: operation.asOf))), of: .user(name))
-        )
-        guard case .found(.audit(.origin(let origin))) = response else { throw UnexpectedResponse(response: response) }
+        let origin: Checks.VerdictOrigin = try await call.run(
+            QueryCall.origin(of: name, in: service, asOf: Timestamp(field: operation.asOf)))
         var sources: [API.VerdictOrigin.Source] = []
         for said in origin.observations where origin.verdict?.leases.contains(said.lease) == true {
             var source = API.VerdictOrigin.Source()
             source.client = said.client.description
             source.lease = said.lease.description
             source.at = said.at.date
-            source.sameLease = try await count(ClientWork(client: said.client, lease: said.lease), for: call.caller)
-            source.sameClient = try await count(ClientWork(client: said.client), for: call.caller)
+            source.sameLease = try await count(ClientWork(client: said.client, lease: said.lease), for: call)
+            source.sameClient = try await count(ClientWork(client: said.client), for: call)
             sources.append(source)
         }
         return .with {

@@ -7,15 +7,21 @@ extension Endpoints {
     var services: [Route] {
         [
             Route(ListServices.self) { _, call in
-                try Page(call.page, of: await registry(for: call.caller).services, API.Service.init)
+                try Page(call.page, of: await call.run(RegistryReadCall()).services, API.Service.init)
             },
-            Route(ShowService.self) { API.Service(try await service(ServiceName(path: $0.name), for: $1.caller)) },
+            Route(ShowService.self) { operation, call in
+                let name: ServiceName = try ServiceName(path: operation.name)
+                guard let service = try await call.run(RegistryReadCall()).service(name) else {
+                    throw Refusal(.unknownService)
+                }
+                return API.Service(service)
+            },
             Route(custom: SetService.self, handler: set),
             Route(PauseService.self) { try await setState(of: $0.name, to: .paused, $1) },
             Route(ResumeService.self) { try await setState(of: $0.name, to: .active, $1) },
             Route(RevokeService.self) { try await setState(of: $0.name, to: .revoked, $1) },
             Route(DiscoverUsers.self) { operation, call in
-                _ = try await perform(.commandToAll(call.caller, .graph(.discover(ServiceName(path: operation.name)))))
+                try await call.run(BroadcastCall(.graph(.discover(ServiceName(path: operation.name)))))
                 return Done()
             },
         ]
@@ -36,15 +42,12 @@ extension Endpoints {
             guard let value = given.settings[setting.rawValue].flatMap(setting.stored) else { continue }
             change.settings.append(.init(name: setting, value: value))
         }
-        let response = try await perform(.changeRegistry(call.caller, .putService(name, change)))
-        guard case .service(let service, let isNew) = response else { throw UnexpectedResponse(response: response) }
-        return Answer(isNew ? 201 : 200, API.Service(service))
+        let changed: Upserted<Checks.Service> = try await call.run(RegistryCall.putService(name, change))
+        return Answer(changed.isNew ? 201 : 200, API.Service(changed.record))
     }
 
     private func setState(of name: String, to state: Checks.Service.State, _ call: Call) async throws -> API.Service {
-        let response = try await perform(.changeRegistry(call.caller, .setServiceState(ServiceName(path: name), state)))
-        guard case .service(let service, _) = response else { throw UnexpectedResponse(response: response) }
-        return API.Service(service)
+        API.Service(try await call.run(RegistryCall.setState(of: ServiceName(path: name), to: state)))
     }
 }
 

@@ -8,28 +8,26 @@ import Synchronization
 extension Endpoints {
     var settings: [Route] {
         [
-            Route(ShowSettings.self) { _, call in Settings(try await registry(for: call.caller).settings) },
+            Route(ShowSettings.self) { _, call in Settings(try await call.run(RegistryReadCall()).settings) },
             Route(ChangeSettings.self) { operation, call in
-                let response = try await perform(
-                    .changeRegistry(call.caller, .patchSettings(SettingsChange(operation.changes))))
-                guard case .settings(let settings) = response else { throw UnexpectedResponse(response: response) }
-                return Settings(settings)
+
+                Settings(try await call.run(RegistryCall.changeSettings(SettingsChange(operation.changes))))
             },
             Route(CreateInvite.self, handler: createInvite),
         ]
     }
 
     private func createInvite(_ operation: CreateInvite, _ call: Call) async throws -> Invite {
-        let response = try await perform(
-            .createInvite(call.caller, uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
-        guard case .invite(let invite, let expiry) = response else { throw UnexpectedResponse(response: response) }
+        let issued: IssuedToken<String> = try await call.run(
+            TokenCall.invite(uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
+        let invite: String = issued.secret
         let members = environment.registry()?.members.filter { $0.state == .active } ?? []
         return .with {
             $0.id = InviteID(digest: SHA256.hash(Array(invite.utf8))).description
             $0.invite = invite
             $0.link = environment.inviteLinks.link(
                 invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
-            $0.expiresAt = expiry.text
+            $0.expiresAt = issued.expiresAt.text
         }
     }
 }

@@ -9,22 +9,21 @@ extension Endpoints {
         [
             Route(AddKnownUsers.self, handler: addKnown),
             Route(ShowTrust.self) { _, call in
-                let response = try await perform(.statistics(call.caller))
-                guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
-                return API.TrustTotals(statistics.totals.trust)
+
+                API.TrustTotals(try await call.run(QueryCall.statistics()).totals.trust)
             },
             Route(ListClientGroups.self) { _, call in
-                try Page(call.page, of: await agreementGroups(for: call.caller), ClientGroup.init)
+                try Page(call.page, of: await agreementGroups(for: call), ClientGroup.init)
             },
         ]
     }
 
     /// Reads the clients, as many as the public figures do, and finds the groups among them.
-    func agreementGroups(for caller: Caller) async throws -> [AgreementGroup] {
+    func agreementGroups(for call: Call) async throws -> [AgreementGroup] {
         var compared: [ClientRecord] = []
         var page = PageRequest(limit: PublicFigures.clientsPerPage)
         for _ in 0..<PublicFigures.maximumClientPages {
-            let listing = try await list(.clients, page, for: caller)
+            let listing = try await call.run(ListingCall(.clients, page))
             compared += listing.items.filter { $0.reliability != nil }
             page.cursor = listing.next
             if page.cursor == nil { break }
@@ -36,7 +35,7 @@ extension Endpoints {
         guard let users = call.json?["users"], users.count <= HTTPLimits.usersPerRequest else {
             throw MalformedCall.tooManyUsers
         }
-        let registry = try await registry(for: call.caller)
+        let registry = try await call.run(RegistryReadCall())
         let services = MeantServices(named: operation.service, in: registry, takingWork: true).all
             .compactMap(registry.service)
         guard let schema = services.first?.schema else { throw Refusal(.unknownService) }
@@ -45,8 +44,7 @@ extension Endpoints {
         var stored = UserTally()
         for service in services {
             let rows = known.answers.indices.filter { known.answers[$0].user.screenName.platform == service.platform }
-            let response = try await perform(.addKnown(call.caller, rows.map { known.answers[$0] }, service.name))
-            guard case .added(let part) = response else { throw UnexpectedResponse(response: response) }
+            let part: UserTally = try await call.run(AddKnownCall(rows.map { known.answers[$0] }, for: service.name))
             stored.added += part.added
             stored.existing += part.existing
             stored.accountMismatches += part.accountMismatches.map { rows[$0] }

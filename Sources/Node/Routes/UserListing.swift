@@ -3,8 +3,7 @@ import Coordinator
 
 /// Lists users, each with its state in the service of its own platform. A shard lists for one service at a time.
 struct UserListing {
-    let endpoints: Endpoints
-    let caller: Caller
+    let call: Call
     let services: MeantServices
     /// Its service is replaced by each of ``services``.
     let filter: UserFilter
@@ -21,7 +20,7 @@ struct UserListing {
     private func list(_ service: ServiceName, _ page: PageRequest) async throws -> Listing<UserListItem> {
         var filter = filter
         filter.service = service
-        return try await endpoints.list(.users(filter), page, for: caller)
+        return try await call.run(ListingCall(.users(filter), page))
     }
 
     /// Without a filter on tasks every service lists the same users. Each row is taken from its own service's page.
@@ -44,13 +43,12 @@ struct UserListing {
 
     /// For a user that an import or a deletion has moved off the page between two reads; `nil` if it is deleted.
     private func lookUp(_ name: ScreenName, in service: ServiceName) async throws -> UserListItem? {
-        let response: Response
+        let record: UserRecord
         do {
-            response = try await endpoints.perform(.query(caller, .user(name, asOf: nil), of: .user(name)))
+            record = try await call.run(QueryCall.user(name))
         } catch Refusal.notFound {
             return nil
         }
-        guard case .found(.user(let record)) = response else { throw Endpoints.UnexpectedResponse(response: response) }
         let task = record.tasks.first { $0.service == service }
         return UserListItem(
             user: record.user, state: task?.state ?? .unmarked, lane: task?.lane, attempt: task?.attempt ?? 0,
@@ -80,12 +78,9 @@ struct UserListing {
     /// The next service whose counts say that it may list somebody. That saves a scan of all users.
     private func firstWithUsers(after position: Int) async throws -> Int? {
         for next in services.all.indices.dropFirst(position + 1) {
-            let response = try await endpoints.perform(.queryOfAll(caller, .counts(services.all[next])))
-            guard case .foundInAll(let parts) = response else { throw Endpoints.UnexpectedResponse(response: response) }
-            for case .counts(let counts) in parts {
-                let states = filter.state.map { [$0] } ?? TaskState.allCases.filter { $0 != .unmarked }
-                if states.contains(where: { counts.byState[$0.rawValue] != 0 }) { return next }
-            }
+            let counts: ShardCounts = try await call.run(QueryCall.counts(of: services.all[next]))
+            let states = filter.state.map { [$0] } ?? TaskState.allCases.filter { $0 != .unmarked }
+            if states.contains(where: { counts.byState[$0.rawValue] != 0 }) { return next }
         }
         return nil
     }

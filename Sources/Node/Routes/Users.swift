@@ -14,45 +14,40 @@ extension Endpoints {
                     state: operation.state.flatMap { TaskState(rawValue: $0) },
                     lane: operation.priority.flatMap { Lane(name: $0) }, prefix: operation.prefix?.lowercased(),
                     possiblyRenamed: operation.possiblyRenamed)
-                let listing = UserListing(endpoints: self, caller: call.caller, services: services, filter: filter)
+                let listing = UserListing(call: call, services: services, filter: filter)
                 return Page(try await listing.page(call.page), UserRow.init)
             },
             Route(ShowUser.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
-                let response = try await perform(
-                    .user(call.caller, name, asOf: Timestamp(field: operation.asOf), partial: operation.partial))
-                guard case .user(let record) = response else { throw UnexpectedResponse(response: response) }
-                return API.UserRecord(record)
+
+                return API.UserRecord(
+                    try await call.run(
+                        UserCall(name: name, asOf: Timestamp(field: operation.asOf), allowsPartial: operation.partial)))
             },
             Route(ListUserEvents.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
-                let page = try await list(.events(of: name), call.page, for: call.caller)
+                let page = try await call.list(.events(of: name))
                 return Page(page, API.Event.init)
             },
             Route(ListRelations.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
                 let direction = operation.direction.flatMap { RelationDirection(rawValue: $0) }
                 let filter = RelationFilter(service: operation.service, time: operation.asOf)
-                let page = try await relations(.relations(call.caller, name, direction, filter, call.page))
+                let page = try await call.run(
+                    RelationsCall(of: .user(name, direction), filter: filter, page: call.page))
                 return Page(page) { API.Relation($0, of: name) }
             },
             Route(DeleteUser.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
-                _ = try await perform(.deleteUser(call.caller, name, block: operation.block))
+                try await call.run(UserDeletionCall(name: name, blocks: operation.block))
                 return Done()
             },
             Route(UnblockUser.self) { operation, call in
                 let name = try ScreenName(path: operation.screenName)
-                _ = try await perform(.command(call.caller, .graph(.block(name, false)), to: .user(name)))
+                try await call.run(CommandCall(.graph(.block(name, false)), to: .user(name)))
                 return Done()
             },
         ]
-    }
-
-    func relations(_ request: Request) async throws -> Listing<Checks.Relation> {
-        let response = try await perform(request)
-        guard case .relations(let page) = response else { throw UnexpectedResponse(response: response) }
-        return page
     }
 }
 

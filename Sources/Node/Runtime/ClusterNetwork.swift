@@ -27,7 +27,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         var seal: DatagramSeal?
         var registry: Registry?
         var post: (@Sendable (Input) -> Void)?
-        var performer: (any RequestPerforming)?
+        var performer: (any CallPerforming)?
         /// Stops the node with a fatal error.
         var fail: (@Sendable (any Error) -> Void)?
         /// Whether any member has accepted a link from this process.
@@ -73,7 +73,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     /// Connects the coordinator. Incoming events go to `post`.
     func connect(
-        _ performer: any RequestPerforming, fail: @escaping @Sendable (any Error) -> Void,
+        _ performer: any CallPerforming, fail: @escaping @Sendable (any Error) -> Void,
         _ post: @escaping @Sendable (Input) -> Void
     ) {
         state.withLock { state in
@@ -84,7 +84,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
     }
 
     /// The request handler; `nil` during start and after shutdown.
-    var performer: (any RequestPerforming)? { state.withLock { $0.performer } }
+    var performer: (any CallPerforming)? { state.withLock { $0.performer } }
 
     private func post(_ input: Input) { state.withLock { $0.post }?(input) }
 

@@ -12,12 +12,12 @@ import Synchronization
 /// Owns the coordinator, feeds it inputs and executes its effects.
 ///
 /// All events arrive through one mailbox. They are handled in batches, and the effects are executed in order.
-package actor CoordinatorHost: RequestPerforming {
-    typealias Answer = Result<Response, Refusal>
+package actor CoordinatorHost: CallPerforming {
+    typealias Answer = Result<AnyServed, Refusal>
 
     enum Message: Sendable {
         case input(Input)
-        case request(RequestID, Request, CheckedContinuation<Answer, Never>)
+        case request(RequestID, Submission, CheckedContinuation<Answer, Never>)
         case abandoned(RequestID)
     }
 
@@ -65,7 +65,7 @@ package actor CoordinatorHost: RequestPerforming {
 
     // MARK: Requests
 
-    package nonisolated func perform(_ request: Request) async -> Result<Response, Refusal> {
+    package nonisolated func perform(_ request: Submission) async -> Result<AnyServed, Refusal> {
         let id = requests.next()
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in

@@ -96,7 +96,7 @@ struct NodeServices: ServiceLifecycle.Service {
         var reasons: [String] = []
         for _ in 0..<Self.readinessPolls {
             if let fault = observer.firstFault { throw fault }
-            if case .success(.readiness(let found)) = await host.perform(.readiness) {
+            if let found = try? await host.run(ReadinessCall(), for: .node) {
                 if found.isEmpty { return }
                 reasons = found
             }

@@ -57,7 +57,7 @@ struct OwnerAccess: Service {
         let kept = QueuedOperatorChanges(path: folder.operatorChanges)
         do {
             while let change = try kept.read().first {
-                switch await environment.performer.perform(.changeRegistry(.node, .changeOperator(change))) {
+                switch await environment.performer.result(of: RegistryCall(.changeOperator(change)), for: .node) {
                 case .failure(.unavailable), .failure(.timeout):
                     try await Task.sleep(for: Self.retry)
                     continue

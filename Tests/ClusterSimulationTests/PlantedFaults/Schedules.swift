@@ -33,7 +33,8 @@ struct Schedules {
         let owner = try three.leader(of: shard)
         let third = try node(otherThan: home, owner)
         cluster.submit(try three.register(client, waitSeconds: 20), at: home)
-        _ = try three.answer(to: .moveShard(ThreeNodes.caller, homeShard, to: third.identity.name), at: third).get()
+        _ = try three.answer(to: MoveCall(shard: homeShard, to: third.identity.name).by(ThreeNodes.caller), at: third)
+            .get()
         try wait("the home shard has moved") { third.serves(homeShard) }
 
         var grant: Outcome?
@@ -47,7 +48,7 @@ struct Schedules {
         }
         try three.addWork(to: shard)
         try wait("the grant is sent", until: isCut)
-        _ = try three.answer(to: .reset(ThreeNodes.caller, client), at: third).get()
+        _ = try three.answer(to: ResetCall(client: client).by(ThreeNodes.caller), at: third).get()
         try #require(grant == nil, "the grant is still held back")
         cluster.repairCuts()
         try wait("the grant is applied") { grant != nil }
@@ -61,22 +62,22 @@ struct Schedules {
     func lateUnregistration() throws -> [String] {
         // Clients register at the first node, so its links must stay open.
         let late = try node(otherThan: home, cluster.nodes[0])
-        let unregister = Request.unregister(ThreeNodes.caller, client)
+        let unregister = UnregisterCall(client: client).by(ThreeNodes.caller)
         let id = RequestID(rawValue: .max)
         _ = try three.register(client)
         let isCut = cut(from: [late], to: home) {
             if case .call(_, .command(_, .finishUnregister, _)) = $0 { true } else { false }
         }
         // The request is not forwarded, as if the node had lost the leadership while it read the request.
-        late.feed([.request(id, unregister)])
+        late.feed([.request(id, unregister.submission)])
         try wait("the last step is sent", until: isCut)
         _ = try three.answer(to: unregister, at: home).get()
         let request = try three.register(client, waitSeconds: 20)
         try three.addWork(to: homeShard)
-        guard case .leased(let answer) = try three.answer(to: request, at: home).get(), let lease = answer.leases.first
+        guard let lease = try three.answer(to: request, at: home).get().leases.first
         else { throw ThreeNodes.Unexpected(answer: "no lease") }
 
-        var reply: Result<Response, Refusal>?
+        var reply: Result<AnyServed, Refusal>?
         cluster.onEffect = { effect, _ in
             if case .reply(id, let answer) = effect { reply = answer }
         }
@@ -84,7 +85,7 @@ struct Schedules {
         try wait("the first call is answered") { reply != nil }
         _ = try reply?.get()
 
-        let renewal = try three.answer(to: .renew(.client(client, .simulated(1)), lease.id), at: home)
+        let renewal = try three.answer(to: LeaseCall.renew(lease.id).by(.client(client, .simulated(1))), at: home)
         if case .failure(.leaseGone) = renewal { return ["an old unregistration ended a lease of a new registration"] }
         _ = try renewal.get()
         return []
@@ -97,14 +98,14 @@ struct Schedules {
             guard case .raft(let messages) = message else { return false }
             return messages.contains { $0.group == .shard(homeShard) && $0.message.body == .campaignNow }
         }
-        cluster.submit(.moveShard(ThreeNodes.caller, homeShard, to: successor.identity.name), at: successor)
+        cluster.submit(MoveCall(shard: homeShard, to: successor.identity.name).by(ThreeNodes.caller), at: successor)
         try wait("the transfer begins", until: isCut)
         try wait("the successor serves") { successor.serves(homeShard) }
         let user = try three.user(in: homeShard, at: home)
-        _ = try three.answer(to: .addUsers(ThreeNodes.caller, [user], mark: nil), at: successor).get()
+        _ = try three.answer(to: AddUsersCall([user], mark: nil).by(ThreeNodes.caller), at: successor).get()
         try #require(home.serves(homeShard), "the old leader does not know of its successor")
 
-        switch try three.answer(to: .user(ThreeNodes.caller, user.screenName, asOf: nil), at: home) {
+        switch try three.answer(to: UserCall(name: user.screenName).by(ThreeNodes.caller), at: home) {
         case .failure(.notFound): return ["a read missed a user that was acknowledged before it"]
         case .failure(.unavailable): return []
         case let answer: throw ThreeNodes.Unexpected(answer: "\(answer)")

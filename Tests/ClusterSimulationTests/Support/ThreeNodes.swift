@@ -21,7 +21,7 @@ struct ThreeNodes {
         cluster = try SimulatedCluster(seed: seed, design: design, store: MachineShards(fault: fault), fault: fault)
         cluster.latencies.slowWrite = cluster.latencies.write
         cluster.latencies.slowMessage = cluster.latencies.message
-        while try cluster.answer(to: .readiness)?.obstacles?.isEmpty != true {
+        while try cluster.answer(to: ReadinessCall().by(.nobody))?.get().isEmpty != true {
             try cluster.run(for: .milliseconds(100))
         }
         let growth = NodeOperator(
@@ -35,14 +35,14 @@ struct ThreeNodes {
 
     func node(_ name: String) throws -> SimulatedNode { try #require(cluster.node(named: name)) }
 
-    func answer(to request: Request, at node: SimulatedNode) throws -> Result<Response, Refusal> {
+    func answer<Answer>(to request: Request<Answer>, at node: SimulatedNode) throws -> Result<Answer, Refusal> {
         try #require(try cluster.answer(to: request, at: node))
     }
 
     /// The cluster as a node sees it.
     func view(at node: SimulatedNode) throws -> ClusterView {
-        let answer = try answer(to: .cluster(Self.caller, digest: false), at: node)
-        guard case .success(.cluster(let view)) = answer else {
+        let answer = try answer(to: ClusterCall().by(Self.caller), at: node)
+        guard case .success(let view) = answer else {
             throw Unexpected(answer: "\(answer)")
         }
         return view
@@ -58,18 +58,20 @@ struct ThreeNodes {
     func leader(of shard: ShardID) throws -> SimulatedNode { try #require(cluster.nodes.first { $0.serves(shard) }) }
 
     /// Registers the client. Returns its request for one lease.
-    func register(_ client: ClientID, waitSeconds: Int = 0) throws -> Request {
+    func register(_ client: ClientID, waitSeconds: Int = 0) throws -> Request<LeaseAnswer> {
         let registration = Registration(
             screenName: "c", secret: .simulated(1), capability: Capability(usersPerWindow: 1_000), invited: false)
-        _ = try answer(to: .register(client, registration, invite: nil), at: cluster.nodes[0]).get()
+        _ = try answer(
+            to: RegistrationCall(client: client, registration: registration).by(.nobody), at: cluster.nodes[0]
+        ).get()
         let order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: waitSeconds, key: nil)
-        return .lease(.client(client, .simulated(1)), order)
+        return order.by(.client(client, .simulated(1)))
     }
 
     /// Adds and marks one user of the shard.
     func addWork(to shard: ShardID) throws {
         let (node, marking) = (try leader(of: shard), Marking(service: .dmcheck, lane: .normal))
-        _ = try answer(to: .addUsers(Self.caller, [user(in: shard, at: node)], mark: marking), at: node).get()
+        _ = try answer(to: AddUsersCall([user(in: shard, at: node)], mark: marking).by(Self.caller), at: node).get()
     }
 
     /// A user that belongs to `shard`.
@@ -81,12 +83,5 @@ struct ThreeNodes {
 
     struct Unexpected: Error {
         let answer: String
-    }
-}
-
-extension Result where Success == Response, Failure == Refusal {
-    /// The reasons that a node gives for not being ready.
-    fileprivate var obstacles: [String]? {
-        if case .success(.readiness(let obstacles)) = self { obstacles } else { nil }
     }
 }

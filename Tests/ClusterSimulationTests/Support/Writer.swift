@@ -27,12 +27,12 @@ final class Writer: SimulatedActor {
     func act(as number: Int, in cluster: SimulatedCluster) {
         calls += 1
         let users = (0..<Self.usersPerCall).compactMap { ScreenName("w\(entry.number)_\(calls)_\($0)") }
-        let request = Request.addUsers(ThreeNodes.caller, users.map { UserReference(screenName: $0) }, mark: nil)
+        let request = AddUsersCall(users.map { UserReference(screenName: $0) }, mark: nil).by(ThreeNodes.caller)
         if cluster.submit(request, at: entry, by: number) == nil { cluster.wake(number, after: .milliseconds(10)) }
     }
 
     func answered(
-        _ id: RequestID, _ answer: Result<Response, Refusal>, as number: Int, in cluster: SimulatedCluster
+        _ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster
     ) {
         switch answer {
         case .success: acknowledged.append(cluster.time)

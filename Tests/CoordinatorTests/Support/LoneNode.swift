@@ -27,11 +27,13 @@ final class LoneNode {
     }
 
     @discardableResult
-    func submit(_ request: Request) -> RequestID? { cluster.submit(request, at: node) }
-    func takeAnswer(to id: RequestID) -> Result<Response, Refusal>? { cluster.takeAnswer(to: id) }
-    func abandon(_ id: RequestID) { cluster.abandon(id) }
+    func submit<Answer>(_ request: Request<Answer>) -> Pending<Answer>? { cluster.submit(request, at: node) }
+    func takeAnswer<Answer>(to id: Pending<Answer>) -> Result<Answer, Refusal>? { cluster.takeAnswer(to: id) }
+    func abandon<Answer>(_ id: Pending<Answer>) { cluster.abandon(id) }
 
-    func answer(to request: Request, within limit: Duration = .seconds(60)) throws -> Result<Response, Refusal>? {
+    func answer<Answer>(to request: Request<Answer>, within limit: Duration = .seconds(60)) throws -> Result<
+        Answer, Refusal
+    >? {
         try cluster.answer(to: request, at: node, within: limit)
     }
 
@@ -58,7 +60,7 @@ final class LoneNode {
     func runUntilReady() throws {
         let end = cluster.time + .seconds(30)
         while cluster.time < end {
-            if case .success(.readiness(let obstacles)) = try answer(to: .readiness), obstacles.isEmpty { return }
+            if case .success(let obstacles) = try answer(to: ReadinessCall().by(.nobody)), obstacles.isEmpty { return }
             guard try cluster.step() else { return }
         }
     }

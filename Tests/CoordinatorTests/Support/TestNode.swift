@@ -22,12 +22,11 @@ struct TestNode {
     var home: ShardID { node.identity.placement(.client(client)) }
     var shards: [ShardID] { ShardID.all(count: node.identity.shardCount) }
 
-    func order(count: Int = 1, waitSeconds: Int = 0, key: String? = nil) -> Request {
-        .lease(
-            caller,
-            LeaseOrder(
-                service: .dmcheck, count: count, waitSeconds: waitSeconds,
-                key: key.map { Reservation.Key(key: $0, body: [1]) }))
+    func order(count: Int = 1, waitSeconds: Int = 0, key: String? = nil) -> Request<LeaseAnswer> {
+        LeaseOrder(
+            service: .dmcheck, count: count, waitSeconds: waitSeconds,
+            key: key.map { Reservation.Key(key: $0, body: [1]) }
+        ).by(caller)
     }
 
     /// Makes these shards announce work with the next entry that they apply.
@@ -35,9 +34,9 @@ struct TestNode {
         for shard in shards {
             script.ready[shard] = [ShardSummary.Readiness(service: .dmcheck, lane: lane, buckets: buckets)]
         }
-        _ = try node.answer(to: .deleteUser(operatorCaller, try #require(name(on: shards[0]))))
+        _ = try node.answer(to: UserDeletionCall(name: try #require(name(on: shards[0]))).by(operatorCaller))
         for shard in shards.dropFirst() {
-            _ = try node.answer(to: .deleteUser(operatorCaller, try #require(name(on: shard))))
+            _ = try node.answer(to: UserDeletionCall(name: try #require(name(on: shard))).by(operatorCaller))
         }
         script.forget()
     }
@@ -48,25 +47,25 @@ struct TestNode {
     }
 
     /// The answer to a request, which must come.
-    func answer(to request: Request, within limit: Duration = .seconds(60)) throws -> Result<Response, Refusal> {
+    func answer<Answer>(to request: Request<Answer>, within limit: Duration = .seconds(60)) throws -> Result<
+        Answer, Refusal
+    > {
         try #require(try node.answer(to: request, within: limit))
     }
 }
 
-extension Result where Success == Response, Failure == Refusal {
-    var leases: [LeaseRecord]? {
-        if case .success(.leased(let answer)) = self { answer.leases } else { nil }
-    }
+extension Result<LeaseAnswer, Refusal> {
+    var leases: [LeaseRecord]? { try? get().leases }
+}
 
-    var receipt: ReportReceipt? {
-        if case .success(.reported(let receipt)) = self { receipt } else { nil }
-    }
+extension Result<ReportReceipt, Refusal> {
+    var receipt: ReportReceipt? { try? get() }
+}
 
+extension Result where Failure == Refusal {
     var refusal: Refusal? {
         if case .failure(let refusal) = self { refusal } else { nil }
     }
 
-    var isDone: Bool {
-        if case .success(.done) = self { true } else { false }
-    }
+    var isDone: Bool { refusal == nil }
 }

@@ -62,7 +62,7 @@ extension FuzzedDecoder {
             }
             let call = Call(
                 caller: .nobody, parameters: parameters, query: query, json: value,
-                peer: HTTPPeer(address: "192.0.2.1"), trace: trace, logger: silence)
+                peer: HTTPPeer(address: "192.0.2.1"), trace: trace, performer: Unavailable(), logger: silence)
             do {
                 _ = try await route.perform(call)
             } catch {
@@ -109,8 +109,8 @@ extension FuzzedDecoder {
 }
 
 /// A stand-in for the coordinator. Only well-formed requests reach it.
-private struct Unavailable: RequestPerforming {
-    func perform(_ request: Request) async -> Result<Response, Refusal> { .failure(.timeout(.notApplied)) }
+private struct Unavailable: CallPerforming {
+    func perform(_ submission: Submission) async -> Result<AnyServed, Refusal> { .failure(.timeout(.notApplied)) }
 }
 
 private struct Zeros: RandomNumberGenerator {

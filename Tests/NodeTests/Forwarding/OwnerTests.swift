@@ -1,3 +1,4 @@
+import Checks
 import Coordinator
 import Node
 import Synchronization
@@ -106,7 +107,7 @@ struct OwnerTests {
             let answer = try await server.send(
                 "POST", Self.lease + "/results", token: Self.token, body: Array(body.utf8))
             #expect(answer?.status == status)
-            let faults = server.coordinator.requests.count { if case .malformedReport = $0 { true } else { false } }
+            let faults = server.coordinator.requests.count { ($0 as? AuthenticationCall)?.fault == .malformed }
             #expect(faults == (status == 503 ? 0 : 1))
         }
     }

@@ -58,12 +58,12 @@ struct JoinHandlerTests {
 }
 
 /// Records join requests and refuses them.
-private final class Asked: RequestPerforming {
+private final class Asked: CallPerforming {
     private let asked = Mutex<[JoiningNode]>([])
     var newcomers: [JoiningNode] { asked.withLock { $0 } }
 
-    func perform(_ request: Request) async -> Result<Response, Refusal> {
-        if case .join(let newcomer) = request { asked.withLock { $0.append(newcomer) } }
+    func perform(_ submission: Submission) async -> Result<AnyServed, Refusal> {
+        if let call = submission.call as? JoinCall { asked.withLock { $0.append(call.newcomer) } }
         return .failure(.forbidden("The token is spent."))
     }
 }

@@ -75,7 +75,7 @@ struct BackPressureTests {
         // The server has stopped, so nothing is still on its way to a route.
         var probes = 0
         for request in coordinator.requests {
-            if case .readiness = request { probes += 1 }
+            if request is ReadinessCall { probes += 1 }
         }
         #expect(probes == 1, "only the one from the other connection")
     }

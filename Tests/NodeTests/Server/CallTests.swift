@@ -1,3 +1,4 @@
+import Checks
 import Coordinator
 import Node
 import Synchronization
@@ -20,7 +21,7 @@ struct CallTests {
             }
             #expect(names == ["dmcheck", "other", "third"])
             _ = try await server.send("GET", "/v1/clients?cursor=AQID&limit=7", token: token)
-            guard case .list(_, _, let page) = server.coordinator.requests.last else {
+            guard let page = (server.coordinator.requests.last as? ListingCall<ClientRecord>)?.page else {
                 Issue.record("no listing was asked for")
                 return
             }
@@ -41,8 +42,8 @@ struct CallTests {
             #expect(made.status == 201)
             let text = try #require(try JSONDocument(parsing: made.body).root["token"]?.string)
             guard case .operator("night-shift-2", let secret) = Caller(authorization: "Bearer \(text)"),
-                case .changeRegistry(_, .changeOperator(.create("night-shift-2", secret))) = server.coordinator.requests
-                    .last
+                case .changeOperator(.create("night-shift-2", secret))? =
+                    (server.coordinator.requests.last as? RegistryCall<Void>)?.command
             else {
                 Issue.record("\(text)")
                 return
@@ -53,7 +54,7 @@ struct CallTests {
             }
             #expect(try await server.send("DELETE", "/v1/operators/Ann", token: token)?.status == 404)
             let asked = server.coordinator.requests.dropFirst(before)
-            #expect(!asked.contains { if case .changeRegistry = $0 { true } else { false } })
+            #expect(!asked.contains { $0 is RegistryCall<Void> })
             #expect(try await server.send("DELETE", "/v1/operators/ann", token: token)?.status == 204)
         }
     }
@@ -86,7 +87,7 @@ struct CallTests {
                 try await server.send(
                     "POST", target, token: StandInCoordinator.clientToken, body: Array(#"{"results":[1,{}]}"#.utf8)))
             #expect(refused.status == 422)
-            guard case .malformedReport = server.coordinator.requests.last else {
+            guard (server.coordinator.requests.last as? AuthenticationCall)?.fault == .malformed else {
                 Issue.record("the fault was not counted")
                 return
             }
@@ -164,7 +165,7 @@ struct CallTests {
                 if status == 200 { #expect(answer.header("Retry-After") == "5") }
             }
             let keys = server.coordinator.requests.compactMap { request in
-                if case .lease(_, let order) = request { order.key } else { nil }
+                (request as? LeaseOrder)?.key
             }
             #expect(keys.count == 2)
             #expect(keys.first == keys.last)

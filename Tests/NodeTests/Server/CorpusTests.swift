@@ -155,7 +155,7 @@ struct CorpusTests {
     private static func expectNothingChanged(_ server: TestServer) {
         for request in server.coordinator.requests {
             switch request {
-            case .authenticate, .malformedReport, .unknownLease, .readRegistry, .cluster, .user, .readiness:
+            case is AuthenticationCall, is RegistryReadCall, is ClusterCall, is UserCall, is ReadinessCall:
                 break
             default: Issue.record("\(request) came through")
             }

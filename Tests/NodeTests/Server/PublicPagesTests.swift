@@ -10,7 +10,7 @@ import enum API.Audience
 @Suite("The public pages and their figures")
 struct PublicPagesTests {
     /// 600 of 1,000 tasks were done a minute ago.
-    private struct Cluster: RequestPerforming {
+    private struct Cluster: CallPerforming {
         var clients: [ClientRecord] = []
         var hasEndlessClients = false
         var isSampled = false
@@ -18,19 +18,19 @@ struct PublicPagesTests {
         let isDown = Mutable(false)
         let reads = Mutable(0)
 
-        func perform(_ request: Request) async -> Result<Response, Refusal> {
+        func perform(_ submission: Submission) async -> Result<AnyServed, Refusal> {
             reads.set { $0 += 1 }
             await Task.yield()
-            guard !isDown.value, case .stale(let read) = request else {
+            guard !isDown.value, submission.isStale else {
                 return .failure(.internalError("a private detail"))
             }
-            return .success(.stale(response(to: read), seconds: 0))
+            return .success(AnyServed(response(to: submission.call)))
         }
 
-        private func response(to request: Request) -> Response {
-            if case .readRegistry = request { return .registry(Registry(services: StandInCoordinator.services)) }
-            if case .list = request {
-                return .page([.clients(Listing(items: clients, next: nil))], next: hasEndlessClients ? [1] : nil)
+        private func response(to call: any CoordinatorCall) -> any Sendable {
+            if call is RegistryReadCall { return Registry(services: StandInCoordinator.services) }
+            if call is ListingCall<ClientRecord> {
+                return Listing(items: clients, next: hasEndlessClients ? [1] : nil)
             }
             var counts = ShardCounts()
             (counts.done, counts.pending, counts.leased) = (done.value, 300, 100)
@@ -38,7 +38,7 @@ struct PublicPagesTests {
             totals.services = [.init(service: .dmcheck, counts: counts)]
             if isSampled { totals.trust.services = [.init(service: .dmcheck)] }
             totals.history.record(600, at: StandInRecords.now.adding(seconds: -60))
-            return .statistics(ClusterStatistics(totals: totals, at: StandInRecords.now))
+            return ClusterStatistics(totals: totals, at: StandInRecords.now)
         }
     }
 
@@ -73,7 +73,7 @@ struct PublicPagesTests {
             else { throw Problem.notFound() }
             let call = Call(
                 caller: .nobody, parameters: parameters, query: try QueryValues([], for: []),
-                peer: HTTPPeer(address: "192.0.2.1"), trace: .new(), logger: logger)
+                peer: HTTPPeer(address: "192.0.2.1"), trace: .new(), performer: Cluster(), logger: logger)
             let answer: Answer
             do {
                 answer = try await table.routes[position].perform(call)

@@ -47,7 +47,7 @@ struct SlowSenderTests {
                 #expect(try await connection.isClosed())
             }
             for request in server.coordinator.requests {
-                guard case .authenticate = request else {
+                guard request is AuthenticationCall else {
                     Issue.record("\(request) came through")
                     continue
                 }

@@ -91,7 +91,7 @@ struct UnreadBodyTests {
             }
             var questions = 0
             for request in server.coordinator.requests {
-                if case .authenticate = request { questions += 1 }
+                if request is AuthenticationCall { questions += 1 }
             }
             #expect(questions == 1)
             let answer = try await server.send("POST", "/v1/marks", token: token, body: Self.marks(1000))

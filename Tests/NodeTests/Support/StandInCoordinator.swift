@@ -5,7 +5,7 @@ import Node
 import Synchronization
 
 /// A stand-in for the coordinator that knows one client and one operator. It records the requests that it gets.
-final class StandInCoordinator: RequestPerforming {
+final class StandInCoordinator: CallPerforming {
     static let client = "7"
     static let clientSecret = String(repeating: "c", count: 43)
     static let operatorSecret = String(repeating: "o", count: 43)
@@ -14,7 +14,7 @@ final class StandInCoordinator: RequestPerforming {
     /// The age bound that it gives for stale reads.
     static let staleness = 7
 
-    private let recorded = Mutex<[Request]>([])
+    private let recorded = Mutex<[any CoordinatorCall]>([])
     /// The shards have no leaders now.
     let isLeaderless = Mutex(false)
     /// Batches of users that it stores before it reports overload.
@@ -31,18 +31,24 @@ final class StandInCoordinator: RequestPerforming {
     let longPolls = AsyncStream<Void>.makeStream()
 
     /// The received requests, in order.
-    var requests: [Request] { recorded.withLock { $0 } }
+    var requests: [any CoordinatorCall] { recorded.withLock { $0 } }
 
-    func perform(_ request: Request) async -> Result<Response, Refusal> {
+    func perform(_ submission: Submission) async -> Result<AnyServed, Refusal> {
+        let request = submission.call
         recorded.withLock { $0.append(request) }
-        if case .awaitLeader = request {
+        if request is LeaderWait {
             guard let winner = elected.withLock({ $0 }) else {
                 return .failure(.unavailable(.notApplied, retryAfterSeconds: 1))
             }
             leader.withLock { $0 = winner }
-            return .success(.done)
+            return .success(AnyServed(()))
         }
-        guard case .lease(_, let order) = request, order.waitSeconds > 0 else { return answer(request) }
+        guard let order = request as? LeaseOrder, order.waitSeconds > 0 else {
+            return Result { () throws(Refusal) in
+                try authorize(request, by: submission.caller)
+                return AnyServed(try answer(to: request), staleSeconds: submission.isStale ? Self.staleness : 0)
+            }
+        }
         longPolls.continuation.yield()
         await untilCancelled()
         return .failure(.timeout(.notApplied))
@@ -76,102 +82,92 @@ final class StandInCoordinator: RequestPerforming {
         }
     }
 
-    private func answer(_ request: Request) -> Result<Response, Refusal> {
-        if case .stale(let read) = request { return answer(read).map { .stale($0, seconds: Self.staleness) } }
-        guard let (caller, wanted) = request.callerAndRole else { return .success(open(request)) }
-        guard let role = role(of: caller) else { return .failure(.unauthenticated) }
-        guard wanted == .either || wanted == role else { return .failure(.forbidden("This call is not for you.")) }
-        return response(to: request)
+    private func authorize(_ call: any CoordinatorCall, by caller: Caller) throws(Refusal) {
+        let wanted: Role? =
+            switch call {
+            case is RegistrationCall, is ReadinessCall, is JoinCall: nil
+            case let call as AuthenticationCall: call.role
+            case is LeaseOrder, is LeasesCall, is ReportCall, is any CallOnLease: .client
+            case is ClientCall, is UnregisterCall: .either
+            default: .operator
+            }
+        guard let wanted else { return }
+        guard let role = role(of: caller) else { throw .unauthenticated }
+        guard wanted == .either || wanted == role else { throw .forbidden("This call is not for you.") }
     }
 
-    private func open(_ request: Request) -> Response {
-        if case .register(let id, let registration, _) = request {
-            return .registered(StandInRecords.client(id, registration.screenName), created: true)
-        }
-        return .readiness([])
-    }
-
-    private func response(to request: Request) -> Result<Response, Refusal> {
+    private func answer(to call: any CoordinatorCall) throws(Refusal) -> any Sendable {
         let now = Timestamp(milliseconds: 1_767_225_600_000)
         let details = details.withLock { $0 }
-        switch request {
-        case .lease(_, let order):
-            return .success(
-                .leased(LeaseAnswer(requested: order.count, cap: 10, outstanding: 0, leases: [], retryAfterSeconds: 5)))
-        case .leases: return .success(.leases(StandInRecords.leases))
-        case .unknownLease, .showLease, .giveBack, .renew: return .failure(.leaseGone)
-        case .report(_, _, let rows, _, _):
+        func all<Item>(_ items: [Item]) -> Listing<Item> { Listing(items: items, next: nil) }
+        switch call {
+        case let call as RegistrationCall:
+            return Upserted(StandInRecords.client(call.client, call.registration.screenName), isNew: true)
+        case is ReadinessCall: return [String]()
+        case let order as LeaseOrder:
+            return LeaseAnswer(requested: order.count, cap: 10, outstanding: 0, leases: [], retryAfterSeconds: 5)
+        case is LeasesCall: return StandInRecords.leases
+        case is any CallOnLease: throw .leaseGone
+        case let call as ReportCall:
             var receipt = ReportReceipt()
-            receipt.accepted = rows.count
-            return .success(.reported(receipt))
-        case .user(_, let name, _, _) where name.folded == "broken": return .failure(.internalError("a planted cause"))
-        case .client(_, let id): return .success(.client(StandInRecords.client(id, "someone")))
-        case .command(_, .revert, _), .command(_, .undoRevert, _):
-            return .success(.outcome(.revert(StandInRecords.revert)))
-        case .command: return .success(.outcome(.done))
-        case .query(_, .audit(.revert), _): return .success(.found(.audit(.revert(StandInRecords.revert))))
-        case .list(_, let listing, let page): return .success(self.page(page, of: listing.kind))
-        case .countWork: return .success(.workCounts(WorkCounts()))
-        case .query(_, .audit(.origin), _): return .success(.found(.audit(.origin(StandInRecords.origin(details)))))
-        case .addUsers(_, let users, let mark, _):
-            let isTaken = batchesLeft.withLock { left in
-                left -= 1
-                return left >= 0
-            }
-            guard isTaken else { return .failure(.unavailable(.notApplied, retryAfterSeconds: 1)) }
-            var tally = UserTally()
-            tally.added = users.count
-            tally.marked = mark == nil ? 0 : users.count
-            tally.accountMismatches = users.indices.filter { users[$0].screenName.folded == "renamed" }
-            tally.added -= tally.accountMismatches.count
-            return .success(.added(tally))
-        case .addKnown: return .success(.added(UserTally()))
-        case .user(_, let name, _, _):
-            let record = name.folded == "known" ? StandInRecords.user(name, details) : nil
-            return record.map { .success(.user($0)) } ?? .failure(.notFound("No such user."))
-        case .relations, .exportRelations: return .success(.relations(Listing(items: [], next: nil)))
-        case .mark, .markUnmarked: return .success(.marked(MarkTally()))
-        case .queryOfAll(_, .job): return .success(.foundInAll([.job(JobProgress())]))
-        case .recheck, .recheckOlder: return .success(.rechecked(RecheckTally()))
-        case .counts, .statistics:
-            if isLeaderless.withLock({ $0 }) { return .failure(.unavailable(.notApplied, retryAfterSeconds: 1)) }
-            guard case .counts = request else {
-                return .success(.statistics(ClusterStatistics(totals: ShardStatistics(), at: now)))
-            }
-            return .success(.counts(StandInRecords.counts))
-        case .readRegistry: return .success(.registry(Registry(services: Self.services)))
-        case .changeRegistry(_, .putService), .changeRegistry(_, .setServiceState):
-            return .success(.service(Self.services[0], created: false))
-        case .changeRegistry(_, .patchSettings): return .success(.settings(ClusterSettings()))
-        case .createJoinToken: return .success(.joinToken(secret: Array(repeating: 7, count: 32), expiresAt: now))
-        case .createInvite: return .success(.invite("invite", expiresAt: now))
-        case .cluster: return .success(.cluster(StandInRecords.cluster))
-        case .operators:
-            return .success(
-                .operators([
-                    OperatorRecord(name: "ann", createdAt: now, lastUsedAt: nil, node: nil),
-                    OperatorRecord(name: "root", createdAt: now, lastUsedAt: now, node: "n1"),
-                ]))
-        default: return .success(.done)
+            receipt.accepted = call.rows.count
+            return receipt
+        case let call as ClientCall: return StandInRecords.client(call.client, "someone")
+        case is CommandCall<RevertRecord>, is QueryCall<RevertRecord>: return StandInRecords.revert
+        case is CommandCall<DatasetStep>, is QueryCall<DatasetRecord?>,
+            is QueryCall<(records: [DatasetRecord], hasMore: Bool)>:
+            throw .internalError("there are no datasets here")
+        case is WorkCountCall: return WorkCounts()
+        case is QueryCall<VerdictOrigin>: return StandInRecords.origin(details)
+        case let call as AddUsersCall: return try add(call.users, isMarked: call.marking != nil)
+        case is AddKnownCall: return UserTally()
+        case let call as UserCall:
+            if call.name.folded == "broken" { throw .internalError("a planted cause") }
+            guard call.name.folded == "known" else { throw .notFound("No such user.") }
+            return StandInRecords.user(call.name, details)
+        case is MarkCall: return MarkTally()
+        case is RecheckCall: return RecheckTally()
+        case is JobCall: return 0
+        case is QueryCall<JobProgress?>: return JobProgress() as JobProgress?
+        case is CountsCall, is QueryCall<ClusterStatistics>:
+            if isLeaderless.withLock({ $0 }) { throw .unavailable(.notApplied, retryAfterSeconds: 1) }
+            return call is CountsCall ? StandInRecords.counts : ClusterStatistics(totals: ShardStatistics(), at: now)
+        case is RegistryReadCall: return Registry(services: Self.services)
+        case is RegistryCall<Upserted<Service>>: return Upserted(Self.services[0], isNew: false)
+        case is RegistryCall<Service>: return Self.services[0]
+        case is RegistryCall<ClusterSettings>: return ClusterSettings()
+        case is TokenCall<[UInt8]>: return IssuedToken(secret: [UInt8](repeating: 7, count: 32), expiresAt: now)
+        case is TokenCall<String>: return IssuedToken(secret: "invite", expiresAt: now)
+        case is ClusterCall: return StandInRecords.cluster
+        case is OperatorsCall:
+            return [
+                OperatorRecord(name: "ann", createdAt: now, lastUsedAt: nil, node: nil),
+                OperatorRecord(name: "root", createdAt: now, lastUsedAt: now, node: "n1"),
+            ]
+        case is RelationsCall: return all([Relation]())
+        case is ListingCall<ClientRecord>: return Listing(items: StandInRecords.clients, next: [1, 2, 3])
+        case is ListingCall<UserListItem>: return all(StandInRecords.listed)
+        case let call as ListingCall<ExportRow>: return StandInRecords.exportPage(call.page, details)
+        case is ListingCall<EventRecord>: return all([StandInRecords.event])
+        case is ListingCall<RevertRecord>: return all([StandInRecords.revert])
+        case is ListingCall<ObservationItem>: return all(StandInRecords.origin(details).observations)
+        case is ListingCall<FollowPiece>: return all([FollowPiece]())
+        case is ListingCall<AccountAnswer>: return all([AccountAnswer]())
+        default: return ()
         }
     }
 
-    private func page(_ page: PageRequest, of kind: ListingPlan.Kind) -> Response {
-        func all<Item>(_ items: [Item]) -> Listing<Item> { Listing(items: items, next: nil) }
-        let details = details.withLock { $0 }
-        return switch kind {
-        case .clients: .page([.clients(all(StandInRecords.clients))], next: [1, 2, 3])
-        case .users: .page([.users(all(StandInRecords.listed))], next: nil)
-        case .export:
-            .page(
-                [.export(StandInRecords.exportPage(page, details))], next: StandInRecords.exportPage(page, details).next
-            )
-        case .activity: .page([.activity(all([StandInRecords.event]))], next: nil)
-        case .events: .page([.events(all([StandInRecords.event]))], next: nil)
-        case .reverts: .page([.audit(.reverts(all([StandInRecords.revert])))], next: nil)
-        case .observations: .page([.audit(.observations(all(StandInRecords.origin(details).observations)))], next: nil)
-        default: .page([], next: nil)
+    private func add(_ users: [UserReference], isMarked: Bool) throws(Refusal) -> UserTally {
+        let isTaken = batchesLeft.withLock { left in
+            left -= 1
+            return left >= 0
         }
+        guard isTaken else { throw .unavailable(.notApplied, retryAfterSeconds: 1) }
+        var tally = UserTally()
+        tally.marked = isMarked ? users.count : 0
+        tally.accountMismatches = users.indices.filter { users[$0].screenName.folded == "renamed" }
+        tally.added = users.count - tally.accountMismatches.count
+        return tally
     }
 
     static let services = ["dmcheck", "other", "third"].compactMap { ServiceName($0) }.map {
@@ -179,25 +175,9 @@ final class StandInCoordinator: RequestPerforming {
     }
 }
 
-extension Request {
-    /// The caller and the required role; `nil` for a request that anyone may make.
-    fileprivate var callerAndRole: (Caller, Role)? {
-        switch self {
-        case .register, .readiness, .join: nil
-        case .stale(let read): read.callerAndRole
-        case .authenticate(let caller, let role): (caller, role)
-        case .malformedReport(let caller), .lease(let caller, _), .leases(let caller), .showLease(let caller, _),
-            .renew(let caller, _), .report(let caller, _, _, _, _), .giveBack(let caller, _), .unknownLease(let caller):
-            (caller, .client)
-        case .client(let caller, _), .unregister(let caller, _): (caller, .either)
-        default:
-            // All others are for operators, and have the caller as their first value.
-            Mirror(reflecting: self).children.first
-                .flatMap { $0.value as? Caller ?? Mirror(reflecting: $0.value).children.first?.value as? Caller }
-                .map { ($0, .operator) }
-        }
-    }
-}
+private protocol CallOnLease {}
+
+extension LeaseCall: CallOnLease {}
 
 extension LeaderTable.Leader {
     static let peer = remote(NodeID(rawValue: 2))

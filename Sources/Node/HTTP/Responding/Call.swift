@@ -17,6 +17,9 @@ package struct Call: Sendable {
     package var rows: RowStream?
     package var peer: HTTPPeer
     package var trace: TraceContext
+    /// Set if the call accepts stale data.
+    var stale: StaleRead?
+    private let performer: any CallPerforming
     private let nodeLogger: Logger
 
     /// Adds the trace id to each line.
@@ -25,7 +28,7 @@ package struct Call: Sendable {
 
     package init(
         caller: Caller, parameters: [String], query: QueryValues, idempotencyKey: String? = nil, json: JSONValue? = nil,
-        rows: RowStream? = nil, peer: HTTPPeer, trace: TraceContext, logger: Logger
+        rows: RowStream? = nil, peer: HTTPPeer, trace: TraceContext, performer: any CallPerforming, logger: Logger
     ) {
         self.caller = caller
         self.parameters = parameters
@@ -35,9 +38,37 @@ package struct Call: Sendable {
         self.rows = rows
         self.peer = peer
         self.trace = trace
+        self.performer = performer
         nodeLogger = logger
     }
 
+    /// Has the coordinator execute a call for this caller.
+    func run<Answer>(_ call: some CoordinatorCall<Answer>) async throws -> Answer {
+        try await performer.run(call, for: caller, stale: stale)
+    }
+
+    /// Runs the calls at the same time, so that their waits do not add up. The answers are in their order.
+    func run<Request: CoordinatorCall>(all calls: [Request]) async throws -> [Request.Answer] {
+        if calls.count == 1 { return [try await run(calls[0])] }
+        return try await withThrowingTaskGroup(of: (Int, Request.Answer).self) { group in
+            for (index, call) in calls.enumerated() { group.addTask { (index, try await run(call)) } }
+            var answers: [(index: Int, answer: Request.Answer)] = []
+            for try await answer in group { answers.append(answer) }
+            return answers.sorted { $0.index < $1.index }.map(\.answer)
+        }
+    }
+
+    /// The requested page of a listing.
+    func list<Item>(_ query: PagedQuery<Item>) async throws -> Listing<Item> {
+        try await run(ListingCall(query, page))
+    }
+
+    /// The same call with another's rights.
+    func made(by caller: Caller) -> Call {
+        var call: Call = self
+        call.caller = caller
+        return call
+    }
 }
 
 /// A validation error found by a route. It is reported only after authentication, so that `401` takes precedence under
@@ -79,12 +110,9 @@ package struct RowStream: Sendable {
     package var bytes: AsyncMapSequence<RequestBody, [UInt8]> { chunks.map { Array(buffer: $0) } }
 }
 
-/// The task-local state of a call with `consistency=stale`. All its coordinator requests become stale reads, and their
+/// The state of a call with `consistency=stale`. All its calls of the coordinator become stale reads, and their
 /// staleness bounds are collected here.
-final class StaleRead: Sendable {
-    /// The state of the current call; `nil` for linearizable reads.
-    @TaskLocal static var current: StaleRead?
-
+package final class StaleRead: Sendable {
     private let seconds = Mutex(0)
 
     /// Records the staleness bound of one part of the response. The maximum is kept.

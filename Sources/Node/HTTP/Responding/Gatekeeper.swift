@@ -75,7 +75,7 @@ final class Gatekeeper: Sendable {
         var call = Call(
             caller: exchange.caller, parameters: parameters, query: try QueryValues([], for: []),
             idempotencyKey: request.idempotencyKey, peer: exchange.peer, trace: exchange.trace,
-            logger: environment.logger)
+            performer: environment.performer, logger: environment.logger)
         do throws(Problem) {
             call.query = try QueryValues(target.query, for: route.query)
             if let rejection = route.body.rejection(to: request) { throw rejection }
@@ -146,7 +146,7 @@ final class Gatekeeper: Sendable {
 
     private func authenticate(_ caller: Caller, as role: Role) async throws {
         guard caller != .nobody else { throw Problem.unauthenticated }
-        _ = try await environment.performer.perform(.authenticate(caller, as: role)).get()
+        try await environment.performer.run(AuthenticationCall(as: role), for: caller)
     }
 
     /// Authenticates a caller before its body is read. Skips the query for a recently authenticated client.
@@ -159,8 +159,8 @@ final class Gatekeeper: Sendable {
 
     /// Authenticates the caller before a malformed call is rejected. Also records the fault if the route asks for that.
     func authenticateMalformed(_ caller: Caller, _ route: Route) async throws {
-        if let request = route.whenMalformed?(caller) {
-            _ = try await environment.performer.perform(request).get()
+        if let fault = route.faultIfMalformed {
+            try await environment.performer.run(AuthenticationCall(counting: fault), for: caller)
         } else if let role = route.access.role {
             try await authenticate(caller, as: role)
         }

@@ -126,7 +126,7 @@ final class NodeResponder: ForwardedCallResponding {
     private func decide(_ owner: Owner?, _ exchange: Exchange) async throws -> LeaderTable.Decision {
         let decision = environment.leaders().decide(owner, isForwarded: exchange.isForwarded)
         guard case .wait(let shard) = decision else { return decision }
-        _ = try await environment.performer.perform(.awaitLeader(shard)).get()
+        try await environment.performer.run(LeaderWait(shard: shard), for: .nobody)
         return environment.leaders().decide(owner, isForwarded: exchange.isForwarded)
     }
 
@@ -154,9 +154,9 @@ final class NodeResponder: ForwardedCallResponding {
                 try await gatekeeper.authenticateMalformed(call.caller, route)
                 return .stream(contentType) { _ in }
             }
-            guard call.allowsStale else { return try await route.perform(call) }
-            let stale = StaleRead()
-            return stale.marked(try await StaleRead.$current.withValue(stale) { try await route.perform(call) })
+            if call.allowsStale { call.stale = StaleRead() }
+            let answer: Answer = try await route.perform(call)
+            return call.stale?.marked(answer) ?? answer
         } catch let malformed as MalformedCall {
             try await gatekeeper.authenticateMalformed(call.caller, route)
             throw malformed.problem

@@ -1,4 +1,5 @@
 import API
+import Checks
 import Coordinator
 import NIOHTTP1
 
@@ -30,8 +31,8 @@ package struct Route: Sendable {
     package var replies: [Success]
     /// Possible problems, besides those common to all routes of this kind.
     package var problems: [ProblemKind] = []
-    /// The coordinator request that authenticates the caller of a malformed call and records the fault.
-    var whenMalformed: (@Sendable (Caller) -> Request)?
+    /// What is counted against a client whose call is malformed.
+    var faultIfMalformed: ClientFault?
     package var owner = RouteOwner.anyNode
     package var timeout = RouteTimeout.usual
     package var perform: @Sendable (Call) async throws -> Answer
@@ -50,11 +51,11 @@ extension Route {
     /// Serves an operation. The handler's answer is sent with the operation's usual status.
     init<Operation: APIOperation>(
         _: Operation.Type, at owner: RouteOwner = .anyNode, timeout: RouteTimeout = .usual,
-        whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        faultIfMalformed: ClientFault? = nil,
         handler: @escaping @Sendable (Operation, Call) async throws -> Operation.Answer
     ) {
         let usual = Operation.endpoint.answers[0]
-        self.init(custom: Operation.self, at: owner, timeout: timeout, whenMalformed: whenMalformed) {
+        self.init(custom: Operation.self, at: owner, timeout: timeout, faultIfMalformed: faultIfMalformed) {
             operation, call in
             let answer = try await handler(operation, call)
             return usual.contentType == nil ? .noContent : Answer(usual.status, answer)
@@ -64,7 +65,7 @@ extension Route {
     /// Serves an operation whose handler chooses the status or the headers, or writes the body itself.
     init<Operation: APIOperation>(
         custom _: Operation.Type, at owner: RouteOwner = .anyNode, timeout: RouteTimeout = .usual,
-        whenMalformed: (@Sendable (Caller) -> Request)? = nil,
+        faultIfMalformed: ClientFault? = nil,
         handler: @escaping @Sendable (Operation, Call) async throws -> Answer
     ) {
         let endpoint = Operation.endpoint
@@ -78,7 +79,7 @@ extension Route {
         self.init(
             method: method, path: path, summary: endpoint.summary, access: endpoint.access, query: query,
             body: Body(endpoint.body, endpoint.fields), takesIdempotencyKey: endpoint.takesIdempotencyKey,
-            replies: endpoint.answers, problems: endpoint.problems, whenMalformed: whenMalformed, owner: owner,
+            replies: endpoint.answers, problems: endpoint.problems, faultIfMalformed: faultIfMalformed, owner: owner,
             timeout: timeout
         ) { call in
             try await handler(OperationDecoder.decode(call, pathNames: pathNames), call)

@@ -7,10 +7,10 @@ struct ClientPages {
 
     func all() async throws -> DashboardPage {
         async let groups = visit.ifAvailable {
-            Self.groups(try await visit.endpoints.agreementGroups(for: visit.caller))
+            Self.groups(try await visit.endpoints.agreementGroups(for: visit.call))
         }
         async let sampling = visit.ifAvailable {
-            Self.sampling(try await visit.endpoints.statistics(visit.caller).statistics.totals.trust)
+            Self.sampling(try await visit.endpoints.statistics(visit.call).statistics.totals.trust)
         }
         let clients = try await visit.paged("All clients", .clients, cursor: "clients", table: Self.clients)
         return try await DashboardPage(
@@ -18,9 +18,7 @@ struct ClientPages {
     }
 
     func client(_ id: ClientID) async throws -> DashboardPage {
-        let client = try await visit.read(.client(visit.caller, id)) {
-            if case .client(let client) = $0 { client } else { nil }
-        }
+        let client = try await visit.call.run(ClientCall(client: id))
         async let reverts = visit.paged("Reverts", .reverts(of: id), cursor: "reverts", table: Self.reverts)
         async let results = visit.paged(
             "Results", .observations(ClientWork(client: id)), cursor: "results", table: Self.results)

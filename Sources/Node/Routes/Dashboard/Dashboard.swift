@@ -41,11 +41,11 @@ extension Endpoints {
             replies: [.text("text/html", "A page")], problems: [.unauthenticated, .forbidden, .notFound]
         ) { call in
             // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.
-            if call.caller != .nobody { _ = try await perform(.authenticate(call.caller, as: .operator)) }
+            if call.caller != .nobody { try await call.run(AuthenticationCall(as: .operator)) }
             let caller = environment.ownCaller ?? call.caller
-            guard caller != .nobody else { return answer(200, try await pageWithoutToken()) }
+            guard caller != .nobody else { return answer(200, try await pageWithoutToken(call)) }
             do {
-                return answer(200, try await content(DashboardVisit(endpoints: self, call: call, caller: caller)))
+                return answer(200, try await content(DashboardVisit(endpoints: self, call: call.made(by: caller))))
             } catch Refusal.notFound(let detail) {
                 return answer(404, DashboardPage(title: "Not found", sections: [.note(detail)]))
             }
@@ -61,27 +61,25 @@ extension Endpoints {
             .with("X-Content-Type-Options", "nosniff")
     }
 
-    private func pageWithoutToken() async throws -> DashboardPage {
-        let response = try await perform(.readiness)
-        guard case .readiness(let reasons) = response else { throw UnexpectedResponse(response: response) }
+    private func pageWithoutToken(_ call: Call) async throws -> DashboardPage {
+        let reasons: [String] = try await call.run(ReadinessCall())
         return DashboardPage(
             title: "dmcheck", labels: [reasons.isEmpty ? .pill("ready", "good") : .pill("not ready", "bad")],
             sections: (reasons + ["Send an operator's token to see more."]).map(HTML.note), reloads: true)
     }
 
     private func overview(_ visit: DashboardVisit) async throws -> DashboardPage {
-        async let work = visit.ifAvailable { "\(try await self.work(visit.caller).sections)" }
-        let response = try await perform(.cluster(visit.caller, digest: false))
-        guard case .cluster(let view) = response else { throw UnexpectedResponse(response: response) }
+        async let work = visit.ifAvailable { "\(try await self.work(visit.call).sections)" }
+        let view: ClusterView = try await visit.call.run(ClusterCall())
         let cluster = ClusterOverview(cluster: view)
         return DashboardPage(
             title: "dmcheck", labels: cluster.status, sections: [try await work] + cluster.sections, reloads: true)
     }
 
-    private func work(_ caller: Caller) async throws -> WorkOverview {
+    private func work(_ call: Call) async throws -> WorkOverview {
         let meant = meantServices(nil)
-        async let countsOfDM = counts(of: meant, for: caller)
-        let report = try await statistics(caller)
+        async let countsOfDM = counts(of: meant, for: call)
+        let report = try await statistics(call)
         var sum = try await countsOfDM
         let services = report.statistics.totals.services
         // A cluster that only reads lists would otherwise show no progress.

@@ -6,17 +6,9 @@ import Cryptography
 struct DashboardVisit: Sendable {
     let endpoints: Endpoints
     let call: Call
-    let caller: Caller
 
     /// Rows of a paged section: about one screen.
     static let rows = 25
-
-    /// Performs a request and takes the expected value out of its response.
-    func read<Value>(_ request: Request, _ value: (Response) -> Value?) async throws -> Value {
-        let response = try await endpoints.perform(request)
-        guard let value = value(response) else { throw Endpoints.UnexpectedResponse(response: response) }
-        return value
-    }
 
     /// Replaces a part that cannot be read now with the reason, so that the rest of the page is still shown.
     func ifAvailable(_ content: () async throws -> HTML) async throws -> HTML {
@@ -56,7 +48,7 @@ struct DashboardVisit: Sendable {
         _ title: String, _ listing: PagedQuery<Item>, cursor: String, query: String = "", table: ([Item]) -> HTML
     ) async throws -> HTML {
         try await paged(title, cursor: cursor, query: query, table: table) {
-            try await endpoints.list(listing, $0, for: caller)
+            try await call.run(ListingCall(listing, $0))
         }
     }
 }

@@ -15,9 +15,7 @@ struct UserPages {
             return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)
         }
         let service = visit.call.query["service"]
-        let services = try await visit.read(.readRegistry(visit.caller)) {
-            if case .registry(let registry) = $0 { registry.services } else { nil }
-        }
+        let services = try await visit.call.run(RegistryReadCall()).services
         func query(_ service: String?) -> String { "q=\(prefix)" + (service.map { "&service=\($0)" } ?? "") }
         let choices = ([nil] + services.map(\.name.text)).map { (other: String?) -> HTML in
             let label = other ?? "dm on each platform"
@@ -25,7 +23,7 @@ struct UserPages {
         }
         let meant = visit.endpoints.meantServices(service)
         let listing = UserListing(
-            endpoints: visit.endpoints, caller: visit.caller, services: meant,
+            call: visit.call, services: meant,
             filter: UserFilter(service: meant.all[0], prefix: prefix.isEmpty ? nil : prefix))
         let found = try await visit.paged(
             prefix.isEmpty ? "All users" : "Names that begin with \(prefix)", cursor: "users",
@@ -39,9 +37,7 @@ struct UserPages {
     func user(_ name: ScreenName) async throws -> DashboardPage {
         let record: UserRecord
         do {
-            record = try await visit.read(.user(visit.caller, name, asOf: nil, partial: true)) {
-                if case .user(let user) = $0 { user } else { nil }
-            }
+            record = try await visit.call.run(UserCall(name: name, allowsPartial: true))
         } catch Refusal.notFound {
             let note = HTML.note("This name is not a user here. It can only appear in the lists of other users.")
             return DashboardPage(title: name.folded, sections: [note, try await relations(of: name, .in)])
@@ -63,13 +59,8 @@ struct UserPages {
     private func observations(of record: UserRecord) async throws -> HTML {
         var items: [ObservationItem] = []
         for task in record.tasks {
-            items += try await visit.read(
-                .query(
-                    visit.caller, .audit(.origin(record.user.screenName, task.service, asOf: nil)),
-                    of: .user(record.user.screenName))
-            ) {
-                if case .found(.audit(.origin(let origin))) = $0 { origin.observations } else { nil }
-            }
+            items += try await visit.call.run(QueryCall.origin(of: record.user.screenName, in: task.service, asOf: nil))
+                .observations
         }
         return .observations(items.sorted { $0.at > $1.at }, "client") { .link($0.client) }
     }
@@ -88,9 +79,7 @@ struct UserPages {
                 ]
             }
         } load: { page in
-            try await visit.read(.relations(visit.caller, name, direction, RelationFilter(), page)) {
-                if case .relations(let relations) = $0 { relations } else { nil }
-            }
+            try await visit.call.run(RelationsCall(of: .user(name, direction), filter: RelationFilter(), page: page))
         }
     }
 

@@ -71,29 +71,19 @@ extension Endpoints {
 
     /// Reads the figures as `Caller.node`. Any replica may answer, so the leaders have no extra work.
     private func publicFigures() async throws -> PublicFigures {
-        let caller = environment.ownCaller ?? .nobody
-        var response = try await readStale(.readRegistry(caller))
-        guard case .registry(let registry) = response else { throw UnexpectedResponse(response: response) }
-        let services = registry.services
-        response = try await readStale(.statistics(caller))
-        guard case .statistics(let statistics) = response else { throw UnexpectedResponse(response: response) }
-        var figures = PublicFigures(statistics.totals, services: services, now: environment.now())
-        var cursor: [UInt8]?
+        func read<Value>(_ call: some CoordinatorCall<Value>) async throws -> Value {
+            try await environment.performer.run(call, for: environment.ownCaller ?? .nobody, stale: StaleRead())
+        }
+        let services: [Checks.Service] = try await read(RegistryReadCall()).services
+        var figures = PublicFigures(
+            try await read(QueryCall.statistics()).totals, services: services, now: environment.now())
+        var next: PageRequest = PageRequest(limit: PublicFigures.clientsPerPage)
         repeat {
-            response = try await readStale(
-                .list(caller, PagedQuery.clients.plan, PageRequest(cursor: cursor, limit: PublicFigures.clientsPerPage))
-            )
-            guard let page = response.items(of: .clients) else { throw UnexpectedResponse(response: response) }
+            let page: Listing<ClientRecord> = try await read(ListingCall(.clients, next))
             figures.add(page)
-            cursor = page.next
-        } while cursor != nil && figures.clientPages < PublicFigures.maximumClientPages
+            next.cursor = page.next
+        } while next.cursor != nil && figures.clientPages < PublicFigures.maximumClientPages
         return figures
-    }
-
-    private func readStale(_ request: Request) async throws -> Response {
-        let response = try await perform(.stale(request))
-        guard case .stale(let read, _) = response else { throw UnexpectedResponse(response: response) }
-        return read
     }
 }
 

@@ -27,10 +27,10 @@ struct Requests: Sendable {
     }
 
     /// Answers a request once. A second answer, or one after the timeout, is dropped.
-    mutating func reply(_ answer: Result<Response, Refusal>, from operation: OperationID, in agenda: inout Agenda) {
+    mutating func reply(_ answer: Result<any Sendable, Refusal>, from operation: OperationID, in agenda: inout Agenda) {
         guard let (id, age) = served.removeValue(forKey: operation) else { return }
         running[id] = nil
-        agenda.emit(.reply(id, answer.map { $0.asOld(as: age) }))
+        agenda.emit(.reply(id, answer.map { AnyServed($0, age: age) }))
         if ending == .draining, running.isEmpty { agenda.emit(.drained) }
     }
 
@@ -66,11 +66,9 @@ enum Ending: Hashable, Sendable {
     case draining
 }
 
-extension Response {
-    /// Wraps the response with its staleness bound, unless `age` is `nil`.
-    func asOld(as age: Duration?) -> Response {
-        age.map { .stale(self, seconds: $0.secondsRoundedUp) } ?? self
-    }
+extension AnyServed {
+    /// - Parameter age: the staleness bound; `nil` for a linearizable answer.
+    init(_ answer: any Sendable, age: Duration?) { self.init(answer, staleSeconds: age?.secondsRoundedUp ?? 0) }
 }
 
 extension Duration {

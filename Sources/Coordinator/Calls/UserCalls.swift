@@ -2,10 +2,11 @@ import Checks
 import HashRing
 
 /// Reads a user. If the cluster has lists, it adds the newest relations from all shards.
-struct UserCall: Operation {
+package struct UserCall: OperatorCall {
+    package typealias Answer = UserRecord
     enum Step { case found, searched(RelationQuery.Scope, ShardID) }
 
-    let name: ScreenName
+    package let name: ScreenName
     let asOf: Timestamp?
     /// Whether to answer without the relations of a shard that cannot be asked.
     let allowsPartial: Bool
@@ -14,6 +15,11 @@ struct UserCall: Operation {
     var searchEnd = Duration.zero
     var outstanding = 0
 
+    package init(name: ScreenName, asOf: Timestamp? = nil, allowsPartial: Bool = false) {
+        (self.name, self.asOf, self.allowsPartial) = (name, asOf, allowsPartial)
+    }
+
+    var needs: Needs { Query.user(name, asOf: asOf).needs }
     var delivery: DeliveryOutcome { .notApplied }
 
     func begin(in node: inout NodeContext) {
@@ -42,7 +48,7 @@ struct UserCall: Operation {
         }
         guard var record, outstanding == 0 else { return }
         record.relations = relations
-        node.finish(.user(record))
+        finish(record, in: &node)
     }
 
     private mutating func search(
@@ -58,7 +64,9 @@ struct UserCall: Operation {
 /// Deletes a user, or a name that only lists contain. It answers when every shard hides the name.
 ///
 /// The name's shard also tells the others through its outbox, so the deletion completes even if this operation fails.
-struct UserDeletion: Operation {
+package struct UserDeletionCall: OperatorCall {
+    package typealias Answer = Void
+
     enum Step {
         case blocked, deleted
         /// The name is not a user. All shards are asked whether a list contains it.
@@ -68,10 +76,14 @@ struct UserDeletion: Operation {
     }
 
     let name: ScreenName
+    /// Whether imports refuse the name from now on.
     let blocks: Bool
     var outstanding = 0
     var isKnown = true
 
+    package init(name: ScreenName, blocks: Bool = false) { (self.name, self.blocks) = (name, blocks) }
+
+    var needs: Needs { (blocks ? Command.graph(.block(name, true)) : .deleteUser(name)).needs }
     var delivery: DeliveryOutcome { .unknown }
     /// A later step could undo the caller's next request.
     var endsIfAbandoned: Bool { true }
@@ -96,7 +108,7 @@ struct UserDeletion: Operation {
             let query = RelationQuery(.to(name), RelationFilter(), Page(limit: 0))
             for shard in node.shards { node.ask(.relations(query), of: shard, then(.searched)) }
         case .deleted:
-            if case .outcome(.done) = reply { return try finish(in: &node) }
+            if case .outcome(.done) = reply { return try conclude(in: &node) }
             guard case .outcome(.nameDeleted(let deleted)) = reply else { throw reply.failure }
             outstanding = node.shards.count
             for shard in node.shards { node.propose(.graph(.adopt(deleted)), to: shard, then(.spread)) }
@@ -108,7 +120,7 @@ struct UserDeletion: Operation {
         case .spread:
             try reply.expect(outcome: .done)
             outstanding -= 1
-            if outstanding == 0 { try finish(in: &node) }
+            if outstanding == 0 { try conclude(in: &node) }
         }
     }
 
@@ -117,14 +129,14 @@ struct UserDeletion: Operation {
     }
 
     private func removeName(in node: inout NodeContext) throws(Refusal) {
-        guard isKnown || blocks else { return try finish(in: &node) }
+        guard isKnown || blocks else { return try conclude(in: &node) }
         send(.graph(.remove(name)), in: &node)
     }
 
-    private func finish(in node: inout NodeContext) throws(Refusal) {
+    private func conclude(in node: inout NodeContext) throws(Refusal) {
         guard isKnown else {
             throw blocks ? .notFound("no such user; the name is blocked now") : Refusal(.unknownUser)
         }
-        node.finish(.done)
+        finish(in: &node)
     }
 }

@@ -2,18 +2,35 @@ import Checks
 import Coding
 import HashRing
 
+/// A request for one page of a listing over all shards. `cursor` comes from the previous page and is opaque.
+package struct PageRequest: Hashable, Sendable {
+    /// `nil`: from the beginning.
+    package var cursor: [UInt8]?
+    /// 1 to 1000.
+    package var limit: Int
+
+    package init(cursor: [UInt8]? = nil, limit: Int = 100) {
+        self.cursor = cursor
+        self.limit = limit
+    }
+}
+
 /// One page of a listing: over all shards in their order, or of one shard.
-struct ListingCall: Operation {
+package struct ListingCall<Item: Hashable & Sendable>: OperatorCall {
+    package typealias Answer = Listing<Item>
     enum Step { case drained, foundClient, listed }
 
-    let listing: ListingPlan
-    let page: PageRequest
+    package let listing: PagedQuery<Item>
+    package let page: PageRequest
     /// The shards that are left to read, and the cursor within the first of them.
     var shards: ArraySlice<ShardID> = []
     var after: [UInt8]?
-    var parts: [QueryResult] = []
-    var items = 0
+    var items: [Item] = []
+    var queries: Int = 0
 
+    package init(_ listing: PagedQuery<Item>, _ page: PageRequest) { (self.listing, self.page) = (listing, page) }
+
+    var needs: Needs { listing.needs }
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func begin(in node: inout NodeContext) throws(Refusal) {
@@ -45,28 +62,27 @@ struct ListingCall: Operation {
         case .drained: break
         case .foundClient: guard case .answer(.client) = reply else { throw reply.failure }
         case .listed:
-            let result = try reply.answer()
-            guard let (count, next) = listing.extent(result) else { throw .unexpectedReply }
-            parts.append(result)
-            items += count
-            after = next
-            if next == nil { shards.removeFirst() }
+            guard let part = listing.part(try reply.answer()) else { throw .unexpectedReply }
+            queries += 1
+            items += part.items
+            after = part.next
+            if after == nil { shards.removeFirst() }
         }
         askNext(in: &node)
     }
 
     private func askNext(in node: inout NodeContext) {
-        guard let shard = shards.first, items < page.limit, parts.count < Limits.queriesPerPage else {
+        guard let shard = shards.first, items.count < page.limit, queries < Limits.queriesPerPage else {
             let next = shards.first.map { ListingCursor(kind: listing.kind, shard: $0, after: after).encoded() }
-            return node.finish(.page(parts, next: next))
+            return finish(Listing(items: items, next: next), in: &node)
         }
-        node.ask(listing.query(Page(after: after, limit: page.limit - items)), of: shard, then(.listed))
+        node.ask(listing.query(Page(after: after, limit: page.limit - items.count)), of: shard, then(.listed))
     }
 }
 
 /// The position of a listing across shards. Callers treat it as opaque. It includes a version and the kind of listing.
 private struct ListingCursor {
-    let kind: ListingPlan.Kind
+    let kind: ListingKind
     let shard: ShardID
     /// The shard's own cursor; `nil`: from its beginning.
     let after: [UInt8]?
@@ -91,21 +107,23 @@ extension ListingCursor: FixedLayout {
 
     init(from reader: inout ByteReader) throws(CodingError) {
         guard try reader.byte() == Self.version else { throw .malformed("version") }
-        kind = try ListingPlan.Kind(rawValue: reader.byte()).orMalformed()
+        kind = try ListingKind(rawValue: reader.byte()).orMalformed()
         shard = try reader.take()
         after = try reader.take(Bool.self) ? reader.rest() : nil
     }
 }
 
 /// One page of relations. A user's own lists are in its shard; the lists that name it can be in any shard.
-struct RelationListing: Operation {
-    enum Subject: Sendable {
+package struct RelationsCall: OperatorCall {
+    package typealias Answer = Listing<Relation>
+
+    package enum Subject: Sendable {
         case everyone
         /// Without a direction: first `out`, then `in`.
         case user(ScreenName, RelationDirection?)
     }
 
-    private typealias Stage = (kind: ListingPlan.Kind, scope: RelationQuery.Scope, shard: ShardID)
+    private typealias Stage = (kind: ListingKind, scope: RelationQuery.Scope, shard: ShardID)
 
     let subject: Subject
     let filter: RelationFilter
@@ -117,13 +135,14 @@ struct RelationListing: Operation {
     private var queries = 0
     private var isKnown: Bool
 
-    init(subject: Subject, filter: RelationFilter, page: PageRequest) {
+    package init(of subject: Subject, filter: RelationFilter, page: PageRequest) {
         self.subject = subject
         self.filter = filter
         self.page = page
         isKnown = page.cursor != nil
     }
 
+    var needs: Needs { Needs(version: StateVersion.relationsAndTrust, service: filter.service) }
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func begin(in node: inout NodeContext) throws(Refusal) {
@@ -169,6 +188,6 @@ struct RelationListing: Operation {
         }
         guard isKnown else { throw Refusal(.unknownUser) }
         let next = stages.first.map { ListingCursor(kind: $0.kind, shard: $0.shard, after: after).encoded() }
-        node.finish(.relations(Listing(items: found, next: next)))
+        finish(Listing(items: found, next: next), in: &node)
     }
 }

@@ -4,18 +4,21 @@ import HashRing
 
 /// Stores rows of a dataset, each in its account's shard. It splits them into commands that fit a log entry, and keeps
 /// a few in flight for each shard.
-struct DatasetRowsCall: Operation {
+package struct DatasetRowsCall: OperatorCall {
+    package typealias Answer = Void
+
     let dataset: DatasetID
     private var rows: [DatasetRow]
     /// The commands of each shard that are not sent yet.
     private var unsent: [ShardID: Deque<[DatasetRow]>] = [:]
     private var outstanding: Int = 0
 
-    init(dataset: DatasetID, rows: [DatasetRow]) {
+    package init(dataset: DatasetID, rows: [DatasetRow]) {
         self.dataset = dataset
         self.rows = rows
     }
 
+    var needs: Needs { Needs(version: StateVersion.datasets) }
     var delivery: DeliveryOutcome { .unknown }
     var endsIfAbandoned: Bool { true }
 
@@ -28,14 +31,14 @@ struct DatasetRowsCall: Operation {
         for shard in unsent.keys.sorted() {
             for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
         }
-        if outstanding == 0 { node.finish(.done) }
+        if outstanding == 0 { finish(in: &node) }
     }
 
     mutating func resume(at shard: ShardID, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
         guard case .dataset = try reply.ifLost(.unknown).outcome() else { throw .unexpectedReply }
         outstanding -= 1
         sendNext(to: shard, in: &node)
-        if outstanding == 0 { node.finish(.done) }
+        if outstanding == 0 { finish(in: &node) }
     }
 
     private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {

@@ -1,21 +1,41 @@
 import Checks
 import HashRing
 
+/// A record that a call has made or changed.
+package struct Upserted<Record: Sendable>: Sendable {
+    package let record: Record
+    package let isNew: Bool
+
+    package init(_ record: Record, isNew: Bool) { (self.record, self.isNew) = (record, isNew) }
+}
+
 /// Registers a client. While enrollment is by invite, a new client needs an invite. An invite is counted once per
 /// client, so retries do not use it up. An invalid invite is refused without writing to the registry's log.
 ///
 /// If the caller disconnects while an unregistration is in progress, the registration is dropped. The client may have
 /// asked to unregister since.
-struct RegistrationCall: Operation {
+package struct RegistrationCall: CoordinatorCall, Operation {
+    package typealias Answer = Upserted<ClientRecord>
     enum Step { case registered, refreshed, invited, rested }
 
-    let client: ClientID
-    var registration: Registration
-    let invite: [UInt8]?
+    package let client: ClientID
+    package private(set) var registration: Registration
+    private let inviteText: String?
+    /// The digest of that text.
+    private var invite: [UInt8]?
+
+    package init(client: ClientID, registration: Registration, invite: String? = nil) {
+        (self.client, self.registration, inviteText) = (client, registration, invite)
+    }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Answer> {
+        Plan(self, as: nil, needs: Command.register(client, registration).needs)
+    }
 
     var delivery: DeliveryOutcome { .unknown }
 
     mutating func begin(in node: inout NodeContext) {
+        invite = inviteText.map(node.identity.inviteDigest)
         registration.invited = node.registry.settings.enrollment == .open
         if let invite, node.registry.invites.contains(where: { $0.digest == invite }) {
             registration.invite = InviteID(digest: invite)
@@ -32,7 +52,7 @@ struct RegistrationCall: Operation {
             node.wake(after: Limits.registrationRetry, then(.rested))
         case .registered:
             guard case .outcome(.registered(let record, let created)) = reply else { throw reply.failure }
-            node.finish(.registered(record, created: created))
+            finish(Upserted(record, isNew: created), in: &node)
         case .refreshed:
             try reply.expect(registry: .current)
             if let invite { node.admit(.useInvite(digest: invite, client), then(.invited)) }
@@ -55,41 +75,21 @@ struct RegistrationCall: Operation {
     }
 }
 
-/// Authenticates a client at its home shard, optionally counts a fault, and returns a fixed answer. Calls that end
-/// early use it, so that they reveal nothing to a caller without the secret.
-struct CredentialCheck: Operation {
-    enum Step { case authenticated, counted }
+/// Reads the caller's own record, or anyone's for an operator.
+package struct ClientCall: CoordinatorCall {
+    package let client: ClientID
 
-    let client: ClientID
-    let secret: SecretHash
-    var fault: ClientFault?
-    let answer: Result<Response, Refusal>
+    package init(client: ClientID) { self.client = client }
 
-    var delivery: DeliveryOutcome { .unknown }
-
-    func begin(in node: inout NodeContext) {
-        node.ask(.authenticate(client, secret), of: node.home(of: client), then(.authenticated))
-    }
-
-    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
-        if let loss = reply.loss { throw loss.refusal }
-        switch step {
-        case .authenticated:
-            guard case .answer(.authenticated) = reply else { throw .unauthenticated }
-            if let fault {
-                let counted = Command.fault(client, fault, count: 1, lease: nil)
-                guard node.readsStale else { return node.admit(counted, to: node.home(of: client), then(.counted)) }
-                node.propose(counted, to: node.home(of: client))
-            }
-            node.touch(client)
-            node.finish(with: answer)
-        case .counted: node.finish(with: answer)
-        }
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<ClientRecord> {
+        guard case .client(let own, _) = caller else { return Plan(QueryCall.client(client)) }
+        return own == client ? .client(caller, OwnRecordReading.init) : .check(caller, .failure(.ownOnly))
     }
 }
 
 /// Returns a client's own record, after authenticating it and delivering pending events to its home shard.
-struct ClientCall: Operation {
+private struct OwnRecordReading: Operation {
+    typealias Answer = ClientRecord
     enum Step { case authenticated, drained, found }
 
     let client: ClientID
@@ -110,14 +110,24 @@ struct ClientCall: Operation {
         case .drained: node.ask(.client(client), of: node.home(of: client), then(.found))
         case .found:
             guard case .answer(.client(let record)) = reply else { throw reply.failure }
-            node.finish(.client(record))
+            finish(record, in: &node)
         }
     }
 }
 
-/// Lists a client's live leases. The home shard lists the open slots, and each lease's shard says whether it is live.
-/// So the list is correct even if the home shard has not yet recorded a grant or an end.
-struct LeasesCall: Operation {
+/// Lists the caller's live leases.
+package struct LeasesCall: CoordinatorCall {
+    package init() {}
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[LeaseRecord]> {
+        .client(caller) { LeaseListing(client: $0, secret: $1) }
+    }
+}
+
+/// The home shard lists the open slots, and each lease's shard says whether it is live. So the list is correct even if
+/// the home shard has not yet recorded a grant or an end.
+private struct LeaseListing: Operation {
+    typealias Answer = [LeaseRecord]
     enum Step { case authenticated, foundSlots, foundLeases }
 
     let client: ClientID
@@ -148,7 +158,7 @@ struct LeasesCall: Operation {
             outstanding -= 1
             found += leases
         }
-        if outstanding == 0 { node.finish(.leases(found.sorted { ($0.grantedAt, $0.id) < ($1.grantedAt, $1.id) })) }
+        if outstanding == 0 { finish(found.sorted { ($0.grantedAt, $0.id) < ($1.grantedAt, $1.id) }, in: &node) }
     }
 }
 
@@ -164,13 +174,17 @@ extension Array {
 /// Counts a client's work in all shards: the dry run of a revert.
 ///
 /// Each shard has one bounded query under way at a time, so it applies other entries in between.
-struct WorkCount: Operation {
+package struct WorkCountCall: OperatorCall {
+    package typealias Answer = WorkCounts
     enum Step { case foundClient, counted(ShardID) }
 
     let work: ClientWork
     var outstanding = 0
     var counts = WorkCounts()
 
+    package init(work: ClientWork) { self.work = work }
+
+    var needs: Needs { Needs(version: StateVersion.relationsAndTrust) }
     var delivery: DeliveryOutcome { .notApplied }
     var endsIfAbandoned: Bool { true }
     var extraTime: Duration { Limits.workCountPatience }
@@ -190,7 +204,7 @@ struct WorkCount: Operation {
             counts.add(part)
             if let next { return node.ask(.audit(.count(work, after: next)), of: shard, then(step)) }
             outstanding -= 1
-            if outstanding == 0 { node.finish(.workCounts(counts)) }
+            if outstanding == 0 { finish(counts, in: &node) }
         }
     }
 }

@@ -3,11 +3,54 @@ import Coding
 import Consensus
 import HashRing
 
-/// Checks a new node's join token, adds the node to the registry, and returns the registry.
-struct JoinCall: Operation {
+/// A node that wants to become a member.
+package struct JoiningNode: Hashable, Sendable {
+    /// The node's id, generated when its data folder was created.
+    package var node: NodeID
+    /// SHA-256 of the node's public key. The node has proved that it holds the private key.
+    package var key: [UInt8]
+    /// The display name. Unique among members.
+    package var name: String
+    /// The address for clients.
+    package var http: String
+    /// The address for peers.
+    package var peer: String
+    /// The failure zone. Replicas are spread over zones.
+    package var zone: String
+    /// The node's relative share of the shards.
+    package var weight: Int
+    /// SHA-256 of its token's secret.
+    package var tokenDigest: [UInt8]
+    /// The newest version of commands that its program applies.
+    package var stateVersion: UInt32
+
+    package init(
+        node: NodeID, key: [UInt8], name: String, http: String, peer: String, zone: String, weight: Int,
+        tokenDigest: [UInt8], stateVersion: UInt32 = StateVersion.newest
+    ) {
+        self.node = node
+        self.key = key
+        self.name = name
+        self.http = http
+        self.peer = peer
+        self.zone = zone
+        self.weight = weight
+        self.tokenDigest = tokenDigest
+        self.stateVersion = stateVersion
+    }
+}
+
+/// Checks a new node's join token and adds the node. The answer, for that node only, is the image of a registry that
+/// lists it as a member.
+package struct JoinCall: CoordinatorCall, Operation {
+    package typealias Answer = [UInt8]
     enum Step { case refreshed, joined }
 
-    let newcomer: JoiningNode
+    package let newcomer: JoiningNode
+
+    package init(_ newcomer: JoiningNode) { self.newcomer = newcomer }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[UInt8]> { Plan(self, as: nil) }
 
     var delivery: DeliveryOutcome { .unknown }
 
@@ -26,35 +69,15 @@ struct JoinCall: Operation {
             guard node.registry.member(newcomer.node) != nil else {
                 throw .unavailable(.unknown, retryAfterSeconds: Limits.busyRetrySeconds)
             }
-            node.finish(.joined(registry: node.registry.encoded()))
+            finish(node.registry.encoded(), in: &node)
         }
-    }
-}
-
-/// Creates a join token. Its secret is returned once, and only its digest is stored.
-struct JoinTokenCreation: Operation {
-    let uses: Int
-    let expiresAt: Timestamp
-    var secret: [UInt8] = []
-
-    var delivery: DeliveryOutcome { .unknown }
-
-    mutating func begin(in node: inout NodeContext) {
-        secret = node.random.key()
-        let token = Registry.JoinToken(
-            digest: node.identity.digest(secret), uses: uses, expiresAt: expiresAt, nodes: [])
-        node.propose(.createJoinToken(token), thenResume)
-    }
-
-    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
-        try reply.expect(registry: .done)
-        node.finish(.joinToken(secret: secret, expiresAt: expiresAt))
     }
 }
 
 /// Drains or removes a node. Refused if a shard would have no majority. Otherwise the change is committed to the
 /// registry, and the leaders move the replicas.
-struct MemberCall: Operation {
+package struct MemberCall: OperatorCall {
+    package typealias Answer = Void
     enum Step { case refreshed, reported, changed }
 
     let name: String
@@ -64,6 +87,14 @@ struct MemberCall: Operation {
     var member: NodeID?
     var isProposed = false
     var survey = ReportSurvey()
+
+    /// Moves all shard replicas off the node.
+    package static func drain(_ name: String) -> Self { Self(name: name, isLeaving: false) }
+
+    /// - Parameter isCompromised: whether others may have its disk, so that clients must stop trusting the authority.
+    package static func remove(_ name: String, isCompromised: Bool = false) -> Self {
+        Self(name: name, isLeaving: true, isCompromised: isCompromised)
+    }
 
     var delivery: DeliveryOutcome { isProposed ? .unknown : .notApplied }
     var endsIfAbandoned: Bool { !isProposed }
@@ -83,7 +114,7 @@ struct MemberCall: Operation {
             if survey.isFinished { try propose(in: &node) }
         case .changed:
             try reply.expect(registry: .done)
-            node.finish(.done)
+            finish(in: &node)
         }
     }
 
@@ -114,10 +145,13 @@ struct MemberCall: Operation {
 }
 
 /// Makes a drained node active again, so that it gets its share of the shards back.
-struct Undrain: Operation {
+package struct UndrainCall: OperatorCall {
+    package typealias Answer = Void
     enum Step { case refreshed, changed }
 
     let name: String
+
+    package init(name: String) { self.name = name }
 
     var delivery: DeliveryOutcome { .unknown }
     /// A later step could undo the caller's next request.
@@ -131,18 +165,21 @@ struct Undrain: Operation {
         guard !member.isLeaving else {
             throw .conflict("\(name) is being removed, which cannot be undone: let it join again with an empty folder")
         }
-        guard step == .refreshed, member.state != .active else { return node.finish(.done) }
+        guard step == .refreshed, member.state != .active else { return finish(in: &node) }
         guard member.state == .draining else { throw .conflict("\(name) is \(member.state.rawValue), not drained") }
         node.propose(.setMemberState(member.node, .active, leaving: false), then(.changed))
     }
 }
 
 /// Moves a shard's leadership to a node, after adding a replica there if needed.
-struct MoveCall: Operation {
+package struct MoveCall: OperatorCall {
+    package typealias Answer = Void
     enum Step { case refreshed, pinned }
 
     let shard: ShardID
     let name: String
+
+    package init(shard: ShardID, to name: String) { (self.shard, self.name) = (shard, name) }
 
     var delivery: DeliveryOutcome { .unknown }
 
@@ -162,7 +199,7 @@ struct MoveCall: Operation {
             node.propose(.pin(shard, member.node), then(.pinned))
         case .pinned:
             try reply.expect(registry: .done)
-            node.finish(.done)
+            finish(in: &node)
         }
     }
 }

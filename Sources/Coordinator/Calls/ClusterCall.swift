@@ -9,7 +9,8 @@ import HashRing
 ///
 /// Large shards take longer than a call. While any is being read, a call begins no other digest and waits for those. A
 /// stale read shows the latest digests and never begins one.
-struct ClusterCall: Operation {
+package struct ClusterCall: OperatorCall {
+    package typealias Answer = ClusterView
     enum Step { case digested(ShardID), reported, rested }
 
     let wantsDigest: Bool
@@ -18,6 +19,8 @@ struct ClusterCall: Operation {
     /// The shards whose digests are shown; `nil` until it is known whether an earlier call's are still under way.
     var taken: Set<ShardID>?
     var patience = Duration.zero
+
+    package init(digest: Bool = false) { wantsDigest = digest }
 
     var delivery: DeliveryOutcome { .notApplied }
 
@@ -49,7 +52,7 @@ struct ClusterCall: Operation {
 
     private mutating func conclude(in node: inout NodeContext) {
         if node.readsStale, wantsDigest {
-            return node.finish(.cluster(node.view(from: survey, digested: Set(node.shards))))
+            return finish(node.view(from: survey, digested: Set(node.shards)), in: &node)
         }
         if taken == nil, survey.reports.values.contains(where: { !$0.condition.digesting.isEmpty }) {
             taken = Set(node.shards)
@@ -62,7 +65,7 @@ struct ClusterCall: Operation {
         if !taken.allSatisfy(hasAllDigests), node.now.monotonic < patience {
             return node.wake(after: Limits.digestRetry, then(.rested))
         }
-        node.finish(.cluster(node.view(from: survey, digested: taken)))
+        finish(node.view(from: survey, digested: taken), in: &node)
     }
 
     /// Whether every replica of the shard has its digest, at the same index as the others.
@@ -70,6 +73,26 @@ struct ClusterCall: Operation {
         let indices = survey.reports.values.flatMap(\.replicas).filter { $0.group == .shard(shard) }
             .map { $0.digest?.index }
         return Set(indices).count <= 1 && indices.allSatisfy { $0 != nil }
+    }
+}
+
+/// The reasons why the node cannot serve, one sentence each. Empty if it is ready. Anyone may ask.
+package struct ReadinessCall: CoordinatorCall {
+    package init() {}
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[String]> {
+        Plan(.success(cluster.obstacles), as: nil)
+    }
+}
+
+/// Only checks that the caller is an operator and that the shard exists.
+package struct ShardAccessCall: CoordinatorCall {
+    let shard: ShardID
+
+    package init(shard: ShardID) { self.shard = shard }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
+        Plan(cluster.unknownShardRefusal(of: .shard(shard)).map { .failure($0) } ?? .success(()))
     }
 }
 

@@ -23,7 +23,7 @@ struct Ticket: Sendable {
 /// A state machine that executes one request or background duty.
 ///
 /// Whenever it asks for something, it names the step at which it resumes with the reply. It switches over its own
-/// steps, so it cannot ask for something and forget the reply. It ends with ``NodeContext/finish(_:)``, with
+/// steps, so it cannot ask for something and forget the reply. It ends with ``finish(_:in:)``, with
 /// ``NodeContext/end()``, or by throwing the refusal for its caller.
 ///
 /// Operations exist only in memory. A new leader resumes unfinished work from the shard's committed state
@@ -31,6 +31,8 @@ struct Ticket: Sendable {
 protocol Operation: Sendable {
     /// What the operation can wait for; `Void` if that is only one thing.
     associatedtype Step: Sendable
+    /// What its caller gets.
+    associatedtype Answer: Sendable
 
     /// The outcome to report if the request times out now.
     var delivery: DeliveryOutcome { get }
@@ -74,7 +76,7 @@ extension Operation where Step == Void {
 }
 
 /// An operation that answers no request, such as a delivery or a recovery.
-protocol Duty: Operation {}
+protocol Duty: Operation where Answer == Never {}
 
 extension Duty {
     var delivery: DeliveryOutcome { .unknown }

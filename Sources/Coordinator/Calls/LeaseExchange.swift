@@ -1,14 +1,16 @@
 import Checks
 import HashRing
 
-/// A client's request for leases (see the Protocols page).
+/// Executes a ``LeaseOrder`` (see the Protocols page).
 ///
 /// The home shard commits the reservation first. Then the slots are granted in parallel, each at the shard that it
 /// names. A slot moves to another shard only after the previous one has committed a permanent refusal of the lease id.
 /// The client is answered as soon as the grants are committed; the home shard records them shortly afterwards.
 ///
 /// Nothing that the client sends influences which shards are asked, or in which order.
-struct LeaseRequest: Operation {
+struct LeaseExchange: Operation {
+    typealias Answer = LeaseAnswer
+
     enum Phase: Sendable {
         /// Another request with the same key is under way.
         case queued
@@ -139,17 +141,17 @@ struct LeaseRequest: Operation {
 
     private mutating func becameDue(in node: inout NodeContext) {
         guard case .waiting = phase, node.now.monotonic >= patience || node.isDraining else { return }
-        leave(with: .success(.leased(emptyAnswer(in: node))), in: &node)
+        leave(with: .success(emptyAnswer(in: node)), in: &node)
     }
 
     /// Replies, and wakes the next request with the same key.
-    private mutating func leave(with answer: Result<Response, Refusal>, in node: inout NodeContext) {
+    private mutating func leave(with answer: Result<LeaseAnswer, Refusal>, in node: inout NodeContext) {
         if case .waiting = phase, !node.leasing.stopWaiting(for: order.service) {
             // This request was woken but ends without trying, so wake another one.
             node.leasing.wakeNextWaiter(order.service)
         }
         releaseRoom(in: &node)
-        node.finish(with: answer)
+        finish(with: answer, in: &node)
         node.leasing.leaveQueue(of: client, key: order.key?.key)
     }
 
@@ -417,7 +419,7 @@ struct LeaseRequest: Operation {
         let answer = LeaseAnswer(
             requested: order.count, cap: reserved?.cap ?? 0, outstanding: outstanding ?? 0,
             leases: taken, retryAfterSeconds: nil)
-        leave(with: .success(.leased(answer)), in: &node)
+        leave(with: .success(answer), in: &node)
     }
 
     /// Starts another round if the usage window limited the reservation and the buckets were smaller than assumed. The
@@ -448,7 +450,7 @@ struct LeaseRequest: Operation {
         let wantsWork = reserved?.retryAfterSeconds == nil && !isCapReached && !isOverBudget
         guard wantsWork, !node.isDraining, node.now.monotonic < patience,
             node.leasing.wait(for: order.service, triedIn: tried)
-        else { return leave(with: .success(.leased(emptyAnswer(in: node))), in: &node) }
+        else { return leave(with: .success(emptyAnswer(in: node)), in: &node) }
         releaseRoom(in: &node)
         phase = .waiting
         if !hasWaitTimer {

@@ -2,6 +2,30 @@ import Checks
 import Coding
 import HashRing
 
+/// Why a request was refused; each maps to one problem of the interface.
+package enum Refusal: Error, Hashable, Sendable {
+    case invalidRequest(field: String, detail: String)
+    case invalidFields(field: String, detail: String)
+    case unauthenticated
+    case forbidden(String)
+    case identityTaken(field: String)
+    case inviteRequired
+    case quarantined(reason: String)
+    case leaseNotYours
+    case notFound(String)
+    case conflict(String)
+    case leaseGone
+    case idempotencyMismatch
+    case rateLimited(retryAfterSeconds: Int)
+    /// No leader, or too many requests under way: it may be tried again.
+    case unavailable(DeliveryOutcome, retryAfterSeconds: Int)
+    case timeout(DeliveryOutcome)
+    case internalError(String)
+}
+
+/// Whether a failed mutation may have been applied.
+package enum DeliveryOutcome: String, Hashable, Sendable, CodedByProxy { case notApplied, unknown }
+
 /// The failure of a command or query: it was not executed, or its outcome is unknown.
 package struct Loss: Error, Hashable, Sendable, PackedRecord {
     package enum Reason: String, Hashable, Sendable, CodedByProxy { case noLeader, overloaded, tooLarge, fault }

@@ -2,7 +2,8 @@ import Checks
 import HashRing
 
 /// Sums the counts of a service over all shards.
-struct CountsCall: Operation {
+package struct CountsCall: OperatorCall {
+    package typealias Answer = ShardCounts
     enum Step { case counted, committed }
 
     let service: ServiceName
@@ -13,6 +14,9 @@ struct CountsCall: Operation {
     /// The counts of the round before.
     var previous: ShardCounts?
 
+    package init(service: ServiceName) { self.service = service }
+
+    var needs: Needs { Needs(service: service) }
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func begin(in node: inout NodeContext) {
@@ -27,7 +31,7 @@ struct CountsCall: Operation {
             counts.add(part)
             outstanding -= 1
             guard outstanding == 0 else { return }
-            if waitsForDiscovery(in: node) { beginNextRound(in: &node) } else { node.finish(.counts(counts)) }
+            if waitsForDiscovery(in: node) { beginNextRound(in: &node) } else { finish(counts, in: &node) }
         case .committed: askAll(in: &node)
         }
     }
@@ -80,6 +84,18 @@ extension ShardCounts {
             if let discovery { sum.add(discovery) }
             discovery = sum
         }
+    }
+}
+
+/// Totals over all shards. The node computes rates from two samples.
+package struct ClusterStatistics: Hashable, Sendable {
+    /// The sum over all shards.
+    package var totals: ShardStatistics
+    /// The time of the sample.
+    package var at: Timestamp
+    package init(totals: ShardStatistics, at: Timestamp) {
+        self.totals = totals
+        self.at = at
     }
 }
 

@@ -5,18 +5,31 @@ import HashRing
 /// or ``Limits/jobWait`` has passed. The jobs continue after the answer.
 ///
 /// That number is an estimate from the counts. A job with an id has exact ones: see ``JobProgress``.
-struct JobCall: Operation {
+package struct JobCall: CoordinatorCall, Operation {
+    package typealias Answer = Int
     enum Phase: Sendable { case countingBefore, starting, waiting, countingAfter }
     enum Step { case countedBefore, started, jobsEnded, due, countedAfter }
 
-    /// Rechecks the verdicts before this time; `nil` marks the unmarked users.
-    let olderThan: Timestamp?
+    /// Rechecks the verdicts that are older than this; `nil` marks the unmarked users.
+    private let olderThanSeconds: Int?
+    /// That age as a time, from the arrival of the call.
+    private var olderThan: Timestamp?
     let marking: Marking
     let id: JobID?
     var outstanding = 0
     var phase = Phase.countingBefore
     var before = ShardCounts()
     var after = ShardCounts()
+
+    package init(_ marking: Marking, olderThanSeconds: Int? = nil, id: JobID? = nil) {
+        (self.marking, self.olderThanSeconds, self.id) = (marking, olderThanSeconds, id)
+    }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Int> {
+        var job: JobCall = self
+        job.olderThan = olderThanSeconds.map { cluster.now.wall.adding(seconds: -$0) }
+        return Plan(job, needs: job.command.needs)
+    }
 
     var delivery: DeliveryOutcome { phase == .countingBefore ? .notApplied : .unknown }
 
@@ -50,7 +63,7 @@ struct JobCall: Operation {
             guard case .answer(.counts(let counts)) = reply else { throw reply.failure }
             after.add(counts)
             outstanding -= 1
-            if outstanding == 0 { finish(in: &node) }
+            if outstanding == 0 { finish(max(0, before.ended - after.ended), in: &node) }
         }
     }
 
@@ -82,20 +95,8 @@ struct JobCall: Operation {
 
     private mutating func count(in node: inout NodeContext) {
         phase = .countingAfter
-        if olderThan == nil { return finish(in: &node) }
+        if olderThan == nil { return finish(before.unmarked, in: &node) }
         askAll(in: &node, then(.countedAfter))
-    }
-
-    private func finish(in node: inout NodeContext) {
-        if olderThan == nil {
-            var tally = MarkTally()
-            tally.marked = before.unmarked
-            node.finish(.marked(tally))
-        } else {
-            var tally = RecheckTally()
-            tally.requeued = max(0, before.ended - after.ended)
-            node.finish(.rechecked(tally))
-        }
     }
 }
 

@@ -2,6 +2,32 @@ import Checks
 import Consensus
 import HashRing
 
+/// Unregisters the caller, or anyone for an operator.
+package struct UnregisterCall: CoordinatorCall {
+    package let client: ClientID
+
+    package init(client: ClientID) { self.client = client }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
+        guard case .client(let own, _) = caller else {
+            return Plan(Unregistration(client: client, cause: .operatorUnregisters))
+        }
+        guard own == client else { return .check(caller, .failure(.ownOnly)) }
+        return .client(caller) { Unregistration(client: $0, cause: .client($1)) }
+    }
+}
+
+/// Ends a client's leases and lets its id register with a new secret.
+package struct ResetCall: CoordinatorCall {
+    package let client: ClientID
+
+    package init(client: ClientID) { self.client = client }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
+        Plan(Unregistration(client: client, cause: .operatorResets))
+    }
+}
+
 /// Unregisters a client:
 /// 1. Read the current registration's generation from the home shard.
 /// 2. Mark the client as `ending`, so that it gets no more leases.
@@ -14,6 +40,7 @@ import HashRing
 /// From step 2 it continues without its caller, and any new leader resumes it. If the caller gives up earlier, nothing
 /// is started, because the client may have registered again.
 struct Unregistration: Operation {
+    typealias Answer = Void
     enum Step { case read(EndingCause), begun, cancelled(SlotAsk), closed, finished, retry }
 
     let client: ClientID
@@ -62,26 +89,26 @@ struct Unregistration: Operation {
             if reply.loss != nil { hasFailed = true }
             outstanding -= 1
             guard outstanding == 0 else { return }
-            if hasFailed { try retryLater(in: &node) } else { finish(in: &node) }
+            if hasFailed { try retryLater(in: &node) } else { commit(in: &node) }
         case .finished:
             guard reply.loss == nil else { return try retryLater(in: &node) }
             // The home shard lists the slots that are still open.
-            guard case .outcome(.ending(_, let open)) = reply else { return node.finish(.done) }
+            guard case .outcome(.ending(_, let open)) = reply else { return finish(in: &node) }
             slots = open
             cancelSlots(in: &node)
-        case .retry: finish(in: &node)
+        case .retry: commit(in: &node)
         }
     }
 
     private mutating func cancelSlots(in node: inout NodeContext) {
-        guard !slots.isEmpty else { return finish(in: &node) }
+        guard !slots.isEmpty else { return commit(in: &node) }
         (outstanding, hasFailed) = (slots.count, false)
         for slot in slots {
             node.propose(.cancel(slot.lease, client: client), to: slot.lease.shard, then(.cancelled(slot)))
         }
     }
 
-    private func finish(in node: inout NodeContext) {
+    private func commit(in node: inout NodeContext) {
         node.propose(.finishUnregister(client, generation: generation), to: node.home(of: client), then(.finished))
     }
 

@@ -1,0 +1,50 @@
+import Checks
+
+/// A client's request for leases.
+package struct LeaseOrder: Hashable, CoordinatorCall {
+    package var service: ServiceName
+    /// 1 or more; clamped to the cap.
+    package var count: Int
+    /// 0 to 30.
+    package var waitSeconds: Int
+    /// The `Idempotency-Key`, if one came.
+    package var key: Reservation.Key?
+    /// The network that the client asks from.
+    package var source: Source
+
+    package init(
+        service: ServiceName, count: Int, waitSeconds: Int, key: Reservation.Key?, source: Source = .local
+    ) {
+        self.source = source
+        self.service = service
+        self.count = count
+        self.waitSeconds = waitSeconds
+        self.key = key
+    }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<LeaseAnswer> {
+        .client(caller) { LeaseExchange(client: $0, home: cluster.home(of: $0), secret: $1, order: self) }
+    }
+}
+
+/// The answer to a lease request.
+package struct LeaseAnswer: Hashable, Sendable {
+    /// Buckets that were asked for.
+    package var requested: Int
+    /// Leases of this service that the client may hold: the lesser of the service's and its own limit.
+    package var cap: Int
+    /// Leases of this service that it held before.
+    package var outstanding: Int
+    /// The granted leases, or those of an earlier call with the same key.
+    package var leases: [LeaseRecord]
+    /// When to ask again, if nothing was granted.
+    package var retryAfterSeconds: Int?
+
+    package init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
+        self.requested = requested
+        self.cap = cap
+        self.outstanding = outstanding
+        self.leases = leases
+        self.retryAfterSeconds = retryAfterSeconds
+    }
+}

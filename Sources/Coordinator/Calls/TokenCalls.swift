@@ -1,0 +1,61 @@
+import Checks
+
+/// A new secret. It is returned only once, after the registry has committed its digest.
+package struct IssuedToken<Secret: Sendable>: Sendable {
+    package let secret: Secret
+    package let expiresAt: Timestamp
+
+    package init(secret: Secret, expiresAt: Timestamp) { (self.secret, self.expiresAt) = (secret, expiresAt) }
+}
+
+/// Creates a token that may be used some times, for a while.
+package struct TokenCall<Secret: Sendable>: OperatorCall {
+    package typealias Answer = IssuedToken<Secret>
+
+    private let uses: Int
+    private let mostUses: Int
+    private let expiresInSeconds: Int
+    /// Draws the secret, and returns it with the command that stores its digest.
+    private let issue: @Sendable (inout NodeContext, _ expiresAt: Timestamp) -> (Secret, RegistryCommand)
+
+    /// An invite to register. Its secret is 22 characters of base64url.
+    package static func invite(uses: Int, expiresInSeconds: Int) -> Self where Secret == String {
+        Self(uses: uses, mostUses: Limits.usesPerInvite, expiresInSeconds: expiresInSeconds) { node, expiresAt in
+            let text: String = base64URL(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
+            return (text, .createInvite(digest: node.identity.inviteDigest(text), uses: uses, expiresAt: expiresAt))
+        }
+    }
+
+    /// A token with which nodes join.
+    package static func joinToken(uses: Int, expiresInSeconds: Int) -> Self where Secret == [UInt8] {
+        Self(uses: uses, mostUses: Limits.usesPerJoinToken, expiresInSeconds: expiresInSeconds) { node, expiresAt in
+            let secret: [UInt8] = node.random.key()
+            let digest: [UInt8] = node.identity.digest(secret)
+            return (secret, .createJoinToken(.init(digest: digest, uses: uses, expiresAt: expiresAt, nodes: [])))
+        }
+    }
+
+    func refusal(in cluster: some ClusterFacts) -> Refusal? {
+        Refusal.ifOutside(1...mostUses, uses, "uses")
+            ?? Refusal.ifOutside(1...Limits.inviteSeconds, expiresInSeconds, "expiresInSeconds")
+    }
+
+    var delivery: DeliveryOutcome { .unknown }
+
+    func begin(in node: inout NodeContext) {
+        let expiresAt: Timestamp = node.now.wall.adding(seconds: expiresInSeconds)
+        let (secret, command) = issue(&node, expiresAt)
+        node.propose(command, then(IssuedToken(secret: secret, expiresAt: expiresAt)))
+    }
+
+    func resume(at token: Answer, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        try reply.expect(registry: .done)
+        finish(token, in: &node)
+    }
+
+    private static func base64URL(of bits: UInt128) -> String {
+        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
+        let characters = stride(from: 126, through: 0, by: -6).map { alphabet[Int(bits >> UInt128($0) & 63)] }
+        return String(decoding: characters, as: UTF8.self)
+    }
+}

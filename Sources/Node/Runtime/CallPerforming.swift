@@ -1,0 +1,28 @@
+import Coordinator
+
+/// Executes the coordinator's calls. The node's runtime and test doubles implement it.
+package protocol CallPerforming: Sendable {
+    /// Answers once the call's outcome is known; a mutation's answer means that it is durable and applied.
+    ///
+    /// When the calling task is cancelled (its connection closed), a long poll ends at once and a mutation continues.
+    func perform(_ submission: Submission) async -> Result<AnyServed, Refusal>
+}
+
+extension CallPerforming {
+    package func result<Answer>(of call: some CoordinatorCall<Answer>, for caller: Caller, stale: StaleRead? = nil)
+        async
+        -> Result<Answer, Refusal>
+    {
+        await perform(Submission(call, by: caller, isStale: stale != nil)).map { served in
+            stale?.note(served.staleSeconds)
+            return served.typed().answer
+        }
+    }
+
+    /// - Parameter stale: collects the staleness of a call that accepts stale data.
+    package func run<Answer>(_ call: some CoordinatorCall<Answer>, for caller: Caller, stale: StaleRead? = nil)
+        async throws -> Answer
+    {
+        try await result(of: call, for: caller, stale: stale).get()
+    }
+}
