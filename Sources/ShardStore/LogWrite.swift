@@ -151,3 +151,5 @@ package struct GroupID: RawRepresentable, Hashable, Comparable, Sendable {
     /// Orders groups by number.
     package static func < (lhs: GroupID, rhs: GroupID) -> Bool { lhs.rawValue < rhs.rawValue }
 }
+
+extension GroupID: ColumnProxy {}

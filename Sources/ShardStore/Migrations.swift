@@ -58,6 +58,7 @@ package struct Migrations: Sendable {
         } else if found != applicationID {
             throw .foreign(file: connection.file, detail: "it is not a file of this kind")
         }
+        guard version >= 0 else { throw .corrupt(file: connection.file, detail: "its format is \(version)") }
         let newest = steps.count + deferredSteps.count
         guard version <= newest else { throw .tooNew(file: connection.file, version: version) }
         guard version < newest || claim != nil else { return }

@@ -19,13 +19,7 @@ package final class NodeLog {
     private var transactionsSeen: UInt64 = 0
 
     private let path: String?
-    private let begin: Statement
-    private let end: Statement
-    private let setHardState: Statement
-    private let setConfiguration: Statement
-    private let setRegistry: Statement
-    private let truncate: Statement
-    private let append: Statement
+    private let sql: StatementCache
 
     // MARK: Opening
 
@@ -58,15 +52,8 @@ package final class NodeLog {
         if path != nil { try Self.convertToShrinkable(connection) }
         // Set late, so that opening a file that another process uses fails immediately.
         try connection.execute("PRAGMA busy_timeout = \(Limits.busyMilliseconds)")
-        numbers = try LogNumbers(connection)
-        begin = try connection.prepare("BEGIN IMMEDIATE")
-        end = try connection.prepare("COMMIT")
-        setHardState = try connection.prepare("UPDATE groups SET term = ?2, vote = ?3, committed = ?4 WHERE id = ?1")
-        setConfiguration = try connection.prepare("UPDATE groups SET configuration = ?2 WHERE id = ?1")
-        setRegistry = try connection.prepare(
-            "INSERT INTO registry VALUES(0, ?1, ?2) ON CONFLICT(id) DO UPDATE SET applied = ?1, state = ?2")
-        truncate = try connection.prepare("DELETE FROM records WHERE key BETWEEN ?1 AND ?2")
-        append = try connection.prepare("INSERT INTO records VALUES(?1, ?2, ?3, ?4)")
+        sql = StatementCache(connection)
+        numbers = try LogNumbers(sql)
     }
 
     /// Enables incremental vacuum in a new file. SQLite allows this only before the first table exists.
@@ -99,12 +86,7 @@ package final class NodeLog {
             throw .foreign(file: connection.file, detail: "it already has an identity")
         }
         try connection.execute("BEGIN IMMEDIATE")
-        let insert = try connection.prepare("INSERT INTO node VALUES(?1, ?2)")
-        for (key, value) in values {
-            insert.bind(1, key)
-            insert.bind(2, value)
-            try run(insert)
-        }
+        for (key, value) in values { try run("INSERT INTO node VALUES(?, ?)", key, value) }
         for group in groups { try create(group) }
         try connection.execute("COMMIT")
         figures.transactions += 1
@@ -112,26 +94,20 @@ package final class NodeLog {
 
     /// Returns a value of the node's identity, as written by ``found(values:groups:)`` or ``set(_:for:)``.
     package func value(for key: String) throws(StoreError) -> String? {
-        let select = try connection.prepare("SELECT value FROM node WHERE key = ?1")
-        select.bind(1, key)
         figures.statements += 1
-        return try select.next() ? select.text(0) : nil
+        return try sql.value("SELECT value FROM node WHERE key = ?", key)
     }
 
     /// Replaces a value of the node's identity. Durable on return.
     package func set(_ value: String, for key: String) throws(StoreError) {
-        let upsert = try connection.prepare(
-            "INSERT INTO node VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2")
-        upsert.bind(1, key)
-        upsert.bind(2, value)
-        try run(upsert)
+        try run("INSERT INTO node VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2", key, value)
         figures.transactions += 1
     }
 
     // MARK: Reading
 
     /// Returns all groups, ordered by number.
-    package func groups() throws(StoreError) -> [StoredGroup] { try connection.storedGroups() }
+    package func groups() throws(StoreError) -> [StoredGroup] { try sql.storedGroups() }
 
     /// Returns the group's records from `index` on, up to `limit` bytes of payload. The first record may exceed the
     /// limit.
@@ -141,34 +117,28 @@ package final class NodeLog {
         of group: GroupID, from index: UInt64, limit: Int = 4 << 20
     ) throws(StoreError) -> [LogRecord] {
         guard let log = numbers.ofGroup[group] else { return [] }
-        let select = try connection.prepare(
-            "SELECT key, term, kind, payload FROM records WHERE key BETWEEN ?1 AND ?2 ORDER BY key")
-        select.bind(1, NodeLogSchema.key(log, index))
-        select.bind(2, NodeLogSchema.key(log, Limits.logIndex))
         figures.statements += 1
         var records: [LogRecord] = []
         var bytes = 0
-        while try select.next() {
-            let record = LogRecord(
-                index: NodeLogSchema.index(of: select.int(0)), term: UInt64(bitPattern: select.int(1)),
-                kind: UInt8(truncatingIfNeeded: select.int(2)), payload: select.blob(3))
+        _ = try sql.scan(
+            "SELECT key, term, kind, payload FROM records WHERE key BETWEEN ? AND ? ORDER BY key",
+            NodeLogSchema.key(log, index), NodeLogSchema.key(log, Limits.logIndex)
+        ) { row -> LogRecord? in
+            let record = try LogRecord(
+                index: NodeLogSchema.index(of: row[0]), term: row[1], kind: row[2], payload: row[3])
             guard record.index == (records.last?.index).map({ $0 + 1 }) ?? record.index else {
-                select.reset()
-                throw .corrupt(
-                    file: connection.file, detail: "group \(group.rawValue) lacks record \(record.index - 1)")
+                throw sql.damage("group \(group.rawValue) lacks record \(record.index - 1)")
             }
             bytes += record.payload.count
-            if bytes > limit && !records.isEmpty {
-                select.reset()
-                break
-            }
+            if bytes > limit && !records.isEmpty { return record }
             records.append(record)
+            return nil
         }
         return records
     }
 
     /// The registry's state last written.
-    package func registryState() throws(StoreError) -> LogWrite.RegistryState? { try connection.registryState() }
+    package func registryState() throws(StoreError) -> LogWrite.RegistryState? { try sql.registryState() }
 
     // MARK: Writing
 
@@ -177,9 +147,9 @@ package final class NodeLog {
     /// - Throws: ``StoreError``. The contents of the disk are then unknown, and the process must exit.
     package func write(_ writes: [LogWrite]) throws(StoreError) {
         guard !writes.isEmpty else { return }
-        try run(begin)
+        try run("BEGIN IMMEDIATE")
         for write in writes { try store(write) }
-        try run(end)
+        try run("COMMIT")
         try noteCommit()
         figures.rows = connection.rows
     }
@@ -188,62 +158,43 @@ package final class NodeLog {
         if write.remove { try remove(write.group) }
         if let group = write.create { try create(group) }
         if let installation = write.install { try install(installation, for: write.group) }
-        let group = Int(write.group.rawValue)
         if let state = write.hardState {
-            setHardState.bind(1, group)
-            setHardState.bind(2, Int64(bitPattern: state.term))
-            setHardState.bind(3, Int64(bitPattern: state.vote))
-            setHardState.bind(4, Int64(bitPattern: state.commit))
-            try run(setHardState)
+            try run(
+                "UPDATE groups SET term = ?, vote = ?, committed = ? WHERE id = ?", state.term, state.vote,
+                state.commit, write.group)
             try requireUpdated(write.group)
         }
         if let configuration = write.configuration {
-            setConfiguration.bind(1, group)
-            setConfiguration.bind(2, configuration)
-            try run(setConfiguration)
+            try run("UPDATE groups SET configuration = ? WHERE id = ?", configuration, write.group)
             try requireUpdated(write.group)
         }
         if let from = write.truncateFrom {
             let log = try number(of: write.group)
-            truncate.bind(1, NodeLogSchema.key(log, from))
-            truncate.bind(2, NodeLogSchema.key(log, Limits.logIndex))
-            try run(truncate)
+            try deleteRecords(NodeLogSchema.key(log, from), through: NodeLogSchema.key(log, Limits.logIndex))
         }
         for record in write.records {
-            append.bind(1, NodeLogSchema.key(try number(of: write.group), record.index))
-            append.bind(2, Int64(bitPattern: record.term))
-            append.bind(3, Int(record.kind))
-            append.bind(4, record.payload)
-            try run(append)
+            let key: Int64 = NodeLogSchema.key(try number(of: write.group), record.index)
+            try run("INSERT INTO records VALUES(?, ?, ?, ?)", key, record.term, record.kind, record.payload)
             figures.records += 1
             figures.payloadBytes += UInt64(record.payload.count)
         }
         if let state = write.registryState {
-            setRegistry.bind(1, Int64(bitPattern: state.applied))
-            setRegistry.bind(2, state.bytes)
-            try run(setRegistry)
+            try run(
+                "INSERT INTO registry VALUES(0, ?1, ?2) ON CONFLICT(id) DO UPDATE SET applied = ?1, state = ?2",
+                state.applied, state.bytes)
         }
     }
 
     /// Creates a replica with an empty log.
     private func create(_ group: StoredGroup) throws(StoreError) {
         try remove(group.group)
-        let insert = try connection.prepare(
+        let log: LogNumber = try newLog(for: group.group)
+        try run(
             """
             INSERT INTO groups(id, replica, term, vote, committed, base_index, base_term, configuration, generation, log)
-            VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)
-            """)
-        insert.bind(1, Int(group.group.rawValue))
-        insert.bind(2, Int64(bitPattern: group.replica))
-        insert.bind(3, Int64(bitPattern: group.hardState.term))
-        insert.bind(4, Int64(bitPattern: group.hardState.vote))
-        insert.bind(5, Int64(bitPattern: group.hardState.commit))
-        insert.bind(6, Int64(bitPattern: group.baseIndex))
-        insert.bind(7, Int64(bitPattern: group.baseTerm))
-        insert.bind(8, group.configuration)
-        insert.bind(9, Int64(bitPattern: group.generation))
-        insert.bind(10, Int(try newLog(for: group.group).rawValue))
-        try run(insert)
+            VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+            """, group.group, group.replica, group.hardState.term, group.hardState.vote, group.hardState.commit,
+            group.baseIndex, group.baseTerm, group.configuration, group.generation, log)
     }
 
     /// Removes a replica, if there is one. For group 0 it also removes the registry's state.
@@ -252,27 +203,19 @@ package final class NodeLog {
     private func remove(_ group: GroupID) throws(StoreError) {
         numbers.abandon(logOf: group)
         mayShrink = true
-        let delete = try connection.prepare("DELETE FROM groups WHERE id = ?1")
-        delete.bind(1, Int(group.rawValue))
-        try run(delete)
-        if group.rawValue == 0 { try run(try connection.prepare("DELETE FROM registry")) }
+        try run("DELETE FROM groups WHERE id = ?", group)
+        if group.rawValue == 0 { try run("DELETE FROM registry") }
     }
 
     /// Replaces the group's log with a snapshot.
     private func install(_ installation: LogWrite.Installation, for group: GroupID) throws(StoreError) {
         numbers.abandon(logOf: group)
         mayShrink = true
-        let update = try connection.prepare(
-            """
-            UPDATE groups SET base_index = ?2, base_term = ?3, configuration = ?4, generation = ?5, log = ?6 WHERE id = ?1
-            """)
-        update.bind(1, Int(group.rawValue))
-        update.bind(2, Int64(bitPattern: installation.baseIndex))
-        update.bind(3, Int64(bitPattern: installation.baseTerm))
-        update.bind(4, installation.configuration)
-        update.bind(5, Int64(bitPattern: installation.generation))
-        update.bind(6, Int(try newLog(for: group).rawValue))
-        try run(update)
+        let log: LogNumber = try newLog(for: group)
+        try run(
+            "UPDATE groups SET base_index = ?, base_term = ?, configuration = ?, generation = ?, log = ? WHERE id = ?",
+            installation.baseIndex, installation.baseTerm, installation.configuration, installation.generation, log,
+            group)
         try requireUpdated(group)
     }
 
@@ -295,35 +238,22 @@ package final class NodeLog {
         _ group: GroupID, through index: UInt64, configuration: [UInt8]? = nil
     ) throws(StoreError) -> Bool {
         guard let log = numbers.ofGroup[group] else { return false }
-        let first = try connection.prepare("SELECT min(key) FROM records WHERE key BETWEEN ?1 AND ?2")
-        first.bind(1, NodeLogSchema.key(log, 0))
-        first.bind(2, NodeLogSchema.key(log, index))
         figures.statements += 1
-        guard try first.next(), let oldest = first.optionalInt(0) else {
-            first.reset()
-            return false
-        }
-        first.reset()
+        let oldest: Int64? = try sql.value(
+            "SELECT min(key) FROM records WHERE key BETWEEN ? AND ?", NodeLogSchema.key(log, 0),
+            NodeLogSchema.key(log, index))
+        guard let oldest else { return false }
         let last = min(NodeLogSchema.key(log, index), oldest + Int64(Limits.compactionRows) - 1)
-        let mark = try connection.prepare("SELECT key, term FROM records WHERE key <= ?1 ORDER BY key DESC LIMIT 1")
-        mark.bind(1, last)
         figures.statements += 1
-        guard try mark.next() else { return false }
-        let base = (key: mark.int(0), term: mark.int(1))
-        mark.reset()
+        let base: (key: Int64, term: UInt64)? = try sql.first(
+            "SELECT key, term FROM records WHERE key <= ? ORDER BY key DESC LIMIT 1", last
+        ) { try ($0[0], $0[1]) }
+        guard let base else { return false }
         try connection.execute("BEGIN IMMEDIATE")
-        let move = try connection.prepare(
-            "UPDATE groups SET base_index = ?2, base_term = ?3, configuration = ifnull(?4, configuration) WHERE id = ?1"
-        )
-        move.bind(1, Int(group.rawValue))
-        move.bind(2, Int64(bitPattern: NodeLogSchema.index(of: base.key)))
-        move.bind(3, base.term)
-        move.bind(4, configuration)
-        try run(move)
-        let delete = try connection.prepare("DELETE FROM records WHERE key BETWEEN ?1 AND ?2")
-        delete.bind(1, NodeLogSchema.key(log, 0))
-        delete.bind(2, base.key)
-        try run(delete)
+        try run(
+            "UPDATE groups SET base_index = ?, base_term = ?, configuration = ifnull(?, configuration) WHERE id = ?",
+            NodeLogSchema.index(of: base.key), base.term, configuration, group)
+        try deleteRecords(NodeLogSchema.key(log, 0), through: base.key)
         try connection.execute("COMMIT")
         try noteCommit()
         mayShrink = true
@@ -346,13 +276,9 @@ package final class NodeLog {
     }
 
     private func deleteBatch(of log: LogNumber) throws(StoreError) {
-        let delete = try connection.prepare(
-            "DELETE FROM records WHERE key IN (SELECT key FROM records WHERE key BETWEEN ?1 AND ?2 ORDER BY key LIMIT ?3)"
-        )
-        delete.bind(1, NodeLogSchema.key(log, 0))
-        delete.bind(2, NodeLogSchema.key(log, Limits.logIndex))
-        delete.bind(3, Limits.compactionRows)
-        try run(delete)
+        try run(
+            "DELETE FROM records WHERE key IN (SELECT key FROM records WHERE key BETWEEN ? AND ? ORDER BY key LIMIT ?)",
+            NodeLogSchema.key(log, 0), NodeLogSchema.key(log, Limits.logIndex), Limits.compactionRows)
         if connection.changes > 0 { try noteCommit() }
         if connection.changes < Limits.compactionRows { numbers.forget(log) }
         mayShrink = true
@@ -404,9 +330,13 @@ package final class NodeLog {
     // MARK: Helpers
 
     /// Counts and runs one statement.
-    private func run(_ statement: Statement) throws(StoreError) {
+    private func run<each Value: ColumnValue>(_ text: StaticString, _ values: repeat each Value) throws(StoreError) {
         figures.statements += 1
-        try statement.run()
+        try sql.run(text, repeat each values)
+    }
+
+    private func deleteRecords(_ first: Int64, through last: Int64) throws(StoreError) {
+        try run("DELETE FROM records WHERE key BETWEEN ? AND ?", first, last)
     }
 
     /// Throws if the last update found no row, so that a write for an unknown group is not silently lost.

@@ -44,7 +44,7 @@ enum NodeLogSchema {
 ///
 /// It usually equals the group's number. A log that replaces another gets a different number, because the old records
 /// are deleted later.
-struct LogNumber: RawRepresentable, Hashable, Comparable {
+struct LogNumber: RawRepresentable, Hashable, Comparable, ColumnProxy {
     let rawValue: UInt16
 
     static func < (lhs: LogNumber, rhs: LogNumber) -> Bool { lhs.rawValue < rhs.rawValue }
@@ -57,20 +57,13 @@ struct LogNumbers {
     private(set) var abandoned: Set<LogNumber> = []
 
     /// Loads the assignment with one seek per log. A log that no group refers to was abandoned before the restart.
-    init(_ connection: Connection) throws(StoreError) {
-        let groups = try connection.prepare("SELECT id, log FROM groups")
-        while try groups.next() {
-            let group = GroupID(rawValue: UInt16(truncatingIfNeeded: groups.int(0)))
-            ofGroup[group] = LogNumber(rawValue: UInt16(truncatingIfNeeded: groups.int(1)))
-        }
+    init(_ sql: StatementCache) throws(StoreError) {
+        let logs: [(GroupID, LogNumber)] = try sql.all("SELECT id, log FROM groups") { try ($0[0], $0[1]) }
+        for (group, log) in logs { ofGroup[group] = log }
         let used = Set(ofGroup.values)
-        let after = try connection.prepare("SELECT key FROM records WHERE key > ?1 ORDER BY key LIMIT 1")
         var last: Int64 = -1
-        while true {
-            after.bind(1, last)
-            guard try after.next() else { return }
-            let log = NodeLogSchema.log(of: after.int(0))
-            after.reset()
+        while let key: Int64 = try sql.value("SELECT key FROM records WHERE key > ? ORDER BY key LIMIT 1", last) {
+            let log = NodeLogSchema.log(of: key)
             if !used.contains(log) { abandoned.insert(log) }
             last = NodeLogSchema.key(log, Limits.logIndex)
         }

@@ -2,13 +2,13 @@ import CSQLite
 
 /// A connection to one SQLite database: a thin wrapper around the C interface (see the Decisions page).
 ///
-/// Use it from one thread at a time.
+/// Use it from one thread at a time. Its methods for SQL serve the schema and pragmas. Tables use ``StatementCache``.
 package final class Connection {
     /// The file's path, for messages.
     package let file: String
     private let handle: OpaquePointer
     /// Statements run since the file was opened (N7).
-    package fileprivate(set) var statements: UInt64 = 0
+    package internal(set) var statements: UInt64 = 0
 
     /// Opens the file, or a database in memory if `path` is `nil`. A missing file is created if `creating` is set.
     /// `batchingWrites` needs `synchronous=FULL`; see ``BatchedWrites``.
@@ -69,7 +69,7 @@ package final class Connection {
     }
 
     /// Compiles one statement for many uses.
-    package func prepare(_ sql: String) throws(StoreError) -> Statement {
+    func prepare(_ sql: String) throws(StoreError) -> Statement {
         var pointer: OpaquePointer?
         let code = sqlite3_prepare_v3(handle, sql, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &pointer, nil)
         guard code == SQLITE_OK, let pointer else { throw failure(code) }
@@ -77,25 +77,13 @@ package final class Connection {
     }
 
     /// The first column of the first row, as a number; 0 when there is none.
-    package func number(_ sql: String) throws(StoreError) -> Int64 {
-        let statement = try prepare(sql)
-        guard try statement.next() else { return 0 }
-        let value = statement.int(0)
-        statement.reset()
-        return value
-    }
+    package func number(_ sql: String) throws(StoreError) -> Int64 { try prepare(sql).value() ?? 0 }
 
     /// The first column of the first row, as text; empty when there is none.
-    package func text(_ sql: String) throws(StoreError) -> String {
-        let statement = try prepare(sql)
-        guard try statement.next() else { return "" }
-        let value = statement.text(0)
-        statement.reset()
-        return value
-    }
+    package func text(_ sql: String) throws(StoreError) -> String { try prepare(sql).value() ?? "" }
 
     /// Rows that the last statement changed.
-    package var changes: Int { Int(sqlite3_changes(handle)) }
+    var changes: Int { Int(sqlite3_changes(handle)) }
 
     /// Rows written, changed and deleted since the file was opened (N7).
     package var rows: UInt64 { UInt64(clamping: sqlite3_total_changes64(handle)) }
@@ -111,7 +99,7 @@ package final class Connection {
     var inTransaction: Bool { sqlite3_get_autocommit(handle) == 0 }
 
     /// The typed error for the code that the last call returned.
-    fileprivate func failure(_ code: Int32) -> StoreError {
+    func failure(_ code: Int32) -> StoreError {
         StoreError(code: code, message: String(cString: sqlite3_errmsg(handle)), file: file)
     }
 
@@ -166,132 +154,4 @@ package final class Connection {
     private static let headerBytes = 100
     /// The offsets of the header bytes that are 2 in WAL mode and 1 otherwise.
     private static let formatVersions = [18, 19]
-}
-
-/// A reusable prepared statement. Parameters count from 1 and columns from 0.
-@usableFromInline
-package final class Statement {
-    private let pointer: OpaquePointer
-    /// Keeps the connection open while the statement exists.
-    private let connection: Connection
-    private var bindFailure = SQLITE_OK
-    /// True from the first row until the end or a reset.
-    private var isReading = false
-
-    fileprivate init(_ pointer: OpaquePointer, of connection: Connection) {
-        self.pointer = pointer
-        self.connection = connection
-    }
-
-    deinit { sqlite3_finalize(pointer) }
-
-    /// Runs a statement that returns no rows. It can be reused afterwards, even after a failure.
-    package func run() throws(StoreError) {
-        connection.statements &+= 1
-        let code = bindFailure == SQLITE_OK ? sqlite3_step(pointer) : bindFailure
-        if code != SQLITE_DONE && code != SQLITE_ROW {
-            let failure = connection.failure(code)
-            reset()
-            throw failure
-        }
-        sqlite3_reset(pointer)
-    }
-
-    /// Moves to the next row. At the end it resets the statement and returns `false`.
-    package func next() throws(StoreError) -> Bool {
-        if !isReading {
-            isReading = true
-            connection.statements &+= 1
-        }
-        let code = bindFailure == SQLITE_OK ? sqlite3_step(pointer) : bindFailure
-        switch code {
-        case SQLITE_ROW: return true
-        case SQLITE_DONE:
-            isReading = false
-            sqlite3_reset(pointer)
-            return false
-        default:
-            let failure = connection.failure(code)
-            reset()
-            throw failure
-        }
-    }
-
-    /// Ends a query before its last row.
-    package func reset() {
-        isReading = false
-        sqlite3_reset(pointer)
-        bindFailure = SQLITE_OK
-    }
-
-    // MARK: Binding parameters
-
-    private func noteBind(_ code: Int32) {
-        if code != SQLITE_OK { bindFailure = code }
-    }
-
-    package func bind(_ position: Int32, _ value: Int64) { noteBind(sqlite3_bind_int64(pointer, position, value)) }
-    package func bind(_ position: Int32, _ value: Int) { noteBind(sqlite3_bind_int64(pointer, position, Int64(value))) }
-    package func bindNull(_ position: Int32) { noteBind(sqlite3_bind_null(pointer, position)) }
-
-    package func bind(_ position: Int32, _ value: Int64?) {
-        if let value { bind(position, value) } else { bindNull(position) }
-    }
-
-    package func bind(_ position: Int32, _ value: String) {
-        var value = value
-        let code = value.withUTF8 { bytes in
-            bytes.withMemoryRebound(to: CChar.self) {
-                sqlite3_bind_text(pointer, position, $0.baseAddress, Int32($0.count), Self.transient)
-            }
-        }
-        noteBind(code)
-    }
-
-    package func bind(_ position: Int32, _ value: [UInt8]) {
-        let code = value.withUnsafeBytes {
-            $0.isEmpty
-                ? sqlite3_bind_zeroblob(pointer, position, 0)
-                : sqlite3_bind_blob(pointer, position, $0.baseAddress, Int32($0.count), Self.transient)
-        }
-        noteBind(code)
-    }
-
-    package func bind(_ position: Int32, _ value: [UInt8]?) {
-        if let value { bind(position, value) } else { bindNull(position) }
-    }
-
-    /// `SQLITE_TRANSIENT`, which Swift does not import. It makes SQLite copy the value before the call returns.
-    private static let transient = unsafeBitCast(-1, to: sqlite3_destructor_type.self)
-
-    // MARK: Reading columns
-
-    package func int(_ column: Int32) -> Int64 { sqlite3_column_int64(pointer, column) }
-    package func isNull(_ column: Int32) -> Bool { sqlite3_column_type(pointer, column) == SQLITE_NULL }
-    package func optionalInt(_ column: Int32) -> Int64? { isNull(column) ? nil : int(column) }
-
-    package func text(_ column: Int32) -> String { withBytes(column) { String(decoding: $0, as: UTF8.self) } }
-    package func blob(_ column: Int32) -> [UInt8] { withBytes(column) { Array($0) } }
-
-    /// Passes a text or a blob without copying it. `NULL` has no bytes.
-    @inlinable
-    package func withBytes<Result>(_ column: Int32, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
-        body(bytes(column))
-    }
-
-    @usableFromInline
-    func bytes(_ column: Int32) -> UnsafeRawBufferPointer {
-        let value = sqlite3_column_value(pointer, column)
-        return UnsafeRawBufferPointer(start: sqlite3_value_blob(value), count: Int(sqlite3_value_bytes(value)))
-    }
-
-    /// The number of columns in a row.
-    package var columns: Int32 { sqlite3_column_count(pointer) }
-
-    /// The type of a value. The raw values are SQLite's.
-    package enum StorageClass: Int32 { case integer = 1, real, text, blob, null }
-
-    package func storageClass(_ column: Int32) -> StorageClass {
-        StorageClass(rawValue: sqlite3_column_type(pointer, column)) ?? .null
-    }
 }

@@ -15,6 +15,8 @@ package final class ShardFile {
     package static let clusterColumn = "ALTER TABLE position ADD COLUMN cluster TEXT;"
 
     package let connection: Connection
+    /// Runs the statements of all tables in the file.
+    package let sql: StatementCache
     /// `nil` for a database in memory.
     private let path: String?
     /// The last entry included in the latest commit.
@@ -26,10 +28,6 @@ package final class ShardFile {
     package private(set) var isFrozen = false
     /// The descriptor used for copying.
     private var readable: ReadableFile?
-
-    private let begin: Statement
-    private let end: Statement
-    private let setPosition: Statement
 
     // MARK: Opening
 
@@ -71,25 +69,24 @@ package final class ShardFile {
     ) throws(StoreError) {
         self.connection = connection
         self.path = path
+        let sql: StatementCache = StatementCache(connection)
+        self.sql = sql
         try connection.execute("PRAGMA cache_size = -\(Limits.shardCacheKiB)")
         try connection.execute("PRAGMA temp_store = MEMORY")
         // Overwrite deleted rows, so that a deleted user's name does not stay in free pages.
         try connection.execute("PRAGMA secure_delete = ON")
         try migrations.run(on: connection) { connection throws(StoreError) in
-            try Self.claim(connection, shard: shard, cluster: cluster)
+            try Self.claim(connection, sql, shard: shard, cluster: cluster)
         }
         committedIndex = UInt64(bitPattern: try connection.number("SELECT applied FROM position"))
-        begin = try connection.prepare("BEGIN IMMEDIATE")
-        end = try connection.prepare("COMMIT")
-        setPosition = try connection.prepare("UPDATE position SET applied = ?1")
+
     }
 
     /// Stores the shard and cluster in a new file, or verifies them in an existing one.
-    private static func claim(_ connection: Connection, shard: UInt16, cluster: String?) throws(StoreError) {
-        let insert = try connection.prepare(
-            "INSERT INTO position(id, shard, applied) VALUES(0, ?1, 0) ON CONFLICT DO NOTHING")
-        insert.bind(1, Int(shard))
-        try insert.run()
+    private static func claim(
+        _ connection: Connection, _ sql: StatementCache, shard: UInt16, cluster: String?
+    ) throws(StoreError) {
+        try sql.run("INSERT INTO position(id, shard, applied) VALUES(0, ?, 0) ON CONFLICT DO NOTHING", shard)
         let found = try connection.number("SELECT shard FROM position")
         guard found == shard else {
             throw .foreign(file: connection.file, detail: "it holds shard \(found), not shard \(shard)")
@@ -97,9 +94,7 @@ package final class ShardFile {
         guard let cluster else { return }
         let owner = try connection.text("SELECT ifnull(cluster, '') FROM position")
         if owner.isEmpty {
-            let update = try connection.prepare("UPDATE position SET cluster = ?1")
-            update.bind(1, cluster)
-            try update.run()
+            try sql.run("UPDATE position SET cluster = ?", cluster)
         } else if owner != cluster {
             throw .foreign(file: connection.file, detail: "it is of cluster \(owner), not of cluster \(cluster)")
         }
@@ -107,9 +102,7 @@ package final class ShardFile {
 
     /// Assigns the file to another cluster when a backup is restored. Durable with the next checkpoint.
     package func adopt(by cluster: String) throws(StoreError) {
-        let update = try connection.prepare("UPDATE position SET cluster = ?1")
-        update.bind(1, cluster)
-        try update.run()
+        try sql.run("UPDATE position SET cluster = ?", cluster)
     }
 
     /// Checks every page with `PRAGMA quick_check`. It takes O(size of the file), so it runs only on request.
@@ -137,15 +130,14 @@ package final class ShardFile {
 
     /// Begins a transaction unless one is open.
     package func openTransaction() throws(StoreError) {
-        if !connection.inTransaction { try begin.run() }
+        if !connection.inTransaction { try sql.run("BEGIN IMMEDIATE") }
     }
 
     /// Stores the applied index and commits, if a transaction is open.
     package func commit(applied: UInt64) throws(StoreError) {
         guard connection.inTransaction else { return }
-        setPosition.bind(1, Int64(bitPattern: applied))
-        try setPosition.run()
-        try end.run()
+        try sql.run("UPDATE position SET applied = ?", applied)
+        try sql.run("COMMIT")
         committedIndex = applied
     }
 

@@ -1,6 +1,7 @@
 import CSQLite
 
 /// A failure of the store. Its description tells the operator what to do.
+@usableFromInline
 package enum StoreError: Error, Hashable, Sendable {
     /// The disk has no room left.
     case diskFull(file: String)
@@ -24,6 +25,7 @@ package enum StoreError: Error, Hashable, Sendable {
 
 extension StoreError: CustomStringConvertible {
     /// What is wrong, and what to do.
+    @usableFromInline
     package var description: String {
         switch self {
         case .diskFull(let file):

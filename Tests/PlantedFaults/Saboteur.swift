@@ -79,14 +79,10 @@ struct Saboteur {
         case (.forgetTombstone, .deleteUser, _): try tables().execute("DELETE FROM tombstones")
         case (.forgetHistory, .recheck, _): try tables().execute("UPDATE tasks SET previous = NULL")
         case (.omitLastSlot, _, _):
-            let select = try tables().prepare("SELECT value FROM state WHERE key = 'home'")
-            guard try select.next() else { break }
+            guard let home: [UInt8] = try sql().value("SELECT value FROM state WHERE key = 'home'") else { break }
             // The row begins with the last slot's number, as a varint.
-            let rest = select.blob(0).drop { $0 >= 0x80 }.dropFirst()
-            select.reset()
-            let update = try tables().prepare("UPDATE state SET value = ?1 WHERE key = 'home'")
-            update.bind(1, [0] + Array(rest))
-            try update.run()
+            let rest = home.drop { $0 >= 0x80 }.dropFirst()
+            try sql().run("UPDATE state SET value = ? WHERE key = 'home'", [0] + Array(rest))
         case (.countReplays, .report(let id, _, _, _, _), .reported(let receipt)) where receipt.replayed > 0:
             guard let lease = try lease(id) else { break }
             let event = OutboxEvent.resultsAccepted(
@@ -100,7 +96,8 @@ struct Saboteur {
     private func change(_ outcome: Outcome, of command: Command) throws -> Outcome {
         switch (fault, command, outcome) {
         case (.grantTwice, .grant, .granted(var record)) where record.lists == nil:
-            guard let other = try lease(where: "state = 1 AND id != ?1", record.id),
+            let live: StaticString = "SELECT id, client, secret, home FROM leases WHERE state = 1 AND id != ?1"
+            guard let other = try lease(record.id, by: live),
                 case .lease(let held) = try machine.answer(.lease(other.id, other.client, other.secret)),
                 held.service == record.service
             else { return outcome }
@@ -192,16 +189,21 @@ struct Saboteur {
         return machine.file.connection
     }
 
-    private func lease(where condition: String = "id = ?1", _ id: LeaseID) throws -> StoredLease? {
-        let row = try tables().prepare("SELECT id, client, secret, home FROM leases WHERE \(condition)")
-        defer { row.reset() }
+    private func sql() throws -> StatementCache {
+        try machine.flush()
+        return machine.file.sql
+    }
+
+    private func lease(
+        _ id: LeaseID, by query: StaticString = "SELECT id, client, secret, home FROM leases WHERE id = ?1"
+    ) throws -> StoredLease? {
         // The table omits the first two bytes of an id, which name the shard.
-        row.bind(1, Array(id.bytes.dropFirst(2)))
-        guard try row.next(), let found = LeaseID(bytes: id.bytes.prefix(2) + row.blob(0)),
-            let secret = SecretHash(row.blob(2)), let home = ShardID(rawValue: UInt16(row.int(3)))
-        else { return nil }
-        return StoredLease(
-            id: found, client: ClientID(rawValue: UInt64(bitPattern: row.int(1))), secret: secret, home: home)
+        try sql().first(query, Array(id.bytes.dropFirst(2))) { row in
+            let rest: [UInt8] = try row[0]
+            return try LeaseID(bytes: id.bytes.prefix(2) + rest).map {
+                try StoredLease(id: $0, client: row[1], secret: row[2], home: row[3])
+            }
+        } ?? nil
     }
 }
 

@@ -15,11 +15,13 @@ struct DeferredMigrationTests {
         let before = try ShardFile(path: nil, shard: 1, migrations: current).connection.image()
         _ = try ShardFile(image: before, shard: 1, migrations: previous)
         let file = try ShardFile(image: before, shard: 1, migrations: current)
-        let insert = try file.connection.prepare("INSERT INTO new VALUES(7)")
+        let insert = { try file.sql.run("INSERT INTO new VALUES(7)") }
+        // Compiled while the table is temporary.
+        _ = try insert()
 
         try file.openTransaction()
         try current.runDeferredSteps(1, on: file.connection)
-        try insert.run()
+        _ = try insert()
         try current.runDeferredSteps(1, on: file.connection)
         try file.commit(applied: 1)
 
@@ -33,13 +35,15 @@ struct DeferredMigrationTests {
         let next = Migrations(
             applicationID: 1, steps: Self.steps, deferredSteps: [Self.deferred, "CREATE TABLE newer(c);"])
         let file = try ShardFile(path: nil, shard: 1, migrations: next)
-        let insert = try file.connection.prepare("INSERT INTO newer VALUES(8)")
+        let insert = { try file.sql.run("INSERT INTO newer VALUES(8)") }
+        // Compiled while the table is temporary.
+        _ = try insert()
         try next.runDeferredSteps(1, on: file.connection)
         #expect(try file.connection.number("SELECT count(*) FROM newer") == 0)
         _ = try ShardFile(image: file.connection.image(), shard: 1, migrations: current)
 
         try next.runDeferredSteps(2, on: file.connection)
-        try insert.run()
+        _ = try insert()
         let after = try file.connection.image()
         #expect(try ShardFile(image: after, shard: 1, migrations: next).connection.number("SELECT c FROM newer") == 8)
         #expect(throws: StoreError.self) { try ShardFile(image: after, shard: 1, migrations: current) }

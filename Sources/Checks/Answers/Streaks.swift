@@ -31,7 +31,7 @@ struct Streaks {
         try sql.first(
             "SELECT number, first, kind FROM streaks WHERE uid = ? AND service = ? AND number < ? ORDER BY number DESC",
             uid, queues.number(of: service), number
-        ) { Streak(number: Int($0.int(0)), first: TaskKey(rawValue: $0.int(1)), kind: Int($0.int(2))) }
+        ) { try Streak(number: $0.count(0), first: queues.key(in: $0, at: 1), kind: $0.count(2)) }
     }
 
     /// Takes the result of a recheck, and begins a streak if it is the first or differs from the last.
@@ -41,7 +41,7 @@ struct Streaks {
         guard last?.matches(row) != true else { return }
         try sql.run(
             "INSERT INTO streaks VALUES(?, ?, ?, ?, ?)", uid, queues.number(of: service), (last?.number ?? 0) + 1,
-            task.rawValue, row.kind)
+            task, row.kind)
     }
 
     func erase(_ uid: Int64) throws { try sql.run("DELETE FROM streaks WHERE uid = ?", uid) }

@@ -1,7 +1,9 @@
+import ShardStore
+
 /// A range of one queue's tasks that is handed out as a whole: one row, whatever its size.
 struct Bucket {
     /// The raw values are stored: add cases, never renumber them.
-    enum State: Int64 { case ready = 1, leased = 2, closed = 3 }
+    enum State: Int64, ColumnProxy { case ready = 1, leased = 2, closed = 3 }
 
     /// The key of the first task. It also identifies the bucket.
     var first: TaskKey
@@ -152,6 +154,19 @@ struct PositionOutcome: Equatable {
     private static let reopenedCode: UInt8 = 0x1F
     private static let reportedBit: UInt8 = 0x40
     private static let raisedBit: UInt8 = 0x80
+    /// A bit for each value that ``core`` can have.
+    private static let cores: UInt64 = {
+        let verdicts: [UInt8] = Verdict.allCases.flatMap { [$0.rawValue, conditionalBit | $0.rawValue] }
+        let others: [PositionOutcome] =
+            [.waiting, .reopened, .known, .moved, .deleted] + TaskFailure.allCases.map(failed)
+        return (verdicts + others.map(\.core) + [mismatchCode, outdatedCode]).reduce(0) { $0 | 1 << $1 }
+    }()
+
+    /// Whether every byte is an outcome.
+    static func areValid(_ bytes: [UInt8]) -> Bool {
+        bytes.reduce(UInt64(0)) { $0 | 1 &<< UInt64(PositionOutcome(byte: $1).core) } & ~cores == 0
+    }
+
     private var core: UInt8 { byte & 0x3F }
 
     /// Whether the position is not finished, moved or deleted.

@@ -162,10 +162,6 @@ struct ReadyBuckets {
         let entry = Entry(
             epoch: bucket.epoch.milliseconds, first: bucket.first, count: bucket.count, waiting: bucket.waiting,
             unproven: bucket.unproven, apart: bucket.apart, isFresh: bucket.isFresh)
-        put(entry)
-    }
-
-    mutating func put(_ entry: Entry) {
         let place = place(entry.epoch, entry.first)
         if place < entries.count, entries[place].first == entry.first {
             entries[place] = entry

@@ -20,40 +20,21 @@ final class Exclusions {
     static let forEver = Int64.max
 
     private(set) var byClient: [ClientID: [Exclusion]] = [:]
-    private let insert: Statement
-    private let delete: Statement
-    private let deleteRange: Statement
-    private let expired: Statement
+    private let sql: StatementCache
 
-    init(_ connection: Connection) throws {
-        insert = try connection.prepare(
-            """
-            INSERT INTO exclusions VALUES(?1, ?2, ?3, ?4)
-            ON CONFLICT DO UPDATE SET until = max(until, excluded.until)
-            """)
-        delete = try connection.prepare("DELETE FROM exclusions WHERE client = ?1 AND first = ?2 AND count = ?3")
-        deleteRange = try connection.prepare(
-            "DELETE FROM exclusions WHERE client = ?1 AND until = ?2 AND first BETWEEN ?3 AND ?4")
-        expired = try connection.prepare(
-            "SELECT client, first, count FROM exclusions WHERE until <= ?1 ORDER BY until, client, first, count LIMIT ?2"
-        )
-        let all = try connection.prepare(
-            "SELECT client, first, count, until FROM exclusions ORDER BY client, first, count")
-        while try all.next() {
-            let client = ClientID(rawValue: UInt64(bitPattern: all.int(0)))
-            byClient[client, default: []].append(
-                Exclusion(first: TaskKey(rawValue: all.int(1)), count: Int(all.int(2)), until: all.int(3)))
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        try sql.forEach("SELECT client, first, count, until FROM exclusions ORDER BY client, first, count") { row in
+            try byClient[row[0], default: []].append(Exclusion(first: row[1], count: row.count(2), until: row[3]))
         }
     }
 
     var isEmpty: Bool { byClient.isEmpty }
 
     func add(_ client: ClientID, _ first: TaskKey, _ count: Int, until: Int64) throws {
-        insert.bind(1, Int64(bitPattern: client.rawValue))
-        insert.bind(2, first.rawValue)
-        insert.bind(3, count)
-        insert.bind(4, until)
-        try insert.run()
+        try sql.run(
+            "INSERT INTO exclusions VALUES(?, ?, ?, ?) ON CONFLICT DO UPDATE SET until = max(until, excluded.until)",
+            client, first, count, until)
         var list = byClient[client, default: []]
         if let known = list.firstIndex(where: { $0.first == first && $0.count == count }) {
             list[known].until = max(list[known].until, until)
@@ -84,10 +65,7 @@ final class Exclusions {
     func lift(_ client: ClientID, from key: TaskKey) throws {
         let list = byClient[client] ?? []
         for exclusion in list where exclusion.covers(key, 1) {
-            delete.bind(1, Int64(bitPattern: client.rawValue))
-            delete.bind(2, exclusion.first.rawValue)
-            delete.bind(3, exclusion.count)
-            try delete.run()
+            try delete(client, exclusion.first, exclusion.count)
         }
         set(client, list.filter { !$0.covers(key, 1) })
     }
@@ -98,32 +76,21 @@ final class Exclusions {
             guard let list = byClient[client],
                 list.contains(where: { $0.until == Self.forEver && bucket.position(of: $0.first) != nil })
             else { continue }
-            deleteRange.bind(1, Int64(bitPattern: client.rawValue))
-            deleteRange.bind(2, Self.forEver)
-            deleteRange.bind(3, bucket.first.rawValue)
-            deleteRange.bind(4, bucket.end.rawValue - 1)
-            try deleteRange.run()
+            try sql.run(
+                "DELETE FROM exclusions WHERE client = ? AND until = ? AND first BETWEEN ? AND ?", client, Self.forEver,
+                bucket.first, bucket.end.advanced(by: -1))
             set(client, list.filter { $0.until != Self.forEver || bucket.position(of: $0.first) == nil })
         }
     }
 
     /// Deletes at most `limit` expired exclusions.
     func purge(at now: Timestamp, limit: Int) throws {
-        var gone: [(ClientID, TaskKey, Int)] = []
-        expired.bind(1, now.milliseconds)
-        expired.bind(2, limit)
-        while try expired.next() {
-            gone.append(
-                (
-                    ClientID(rawValue: UInt64(bitPattern: expired.int(0))), TaskKey(rawValue: expired.int(1)),
-                    Int(expired.int(2))
-                ))
-        }
+        let gone: [(ClientID, TaskKey, Int)] = try sql.all(
+            "SELECT client, first, count FROM exclusions WHERE until <= ? ORDER BY until, client, first, count LIMIT ?",
+            now, limit
+        ) { try ($0[0], $0[1], $0.count(2)) }
         for (client, first, count) in gone {
-            delete.bind(1, Int64(bitPattern: client.rawValue))
-            delete.bind(2, first.rawValue)
-            delete.bind(3, count)
-            try delete.run()
+            try delete(client, first, count)
             set(client, (byClient[client] ?? []).filter { $0.first != first || $0.count != count })
         }
     }
@@ -131,6 +98,10 @@ final class Exclusions {
     /// When the next exclusion expires.
     var nextEnd: Int64? {
         byClient.values.lazy.flatMap { $0 }.map(\.until).filter { $0 != Self.forEver }.min()
+    }
+
+    private func delete(_ client: ClientID, _ first: TaskKey, _ count: Int) throws {
+        try sql.run("DELETE FROM exclusions WHERE client = ? AND first = ? AND count = ?", client, first, count)
     }
 
     private func set(_ client: ClientID, _ list: [Exclusion]) {

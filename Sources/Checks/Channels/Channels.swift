@@ -40,27 +40,15 @@ package final class Channels {
     private var emitted: [AppliedBatch.EmittedEvent] = []
     /// Rows are written at commit, so an event that is acknowledged before then is never written.
     private var unwritten: [ShardID: [(number: UInt64, event: OutboxEvent)]] = [:]
-    private let insert: Statement
-    private let delete: Statement
-    private let select: Statement
-    private let save: Statement
+    private let sql: StatementCache
 
-    init(_ connection: Connection) throws {
-        insert = try connection.prepare("INSERT INTO outbox VALUES(?1, ?2, ?3)")
-        delete = try connection.prepare("DELETE FROM outbox WHERE target = ?1 AND number <= ?2")
-        select = try connection.prepare(
-            "SELECT number, event FROM outbox WHERE target = ?1 AND number > ?2 ORDER BY number LIMIT ?3")
-        save = try connection.prepare(
-            """
-            INSERT INTO channels VALUES(?1, ?2, ?3, ?4)
-            ON CONFLICT(peer) DO UPDATE SET delivered = ?2, sent = ?3, taken = ?4
-            """)
-        let all = try connection.prepare("SELECT peer, delivered, sent, taken FROM channels ORDER BY peer")
-        while try all.next() {
-            guard let peer = ShardID(rawValue: UInt16(truncatingIfNeeded: all.int(0))) else { continue }
-            channels[peer] = Channel(
-                delivered: UInt64(bitPattern: all.int(1)), sent: UInt64(bitPattern: all.int(2)),
-                taken: UInt64(bitPattern: all.int(3)))
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        try sql.forEach("SELECT peer, delivered, sent, taken FROM channels ORDER BY peer") { row in
+            let channel: Channel = try Channel(delivered: row[1], sent: row[2], taken: row[3])
+            try row.require(channel.delivered <= channel.sent && channel.sent <= Int64.max, at: 2)
+            try row.require(channel.taken <= Int64.max, at: 3)
+            try channels[row[0]] = channel
         }
     }
 
@@ -85,9 +73,7 @@ package final class Channels {
         channels[target]?.delivered = number
         changed.insert(target)
         unwritten[target]?.removeAll { $0.number <= number }
-        delete.bind(1, Int(target.rawValue))
-        delete.bind(2, Int64(bitPattern: number))
-        try delete.run()
+        try sql.run("DELETE FROM outbox WHERE target = ? AND number <= ?", target, number)
     }
 
     /// How many of the `count` events starting at `first` were already applied; `nil` if earlier events are missing.
@@ -117,17 +103,11 @@ package final class Channels {
     /// Undelivered events for `target` after number `after`.
     func events(_ target: ShardID, after: UInt64, limit: Int) throws -> (first: UInt64, events: [OutboxEvent]) {
         try write(to: target)
-        select.bind(1, Int(target.rawValue))
-        select.bind(2, Int64(bitPattern: after))
-        select.bind(3, limit)
-        var first = after + 1
-        var events: [OutboxEvent] = []
-        defer { select.reset() }
-        while try select.next() {
-            if events.isEmpty { first = UInt64(bitPattern: select.int(0)) }
-            events.append(try OutboxEvent(encoded: select.blob(1)))
-        }
-        return (first, events)
+        let rows: [(number: UInt64, event: OutboxEvent)] = try sql.all(
+            "SELECT number, event FROM outbox WHERE target = ? AND number > ? ORDER BY number LIMIT ?", target, after,
+            limit
+        ) { try ($0[0], $0.record(1)) }
+        return (rows.first?.number ?? after + 1, rows.map(\.event))
     }
 
     /// The numbers of the last acknowledged and the last emitted event for `target`.
@@ -145,10 +125,7 @@ package final class Channels {
 
     private func write(to target: ShardID) throws {
         for (number, event) in unwritten.removeValue(forKey: target) ?? [] {
-            insert.bind(1, Int(target.rawValue))
-            insert.bind(2, Int64(bitPattern: number))
-            insert.bind(3, record: event)
-            try insert.run()
+            try sql.run("INSERT INTO outbox VALUES(?, ?, ?)", target, number, event.encoded())
         }
     }
 
@@ -157,11 +134,11 @@ package final class Channels {
         for peer in changed.sorted() {
             try write(to: peer)
             let channel = channels[peer, default: Channel()]
-            save.bind(1, Int(peer.rawValue))
-            save.bind(2, Int64(bitPattern: channel.delivered))
-            save.bind(3, Int64(bitPattern: channel.sent))
-            save.bind(4, Int64(bitPattern: channel.taken))
-            try save.run()
+            try sql.run(
+                """
+                INSERT INTO channels VALUES(?1, ?2, ?3, ?4)
+                ON CONFLICT(peer) DO UPDATE SET delivered = ?2, sent = ?3, taken = ?4
+                """, peer, channel.delivered, channel.sent, channel.taken)
         }
         changed = []
     }

@@ -17,7 +17,7 @@ package struct DatasetName: Hashable, Sendable, CustomStringConvertible, CodedBy
 }
 
 /// One upload of a dataset. A replacement has a new id, and no id is used twice.
-package struct DatasetID: Hashable, Comparable, Sendable, CodedByProxy, StatementParameter {
+package struct DatasetID: Hashable, Comparable, Sendable, CodedByProxy, ColumnProxy {
     /// The shard that keeps the names and descriptions of all datasets.
     package static let catalog: ShardID = ShardID(index: 0)
 
@@ -32,7 +32,12 @@ package struct DatasetID: Hashable, Comparable, Sendable, CodedByProxy, Statemen
     }
 
     package static func < (lhs: DatasetID, rhs: DatasetID) -> Bool { lhs.rawValue < rhs.rawValue }
-    func bind(to statement: Statement, at position: Int32) { statement.bind(position, rawValue) }
+    package var columnValue: Int { rawValue }
+
+    package init?(columnValue: Int) {
+        guard columnValue >= 0 else { return nil }
+        self.init(proxy: columnValue)
+    }
 }
 
 /// What the catalog says about a dataset.

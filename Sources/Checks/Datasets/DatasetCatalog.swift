@@ -27,23 +27,22 @@ final class DatasetCatalog {
     func begin(_ name: DatasetName, replacing: Bool) throws -> DatasetID {
         let isTaken: Bool = try id(of: name) != nil
         guard replacing || !isTaken else { throw CheckRefusal.datasetExists }
-        let entries: Int64 = try sql.first("SELECT count(*) FROM dataset_catalog") { $0.int(0) } ?? 0
+        let entries: Int64 = try sql.value("SELECT count(*) FROM dataset_catalog") ?? 0
         guard entries < Limits.datasets else { throw CheckRefusal.tooManyDatasets }
         // A dropped dataset leaves its part behind, so its id is not given again.
-        let last: Int64? = try sql.first(
+        let last: DatasetID? = try sql.value(
             """
             SELECT max(ifnull((SELECT max(id) FROM dataset_catalog), 0), ifnull((SELECT max(id) FROM dataset_parts), 0))
-            """
-        ) { $0.int(0) }
-        let id = DatasetID(rawValue: Int(last ?? 0) + 1)
-        try sql.run("INSERT INTO dataset_catalog VALUES(?, ?, ?, NULL, NULL)", id, name.text, context.now.milliseconds)
+            """)
+        let id = DatasetID(rawValue: (last?.rawValue ?? 0) + 1)
+        try sql.run("INSERT INTO dataset_catalog VALUES(?, ?, ?, NULL, NULL)", id, name.text, context.now)
         try noteExpiry()
         return id
     }
 
     func keep(_ id: DatasetID) throws -> DatasetStep {
         let kept: Int = try sql.run(
-            "UPDATE dataset_catalog SET touched = ? WHERE id = ? AND record IS NULL", context.now.milliseconds, id)
+            "UPDATE dataset_catalog SET touched = ? WHERE id = ? AND record IS NULL", context.now, id)
         guard kept == 1 else { throw CheckRefusal.unknownDataset }
         try noteExpiry()
         return DatasetStep()
@@ -51,11 +50,11 @@ final class DatasetCatalog {
 
     /// Returns the dataset that it replaces, also when it is repeated.
     func publish(_ record: DatasetRecord, replacing: Bool) throws -> DatasetID? {
-        let entry: (isUpload: Bool, replaced: Int64?)? = try sql.first(
+        let entry: (isUpload: Bool, replaced: DatasetID?)? = try sql.first(
             "SELECT record IS NULL, replaced FROM dataset_catalog WHERE id = ?", record.id
-        ) { ($0.int(0) == 1, $0.optionalInt(1)) }
+        ) { try ($0[0], $0[1]) }
         guard let entry else { throw CheckRefusal.unknownDataset }
-        guard entry.isUpload else { return entry.replaced.map { DatasetID(rawValue: Int($0)) } }
+        guard entry.isUpload else { return entry.replaced }
         let old: DatasetID? = try id(of: record.name)
         if let old {
             guard replacing else { throw CheckRefusal.datasetExists }
@@ -64,8 +63,8 @@ final class DatasetCatalog {
         var record = record
         record.createdAt = context.now
         try sql.run(
-            "UPDATE dataset_catalog SET name = ?, touched = NULL, replaced = nullif(?, 0), record = ? WHERE id = ?",
-            record.name.text, old?.rawValue ?? 0, record.encoded(), record.id)
+            "UPDATE dataset_catalog SET name = ?, touched = NULL, replaced = ?, record = ? WHERE id = ?",
+            record.name.text, old, record.encoded(), record.id)
         try noteExpiry()
         return old
     }
@@ -98,15 +97,15 @@ final class DatasetCatalog {
     }
 
     private func noteExpiry() throws {
-        let oldest: Int64? = try sql.first("SELECT min(touched) FROM dataset_catalog") { $0.optionalInt(0) } ?? nil
-        nextExpiry = oldest.map { Timestamp(milliseconds: $0).adding(seconds: Limits.uploadSeconds) }
+        let oldest: Timestamp? = try sql.value("SELECT min(touched) FROM dataset_catalog")
+        nextExpiry = oldest?.adding(seconds: Limits.uploadSeconds)
     }
 
     // MARK: Reading
 
     func record(named name: DatasetName) throws -> DatasetRecord? {
         try sql.first("SELECT record FROM dataset_catalog WHERE name = ? AND record IS NOT NULL", name.text) {
-            try DatasetRecord(encoded: $0.blob(0))
+            try $0.record(0) as DatasetRecord
         }
     }
 
@@ -114,15 +113,17 @@ final class DatasetCatalog {
     func records(after name: String, limit: Int) throws -> (records: [DatasetRecord], hasMore: Bool) {
         var records: [DatasetRecord] = []
         var bytes: Int = 0
-        while let encoded = try sql.first(
-            "SELECT record FROM dataset_catalog WHERE name > ? AND record IS NOT NULL ORDER BY name",
-            records.last?.name.text ?? name, read: { $0.blob(0) })
-        {
-            guard records.count < max(1, limit), bytes < Limits.datasetBytesPerStep else { return (records, true) }
-            records.append(try DatasetRecord(encoded: encoded))
-            bytes += encoded.count
+        let hasMore: Bool? = try sql.scan(
+            "SELECT record, name FROM dataset_catalog WHERE name > ? AND record IS NOT NULL ORDER BY name", name
+        ) { row in
+            guard records.count < max(1, limit), bytes < Limits.datasetBytesPerStep else { return true }
+            let record: DatasetRecord = try row.record(0)
+            try row.require(record.name.text == row[1], at: 1)
+            records.append(record)
+            bytes += row.column(0).bytes.count
+            return nil
         }
-        return (records, false)
+        return (records, hasMore ?? false)
     }
 
     func publishedIDs() throws -> [DatasetID] {
@@ -135,5 +136,5 @@ final class DatasetCatalog {
         try sql.first("SELECT id FROM dataset_catalog WHERE name = ? AND record IS NOT NULL", name.text, read: Self.id)
     }
 
-    private static func id(_ row: Statement) -> DatasetID { DatasetID(rawValue: Int(row.int(0))) }
+    private static func id(_ row: StoredRow) throws -> DatasetID { try row[0] }
 }

@@ -1,4 +1,5 @@
 import Coding
+import ShardStore
 
 /// How far one account of a dataset is. Its bits are stored: never move them.
 package struct Standing: Hashable, Sendable, CodedByProxy {
@@ -53,6 +54,15 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// A result is there, and waits for another client.
     package var needsSecondClient: Bool { proxy & Bit.undecided != 0 }
     package var isOtherAccount: Bool { proxy & Bit.otherAccount != 0 }
+}
+
+extension Standing: ColumnProxy {
+    package var columnValue: Int { proxy }
+
+    package init?(columnValue: Int) {
+        self.init(proxy: columnValue)
+        guard proxy >= 0, proxy & Bit.verdict == 0 || verdict != nil else { return nil }
+    }
 }
 
 /// The counts of a dataset, in one shard or in all. They are kept up to date, so reading them takes constant time.

@@ -71,18 +71,23 @@ struct DatasetTables {
     // MARK: Parts
 
     func part(_ id: DatasetID) throws -> DatasetPart? {
-        try sql.first("SELECT record FROM dataset_parts WHERE id = ?", id) { try DatasetPart(encoded: $0.blob(0)) }
+        try sql.first("SELECT id, record FROM dataset_parts WHERE id = ?", id, read: Self.part)
     }
 
     func parts(includingErased: Bool) throws -> [DatasetPart] {
-        try sql.all("SELECT record FROM dataset_parts WHERE erased <= ? ORDER BY id", includingErased ? 1 : 0) {
-            try DatasetPart(encoded: $0.blob(0))
-        }
+        try sql.all(
+            "SELECT id, record FROM dataset_parts WHERE erased <= ? ORDER BY id", includingErased, read: Self.part)
+    }
+
+    private static func part(_ row: StoredRow) throws -> DatasetPart {
+        let part: DatasetPart = try row.record(1)
+        try row.require(part.id == row[0], at: 0)
+        return part
     }
 
     func save(_ part: DatasetPart) throws {
         try sql.run(
-            "REPLACE INTO dataset_parts VALUES(?, ?, ?)", part.id, part.state == .erased ? 1 : 0, part.encoded())
+            "REPLACE INTO dataset_parts VALUES(?, ?, ?)", part.id, part.state == .erased, part.encoded())
     }
 
     // MARK: Rows
@@ -101,11 +106,11 @@ struct DatasetTables {
             "SELECT key, user, cells FROM dataset_rows WHERE key BETWEEN ? AND ? ORDER BY key", Self.key(id, first),
             Self.key(id, .max)
         ) { found in
-            let number: Int = Int(found.int(0)) % Self.rowsPerDataset
+            let number: Int = try (found[0] as Int) % Self.rowsPerDataset
             guard number < end, rows.count < Limits.rowsPerEntry, bytes < Limits.datasetBytesPerStep else {
                 return number
             }
-            let row = DatasetRow(number: number, user: try UserReference?(encoded: found.blob(1)), cells: found.blob(2))
+            let row = try DatasetRow(number: number, user: UserReference?(encoded: found[1]), cells: found[2])
             rows.append(row)
             bytes += row.size
             return nil
@@ -126,7 +131,9 @@ struct DatasetTables {
     /// The rows of a user in all datasets.
     func rows(ofUser uid: Int64) throws -> [(dataset: DatasetID, number: Int)] {
         try sql.all("SELECT key FROM dataset_members WHERE uid = ? ORDER BY key", uid) {
-            let (id, number) = Int($0.int(0)).quotientAndRemainder(dividingBy: Self.rowsPerDataset)
+            let key: Int = try $0[0]
+            try $0.require(key >= 0, at: 0)
+            let (id, number) = key.quotientAndRemainder(dividingBy: Self.rowsPerDataset)
             return (DatasetID(rawValue: id), number)
         }
     }
@@ -136,17 +143,14 @@ struct DatasetTables {
     /// A user's entries in all datasets.
     func accounts(of uid: Int64) throws -> [DatasetAccount] {
         try sql.all("SELECT dataset, other, first, standing FROM dataset_accounts WHERE uid = ? ORDER BY 1, 2", uid) {
-            DatasetAccount(
-                uid: uid, dataset: DatasetID(rawValue: Int($0.int(0))), otherID: $0.text(1), firstRow: Int($0.int(2)),
-                standing: Standing(proxy: Int($0.int(3))))
+            try DatasetAccount(uid: uid, dataset: $0[0], otherID: $0[1], firstRow: $0[2], standing: $0[3])
         }
     }
 
     /// The first row of a user in a dataset, leaving aside rows with another id.
     func firstRow(of uid: Int64, in id: DatasetID, otherID: String = "") throws -> Int? {
-        try sql.first(
-            "SELECT first FROM dataset_accounts WHERE uid = ? AND dataset = ? AND other = ?", uid, id, otherID
-        ) { Int($0.int(0)) }
+        try sql.value(
+            "SELECT first FROM dataset_accounts WHERE uid = ? AND dataset = ? AND other = ?", uid, id, otherID)
     }
 
     func contains(_ uid: Int64, in id: DatasetID) throws -> Bool { try firstRow(of: uid, in: id) != nil }
@@ -154,7 +158,7 @@ struct DatasetTables {
     func save(_ account: DatasetAccount) throws {
         try sql.run(
             "REPLACE INTO dataset_accounts VALUES(?, ?, ?, ?, ?)", account.uid, account.dataset, account.otherID,
-            account.firstRow, account.standing.proxy)
+            account.firstRow, account.standing)
     }
 
     func deleteAccounts(of uid: Int64, in id: DatasetID) throws {

@@ -1,4 +1,5 @@
 import HashRing
+import ShardStore
 
 /// A shard's part of all datasets: it stores their rows, keeps their counts true and erases them.
 ///
@@ -18,7 +19,7 @@ final class Datasets {
     private var changedTasks: [TaskKey] = []
 
     init(_ context: ShardContext, channels: Channels) throws {
-        let sql = StatementCache(context.connection)
+        let sql: StatementCache = context.sql
         self.context = context
         self.channels = channels
         catalog = try DatasetCatalog(context, sql)

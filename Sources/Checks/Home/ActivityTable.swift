@@ -5,11 +5,7 @@ import ShardStore
 /// hour. Only a client's newest ``Limits/activityPerClient`` entries are kept.
 final class ActivityTable {
     private let context: ShardContext
-    private let insert: Statement
-    private let select: Statement
-    private let recent: Statement
-    private let recount: Statement
-    private let shorten: Statement
+    private let sql: StatementCache
     private var nextNumber: Int64
 
     static let tables = """
@@ -19,27 +15,9 @@ final class ActivityTable {
         ) STRICT, WITHOUT ROWID;
         """
 
-    init(_ context: ShardContext) throws {
+    init(_ context: ShardContext) {
         self.context = context
-        let connection = context.connection
-        insert = try connection.prepare("INSERT INTO activity VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7)")
-        select = try connection.prepare(
-            """
-            SELECT number, at, kind, service, lease, details FROM activity
-            WHERE client = ?1 AND number > ?2 AND at >= ?3 AND at < ?4 ORDER BY number LIMIT ?5
-            """)
-        recent = try connection.prepare(
-            """
-            SELECT number, details FROM
-                (SELECT number, at, kind, details FROM activity WHERE client = ?1 ORDER BY number DESC LIMIT ?2)
-            WHERE kind = ?3 AND at > ?4 AND details IS NOT NULL ORDER BY number DESC
-            """)
-        recount = try connection.prepare("UPDATE activity SET details = ?3 WHERE client = ?1 AND number = ?2")
-        shorten = try connection.prepare(
-            """
-            DELETE FROM activity WHERE client = ?1 AND number <=
-                (SELECT number FROM activity WHERE client = ?1 ORDER BY number DESC LIMIT 1 OFFSET ?2)
-            """)
+        sql = context.sql
         nextNumber = 1
     }
 
@@ -52,19 +30,16 @@ final class ActivityTable {
         _ kind: String, of client: ClientID, at moment: Timestamp, service: ServiceName? = nil, lease: LeaseID? = nil,
         details: [EventRecord.Detail] = []
     ) throws {
-        insert.bind(1, Int64(bitPattern: client.rawValue))
-        insert.bind(2, nextNumber)
-        insert.bind(3, moment.milliseconds)
-        insert.bind(4, kind)
-        if let service { insert.bind(5, service.text) } else { insert.bindNull(5) }
-        insert.bind(6, lease?.bytes)
-        insert.bind(7, details.isEmpty ? nil : details.encodedRows())
-        try insert.run()
+        try sql.run(
+            "INSERT INTO activity VALUES(?, ?, ?, ?, ?, ?, ?)", client, nextNumber, moment, kind, service, lease,
+            details.isEmpty ? nil : details.encodedRows())
         nextNumber += 1
         guard context.happens(oneIn: Self.entriesBetweenCuts) else { return }
-        shorten.bind(1, Int64(bitPattern: client.rawValue))
-        shorten.bind(2, Limits.activityPerClient)
-        try shorten.run()
+        try sql.run(
+            """
+            DELETE FROM activity WHERE client = ?1 AND number <=
+                (SELECT number FROM activity WHERE client = ?1 ORDER BY number DESC LIMIT 1 OFFSET ?2)
+            """, client, Limits.activityPerClient)
     }
 
     /// The average number of a client's entries between two trims. A trim reads all entries of the client.
@@ -77,44 +52,42 @@ final class ActivityTable {
         _ kind: String, _ what: EventRecord.Detail, times: Int, of client: ClientID, at moment: Timestamp,
         lease: LeaseID? = nil
     ) throws {
-        recent.bind(1, Int64(bitPattern: client.rawValue))
-        recent.bind(2, Self.entriesLookedAt)
-        recent.bind(3, kind)
-        recent.bind(4, moment.adding(seconds: -3600).milliseconds)
-        while try recent.next() {
-            let details = try [EventRecord.Detail](encodedRows: recent.blob(1))
-            guard details.count == 2, details[0] == what, case .number(let before) = details[1].value else { continue }
-            let number = recent.int(0)
-            recent.reset()
-            recount.bind(1, Int64(bitPattern: client.rawValue))
-            recount.bind(2, number)
-            recount.bind(3, [what, .init(name: "count", value: .number(before + times))].encodedRows())
-            return try recount.run()
+        let earlier: (number: Int64, count: Int)? = try sql.scan(
+            """
+            SELECT number, details FROM
+                (SELECT number, at, kind, details FROM activity WHERE client = ? ORDER BY number DESC LIMIT ?)
+            WHERE kind = ? AND at > ? AND details IS NOT NULL ORDER BY number DESC
+            """, client, Self.entriesLookedAt, kind, moment.adding(seconds: -3600)
+        ) { row in
+            let details = try [EventRecord.Detail](encodedRows: row[1])
+            guard details.count == 2, details[0] == what, case .number(let before) = details[1].value else {
+                return nil
+            }
+            return (try row[0], before)
         }
-        try add(
-            kind, of: client, at: moment, lease: lease,
-            details: [what, .init(name: "count", value: .number(times))])
+        let details: [EventRecord.Detail] = [what, .init(name: "count", value: .number((earlier?.count ?? 0) + times))]
+        guard let earlier else { return try add(kind, of: client, at: moment, lease: lease, details: details) }
+        try sql.run(
+            "UPDATE activity SET details = ? WHERE client = ? AND number = ?", details.encodedRows(), client,
+            earlier.number)
     }
 
     func list(
         _ client: ClientID, from: Timestamp?, to: Timestamp?, page: Page
     ) throws -> Listing<EventRecord> {
-        var after = Int64(bitPattern: page.cursor(UInt64.self) ?? 0)
-        select.bind(1, Int64(bitPattern: client.rawValue))
-        select.bind(2, after)
-        select.bind(3, from?.milliseconds ?? Int64.min)
-        select.bind(4, to?.milliseconds ?? Int64.max)
-        select.bind(5, page.limit)
-        var items: [EventRecord] = []
-        while try select.next() {
-            after = select.int(0)
-            items.append(
-                EventRecord(
-                    at: Timestamp(milliseconds: select.int(1)), kind: select.text(2),
-                    service: select.isNull(3) ? nil : ServiceName(stored: select.text(3)), client: client,
-                    lease: select.isNull(4) ? nil : LeaseID(bytes: select.blob(4)),
-                    details: select.isNull(5) ? [] : try [EventRecord.Detail](encodedRows: select.blob(5))))
+        let after: UInt64 = page.cursor(UInt64.self) ?? 0
+        var last: UInt64 = after
+        let items: [EventRecord] = try sql.all(
+            """
+            SELECT number, at, kind, service, lease, details FROM activity
+            WHERE client = ? AND number > ? AND at >= ? AND at < ? ORDER BY number LIMIT ?
+            """, client, after, from?.milliseconds ?? Int64.min, to?.milliseconds ?? Int64.max, page.limit
+        ) { row in
+            last = try row[0]
+            return try EventRecord(
+                at: row[1], kind: row[2], service: row[3], client: client, lease: row[4],
+                details: [EventRecord.Detail](encodedRows: row[5]))
         }
-        return Listing(items: items, next: items.count == page.limit ? UInt64(bitPattern: after).encoded() : nil)
+        return Listing(items: items, next: items.count == page.limit ? last.encoded() : nil)
     }
 }

@@ -40,13 +40,13 @@ final class ClientStore {
         self.isMeasuring = isMeasuring
         self.context = context
         self.channels = channels
-        clients = try ClientsTable(context.connection)
-        slots = try SlotsTable(context.connection)
-        keys = try KeysTable(context.connection)
-        activity = try ActivityTable(context)
-        reverts = try RevertOrders(context, channels: channels, activity: activity)
-        sources = try SourcesTable(context.connection)
-        reputations = try Reputations(context, channels: channels, statuses: trust)
+        clients = ClientsTable(context.sql)
+        slots = try SlotsTable(context.sql)
+        keys = KeysTable(context.sql)
+        activity = ActivityTable(context)
+        reverts = RevertOrders(context, channels: channels, activity: activity)
+        sources = SourcesTable(context.sql)
+        reputations = Reputations(context, channels: channels, statuses: trust)
         saved = try context.load("home") ?? State()
         slots.start(after: saved.lastSlot)
         activity.start(after: saved.lastActivity)

@@ -1,9 +1,10 @@
 import Coding
+import ShardStore
 
 /// A client's record in its home shard.
 struct HomeClient: Hashable {
     /// The raw values are stored: add cases, never renumber them.
-    enum Status: Int64, Hashable {
+    enum Status: Int64, Hashable, ColumnProxy {
         case active = 0
         case throttled = 1
         case quarantined = 2
@@ -138,10 +139,10 @@ struct HomeClient: Hashable {
 
 extension HomeClient: PackedRecord {
     /// Decodes a row of the table, where the id and the status have columns of their own.
-    init(id: ClientID, status: Int64, record: [UInt8]) throws(CodingError) {
+    init(id: ClientID, status: Status, record: [UInt8]) throws(CodingError) {
         try self.init(encoded: record)
         self.id = id
-        self.status = try Status(rawValue: status).orMalformed()
+        self.status = status
     }
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import ShardStore
 
 /// Identifies a slot within its home shard. A slot is a client's right to one bucket. It counts against the client's
 /// cap from the time it is reserved.
@@ -39,7 +40,7 @@ package struct SlotAsk: Hashable, Sendable, PackedRecord {
 /// its latest ask counts.
 struct Slot: Hashable {
     /// The raw values are stored: add cases, never renumber them.
-    enum State: Int64, Hashable {
+    enum State: Int64, Hashable, ColumnProxy {
         /// The last ask has no committed outcome.
         case asking = 1
         /// The lease is live, as far as the home shard knows.

@@ -10,11 +10,7 @@ final class SlotsTable {
     private var open: [ClientID: Set<SlotID>] = [:]
     private var changed: Set<SlotID> = []
     private var nextID: UInt64
-    private let upsert: Statement
-    private let delete: Statement
-    private let byID: Statement
-    private let closed: Statement
-    private let oldest: Statement
+    private let sql: StatementCache
     private var earliest = Earliest()
 
     static let tables = """
@@ -26,23 +22,12 @@ final class SlotsTable {
         CREATE INDEX slots_by_end ON slots(ended, id) WHERE ended IS NOT NULL;
         """
 
-    private static let columns =
-        "id, client, service, lane, state, lease, asks, allowance, requested, ended, dead, counted, keyed"
-
-    init(_ connection: Connection) throws {
-        upsert = try connection.prepare(
-            """
-            INSERT INTO slots(\(Self.columns)) VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13)
-            ON CONFLICT(id) DO UPDATE SET state = ?5, lease = ?6, asks = ?7, allowance = ?8, ended = ?10, dead = ?11,
-                counted = ?12
-            """)
-        delete = try connection.prepare("DELETE FROM slots WHERE id = ?1")
-        byID = try connection.prepare("SELECT \(Self.columns) FROM slots WHERE id = ?1")
-        closed = try connection.prepare("SELECT id FROM slots WHERE ended <= ?1 ORDER BY ended, id LIMIT ?2")
-        oldest = try connection.prepare("SELECT min(ended) FROM slots WHERE ended IS NOT NULL")
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
         nextID = 1
-        let living = try connection.prepare("SELECT \(Self.columns) FROM slots WHERE ended IS NULL ORDER BY id")
-        while try living.next() { remember(try Self.row(living)) }
+        for slot in try sql.all("SELECT * FROM slots WHERE ended IS NULL ORDER BY id", read: Self.slot) {
+            remember(slot)
+        }
     }
 
     /// Continues numbering after `last`, which comes from the shard's stored state.
@@ -58,10 +43,7 @@ final class SlotsTable {
     func find(_ id: SlotID) throws -> Slot? {
         if let slot = slots[id] { return slot }
         if changed.contains(id) { return nil }
-        byID.bind(1, Int64(bitPattern: id.rawValue))
-        guard try byID.next() else { return nil }
-        defer { byID.reset() }
-        return try Self.row(byID)
+        return try sql.first("SELECT * FROM slots WHERE id = ?", id, read: Self.slot)
     }
 
     /// A client's open slots, in the order in which they were opened.
@@ -110,24 +92,18 @@ final class SlotsTable {
 
     /// The earliest end time of the stored closed slots.
     func oldestEnd() throws -> Timestamp? {
-        try earliest.value {
-            guard try oldest.next() else { return nil }
-            defer { oldest.reset() }
-            return oldest.optionalInt(0).map(Timestamp.init(milliseconds:))
-        }
+        try earliest.value { try sql.value("SELECT min(ended) FROM slots WHERE ended IS NOT NULL") }
     }
 
     /// Deletes slots that were closed up to `moment`.
     func purge(before moment: Timestamp, limit: Int) throws {
         try flush()
-        closed.bind(1, moment.milliseconds)
-        closed.bind(2, limit)
-        var ids: [Int64] = []
-        while try closed.next() { ids.append(closed.int(0)) }
-        for id in ids {
-            delete.bind(1, id)
-            try delete.run()
+        let ids: [SlotID] = try sql.all(
+            "SELECT id FROM slots WHERE ended <= ? ORDER BY ended, id LIMIT ?", moment, limit
+        ) {
+            try $0[0]
         }
+        for id in ids { try delete(id) }
         earliest.forget()
     }
 
@@ -135,8 +111,7 @@ final class SlotsTable {
     func flush() throws {
         for id in changed.sorted() {
             guard let slot = slots[id] else {
-                delete.bind(1, Int64(bitPattern: id.rawValue))
-                try delete.run()
+                try delete(id)
                 continue
             }
             try write(slot)
@@ -146,37 +121,22 @@ final class SlotsTable {
         changed = []
     }
 
+    private func delete(_ id: SlotID) throws { try sql.run("DELETE FROM slots WHERE id = ?", id) }
+
     private func write(_ slot: Slot) throws {
-        upsert.bind(1, Int64(bitPattern: slot.id.rawValue))
-        upsert.bind(2, Int64(bitPattern: slot.client.rawValue))
-        upsert.bind(3, slot.service.text)
-        upsert.bind(4, Int(slot.lane.rawValue))
-        upsert.bind(5, slot.state.rawValue)
-        upsert.bind(6, slot.lease.bytes)
-        upsert.bind(7, Int64(bitPattern: slot.asks))
-        upsert.bind(8, slot.allowance)
-        upsert.bind(9, slot.requestedAt.milliseconds)
-        upsert.bind(10, slot.endedAt?.milliseconds)
-        upsert.bind(11, slot.isDead ? 1 : 0)
-        upsert.bind(12, slot.isCounted ? 1 : 0)
-        upsert.bind(13, slot.isKeyed ? 1 : 0)
-        try upsert.run()
+        try sql.run(
+            """
+            INSERT INTO slots VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13)
+            ON CONFLICT(id) DO UPDATE SET state = ?5, lease = ?6, asks = ?7, allowance = ?8, ended = ?10, dead = ?11,
+                counted = ?12
+            """, slot.id, slot.client, slot.service, slot.lane, slot.state, slot.lease, slot.asks, slot.allowance,
+            slot.requestedAt, slot.endedAt, slot.isDead, slot.isCounted, slot.isKeyed)
     }
 
-    private static func row(_ row: Statement) throws -> Slot {
-        guard let lease = LeaseID(bytes: row.blob(5)), let lane = Lane(rawValue: UInt8(truncatingIfNeeded: row.int(3))),
-            let state = Slot.State(rawValue: row.int(4))
-        else { throw CodingError.malformed("slot") }
-        var slot = Slot(
-            id: SlotID(rawValue: UInt64(bitPattern: row.int(0))),
-            client: ClientID(rawValue: UInt64(bitPattern: row.int(1))),
-            service: ServiceName(stored: row.text(2)), lane: lane, state: state, lease: lease,
-            allowance: Int(row.int(7)),
-            requestedAt: Timestamp(milliseconds: row.int(8)), isKeyed: row.int(12) != 0)
-        slot.asks = UInt64(bitPattern: row.int(6))
-        slot.endedAt = row.optionalInt(9).map(Timestamp.init(milliseconds:))
-        slot.isDead = row.int(10) != 0
-        slot.isCounted = row.int(11) != 0
-        return slot
+    private static func slot(_ row: StoredRow) throws -> Slot {
+        try Slot(
+            id: row[0], client: row[1], service: row[2], lane: row[3], state: row[4], lease: row[5],
+            asks: UInt64(row.count(6)), allowance: row.count(7), requestedAt: row[8], endedAt: row[9], isDead: row[10],
+            isCounted: row[11], isKeyed: row[12])
     }
 }

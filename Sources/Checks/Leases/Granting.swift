@@ -185,50 +185,27 @@ extension TaskStore {
 /// kept until after its grant order has expired.
 final class Refusals {
     /// The raw values are stored: add cases, never renumber them.
-    enum Kind: Int64 { case none = 1, fenced = 2, cancelled = 3 }
+    enum Kind: Int64, ColumnProxy { case none = 1, fenced = 2, cancelled = 3 }
 
-    private let insert: Statement
-    private let select: Statement
-    private let purge: Statement
-    private let selectOldest: Statement
+    private let sql: StatementCache
     private var earliest = Earliest()
 
-    init(_ connection: Connection) throws {
-        insert = try connection.prepare("INSERT INTO refusals VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING")
-        select = try connection.prepare("SELECT kind FROM refusals WHERE id = ?1")
-        purge = try connection.prepare(
-            "DELETE FROM refusals WHERE id IN (SELECT id FROM refusals WHERE at <= ?1 ORDER BY at, id LIMIT ?2)")
-        selectOldest = try connection.prepare("SELECT min(at) FROM refusals")
-    }
+    init(_ sql: StatementCache) { self.sql = sql }
 
     /// Refuses an id. Its retention starts `at`: now, or the grant order's expiry if that is later.
     func add(_ lease: LeaseID, _ kind: Kind, at: Timestamp) throws {
-        insert.bind(1, lease.bytes)
-        insert.bind(2, kind.rawValue)
-        insert.bind(3, at.milliseconds)
-        try insert.run()
+        try sql.run("INSERT INTO refusals VALUES(?, ?, ?) ON CONFLICT DO NOTHING", lease, kind, at)
         earliest.note(at)
     }
 
-    func contains(_ lease: LeaseID) throws -> Bool {
-        select.bind(1, lease.bytes)
-        guard try select.next() else { return false }
-        select.reset()
-        return true
-    }
+    func contains(_ lease: LeaseID) throws -> Bool { try sql.exists("SELECT 1 FROM refusals WHERE id = ?", lease) }
 
     func purge(before: Timestamp, limit: Int) throws {
-        purge.bind(1, before.milliseconds)
-        purge.bind(2, limit)
-        try purge.run()
+        try sql.run(
+            "DELETE FROM refusals WHERE id IN (SELECT id FROM refusals WHERE at <= ? ORDER BY at, id LIMIT ?)", before,
+            limit)
         earliest.forget()
     }
 
-    func oldest() throws -> Timestamp? {
-        try earliest.value {
-            guard try selectOldest.next() else { return nil }
-            defer { selectOldest.reset() }
-            return selectOldest.optionalInt(0).map(Timestamp.init(milliseconds:))
-        }
-    }
+    func oldest() throws -> Timestamp? { try earliest.value { try sql.value("SELECT min(at) FROM refusals") } }
 }

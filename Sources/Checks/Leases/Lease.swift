@@ -1,9 +1,10 @@
 import HashRing
+import ShardStore
 
 /// A lease's row. It is kept after its end: for the trace of a user, and because every observation names it.
 struct Lease {
     /// The raw values are stored: add cases, never renumber them.
-    enum State: Int64 {
+    enum State: Int64, ColumnProxy {
         case live = 1
         /// Completed by its holder's results.
         case done = 2

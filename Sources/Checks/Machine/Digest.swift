@@ -38,51 +38,57 @@ extension ShardMachine {
 /// The `position` table is left out because it depends on commit timing, not on the log.
 private func digestOfTables(in connection: Connection, while goesOn: () -> Bool) throws -> [UInt8]? {
     var hash = SHA256()
-    let names: Statement = try connection.prepare(
+    let sql: StatementCache = StatementCache(connection)
+    let tables: [String] = try sql.all(
         """
         SELECT name FROM (SELECT * FROM sqlite_schema UNION ALL SELECT * FROM sqlite_temp_schema)
         WHERE type = 'table' AND name NOT LIKE 'sqlite_%' ORDER BY name
-        """)
-    var tables: [String] = []
-    while try names.next() { tables.append(names.text(0)) }
+        """
+    ) { try $0[0] }
     for table in tables where table != "position" {
         // An empty new table is left out, so that an older program computes the same digest.
         guard try ShardSchema.isInEveryVersion(table) || connection.number("SELECT EXISTS(SELECT 1 FROM \(table))") == 1
         else { continue }
         hash.update(Array(table.utf8))
         // Every table is walked along its primary key: that is the order in which SQLite stores it.
-        let keys: Statement = try connection.prepare(
-            "SELECT name FROM pragma_table_info('\(table)') WHERE pk > 0 ORDER BY pk")
-        var order: [String] = []
-        while try keys.next() { order.append("\"\(keys.text(0))\"") }
-        let rows: Statement = try connection.prepare("SELECT * FROM \(table) ORDER BY \(order.joined(separator: ", "))")
-        while try hash.update(withNext: Limits.rowsPerEntry, of: rows) {
-            guard goesOn() else { return nil }
+        let keys: [String] = try sql.all("SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk", table) {
+            try $0[0]
+        }
+        let order: String = keys.map { "\"\($0)\"" }.joined(separator: ", ")
+        guard try hash.update(withRowsOf: "SELECT * FROM \(table) ORDER BY \(order)", in: sql, while: goesOn) else {
+            return nil
         }
     }
     return hash.finalize()
 }
 
 extension SHA256 {
-    /// Returns whether more rows may follow.
-    fileprivate mutating func update(withNext count: Int, of rows: Statement) throws -> Bool {
+    /// Returns `false` if `goesOn` said no. It is asked after every ``Limits/rowsPerEntry`` rows.
+    fileprivate mutating func update(withRowsOf query: String, in sql: StatementCache, while goesOn: () -> Bool) throws
+        -> Bool
+    {
         var writer = ByteWriter(capacity: 1 << 15)
         var taken: Int = 0
-        while taken < count, try rows.next() {
-            taken += 1
-            for column in 0..<rows.columns {
-                switch rows.storageClass(column) {
+        let isStopped: Bool? = try sql.scan(uncached: query) { row in
+            for index in 0..<row.columnCount {
+                let column: StoredColumn = row.column(index)
+                switch column.storageClass {
                 case .integer:
                     writer.byte(1)
-                    writer.put(rows.int(column))
+                    writer.put(column.integer)
                 case .null: writer.byte(5)
                 case .real, .text, .blob:
                     writer.byte(4)
-                    writer.put(rows.blob(column))
+                    writer.put([UInt8](column.bytes))
                 }
             }
+            taken += 1
+            guard taken.isMultiple(of: Limits.rowsPerEntry) else { return nil }
+            writer.withBytes { update($0) }
+            writer = ByteWriter(capacity: 1 << 15)
+            return goesOn() ? nil : true
         }
         writer.withBytes { update($0) }
-        return taken == count
+        return isStopped == nil
     }
 }

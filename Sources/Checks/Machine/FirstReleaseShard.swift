@@ -78,16 +78,12 @@ package enum FirstReleaseShard {
     ) throws(StoreError) {
         let (table, column) = (place.prefix { $0 != "." }, place.drop { $0 != "." }.dropFirst())
         let keyText: String = key.split(separator: ", ").map { "quote(\($0))" }.joined(separator: " || ',' || ")
-        let rows: Statement = try connection.prepare("SELECT \(keyText), \(place) FROM \(table) WHERE \(condition)")
-        var records: [(key: String, bytes: [UInt8])] = []
-        while try rows.next() { records.append((rows.text(0), rows.blob(1))) }
+        let sql: StatementCache = StatementCache(connection)
+        let records: [(key: String, bytes: [UInt8])] = try sql.all(
+            uncached: "SELECT \(keyText), \(place) FROM \(table) WHERE \(condition)"
+        ) { try ($0[0], change($0[1])) }
         for record in records {
-            let update: Statement = try connection.prepare(
-                "UPDATE \(table) SET \(column) = ? WHERE (\(key)) = (\(record.key))")
-            do { update.bind(1, try change(record.bytes)) } catch {
-                throw .corrupt(file: connection.file, detail: "a record in \(table) cannot be read: \(error)")
-            }
-            try update.run()
+            try sql.run(uncached: "UPDATE \(table) SET \(column) = ? WHERE (\(key)) = (\(record.key))", record.bytes)
         }
     }
 }

@@ -20,7 +20,7 @@ package struct ShardKeys: Sendable {
 /// Nothing in apply reads a clock.
 final class ShardContext {
     let shard: ShardID
-    let connection: Connection
+    let sql: StatementCache
     let keys: ShardKeys
     var rules: any ShardRules = StandardShardRules()
     /// The shard's time: the maximum of all stamps. It advances only with new entries.
@@ -36,14 +36,13 @@ final class ShardContext {
     private var timeChanged = false
     private var credentialChanges: [CredentialChange] = []
 
-    private let save: Statement
+    private let connection: Connection
 
-    init(shard: ShardID, connection: Connection, keys: ShardKeys) throws {
+    init(shard: ShardID, file: ShardFile, keys: ShardKeys) throws {
         self.keys = keys
         self.shard = shard
-        self.connection = connection
-        save = try connection.prepare(
-            "INSERT INTO state(key, value) VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2")
+        connection = file.connection
+        sql = file.sql
         time = try load("time") ?? time
         configuration = try load("configuration") ?? configuration
         index()
@@ -119,16 +118,14 @@ final class ShardContext {
 
     /// Writes one named row of the shard's small state.
     func store(_ key: String, _ value: some Coded) throws {
-        save.bind(1, key)
-        save.bind(2, record: value)
-        try save.run()
+        try sql.run(
+            "INSERT INTO state(key, value) VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2", key,
+            value.encoded())
     }
 
     /// Reads a row of the `state` table.
     func load<Value: Coded>(_ key: String) throws -> Value? {
-        let load = try connection.prepare("SELECT value FROM state WHERE key = ?1")
-        load.bind(1, key)
-        return try load.records(of: Value.self).first
+        try sql.first("SELECT value FROM state WHERE key = ?", key) { row -> Value in try row.record(0) }
     }
 
     /// Writes pending in-memory changes to the tables.

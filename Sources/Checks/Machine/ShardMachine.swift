@@ -31,7 +31,7 @@ package final class ShardMachine {
     /// - Parameters:
     ///   - cluster: the cluster's id. A file of another cluster is refused. A file without a cluster is adopted.
     ///   - creating: `false` if the file must already exist with contents, as a received snapshot does.
-    /// - Throws: ``StoreError`` for the file, ``CodingError`` for a state of a later version.
+    /// - Throws: ``StoreError``, also for a row that cannot be decoded.
     package convenience init(
         path: String?, shard: ShardID, keys: ShardKeys, cluster: String? = nil, creating: Bool = true
     ) throws {
@@ -44,8 +44,8 @@ package final class ShardMachine {
         self.shard = shard
         self.file = file
         appliedIndex = file.committedIndex
-        context = try ShardContext(shard: shard, connection: file.connection, keys: keys)
-        channels = try Channels(file.connection)
+        context = try ShardContext(shard: shard, file: file, keys: keys)
+        channels = try Channels(file.sql)
         users = try TaskStore(context, channels: channels)
         home = try ClientStore(context, channels: channels, trust: users.trust, isMeasuring: users.measuresClients)
         revertJobs = try RevertJobs(users)

@@ -67,7 +67,7 @@ extension TaskStore {
     func readObservations(of bucket: TaskKey, where isWanted: (Int) -> Bool) throws -> [Int: [Observation]] {
         var said: [Int: [Observation]] = [:]
         for record in try observations.records(of: bucket, where: isWanted) {
-            guard let lease = try leases.find(number: record.lease) else { continue }
+            let lease: Lease = try leases.lease(numbered: record.lease)
             let marks = try revertMarks.all(of: lease)
             let start = bucket.number - lease.first.number
             for row in record.rows {

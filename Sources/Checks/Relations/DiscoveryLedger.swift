@@ -72,7 +72,7 @@ final class DiscoveryLedger {
     // MARK: Candidates
 
     func nextCandidateID() throws -> Int {
-        try sql.first("SELECT max(id) FROM discovery_candidates") { Int($0.int(0)) + 1 } ?? 1
+        try sql.value("SELECT max(id) + 1 FROM discovery_candidates") ?? 1
     }
 
     /// Adds a candidate under ``nextCandidateID()``. If the user waits already, only its depth may fall, and the result
@@ -95,10 +95,13 @@ final class DiscoveryLedger {
             "SELECT * FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ? ORDER BY id", first, end,
             service
         ) { row in
-            Candidate(
-                user: ScreenName(row.text(1)).map { UserReference(screenName: $0, accountID: AccountID(row.text(3))) },
-                depth: Int(row.int(4)), source: ShardID(index: Int(row.int(5))),
-                origin: try GraphEvent.Origin(encoded: row.blob(6)))
+            let (name, index): (ScreenName?, Int) = try (row[1], row.count(5))
+            try row.require(index < ShardID.valid.count, at: 5)
+            // A missing account id is stored as empty text.
+            let account: AccountID? = row.column(3).bytes.isEmpty ? nil : try row[3]
+            return try Candidate(
+                user: name.map { UserReference(screenName: $0, accountID: account) }, depth: row.count(4),
+                source: ShardID(index: index), origin: row.record(6))
         }
         try sql.run("DELETE FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ?", first, end, service)
         return candidates
@@ -121,7 +124,7 @@ final class DiscoveryLedger {
         let (service, day) = (claim.service.text, context.now.milliseconds / 86_400_000)
         let used =
             try sql.first("SELECT used FROM discovery_budgets WHERE service = ? AND day = ?", service, day) {
-                Int($0.int(0))
+                try $0.count(0)
             } ?? 0
         let budget = context.service(claim.service)?.settings.dailyBudget ?? 0
         let allowed = min(claim.count, max(0, budget - used))
@@ -134,22 +137,22 @@ final class DiscoveryLedger {
     func addStop(_ reason: DiscoveryStop, count: Int, to list: ListID) throws {
         try sql.run(
             "INSERT INTO discovery_stops VALUES(?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count",
-            list.owner, list.number, Int(reason.rawValue), context.now.milliseconds, count)
+            list.owner, list.number, reason, context.now, count)
     }
 
     /// Returns the count that the stop had; 0 if there was none.
     func removeStop(_ reason: DiscoveryStop, from list: ListID) throws -> Int {
         try sql.all(
             "DELETE FROM discovery_stops WHERE owner = ? AND list = ? AND reason = ? RETURNING count", list.owner,
-            list.number, Int(reason.rawValue)
-        ) { Int($0.int(0)) }.first ?? 0
+            list.number, reason
+        ) { try $0.count(0) }.first ?? 0
     }
 
     func deleteStops(of owner: OwnerID) throws { try sql.run("DELETE FROM discovery_stops WHERE owner = ?", owner) }
 
     func stops(of owner: OwnerID) throws -> [(reason: DiscoveryStop, at: Timestamp, count: Int)] {
         try sql.all("SELECT reason, at, count FROM discovery_stops WHERE owner = ? ORDER BY list, reason", owner) {
-            (Self.reason($0) ?? .maxDepth, Timestamp(milliseconds: $0.int(1)), Int($0.int(2)))
+            try ($0[0], $0[1], $0.count(2))
         }
     }
 
@@ -161,17 +164,12 @@ final class DiscoveryLedger {
     }
 
     func totals(of service: ServiceName) throws -> DiscoveryCounts {
-        let rows = try sql.all("SELECT reason, count FROM discovery_totals WHERE service = ?", service.text) {
-            (Self.reason($0), Int($0.int(1)))
-        }
         var totals = DiscoveryCounts()
-        for (reason, count) in rows {
-            if let reason { totals[reason] = count } else { totals.discovered = count }
+        try sql.forEach("SELECT reason, count FROM discovery_totals WHERE service = ?", service) { row in
+            if try row[0] == Self.noStop { totals.discovered = try row[1] } else { try totals[row[0]] = row[1] }
         }
         return totals
     }
-
-    private static func reason(_ row: Statement) -> DiscoveryStop? {
-        UInt8(exactly: row.int(0)).flatMap(DiscoveryStop.init(rawValue:))
-    }
 }
+
+extension DiscoveryStop: ColumnProxy {}

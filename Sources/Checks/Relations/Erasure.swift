@@ -22,7 +22,7 @@ final class DeletedNames {
 
     init(_ sql: StatementCache) throws {
         self.sql = sql
-        isEmpty = try sql.first("SELECT 1 FROM deleted_names") { _ in false } ?? true
+        isEmpty = try !sql.exists("SELECT 1 FROM deleted_names")
     }
 
     /// A name without a row has version 0.
@@ -41,16 +41,16 @@ final class DeletedNames {
     func save(_ entry: Entry) throws {
         try sql.run(
             "REPLACE INTO deleted_names VALUES(?, ?, ?, ?, ?)", entry.state.key, entry.state.version,
-            entry.state.isDeleted ? 1 : 0, entry.isBlocked ? 1 : 0, entry.isBeingErased ? 1 : 0)
+            entry.state.isDeleted, entry.isBlocked, entry.isBeingErased)
         isEmpty = false
     }
 
-    func all() throws -> [NameState] { try sql.all("SELECT * FROM deleted_names") { Self.entry($0).state } }
+    func all() throws -> [NameState] { try sql.all("SELECT * FROM deleted_names") { try Self.entry($0).state } }
 
-    private static func entry(_ row: Statement) -> Entry {
-        Entry(
-            state: NameState(key: row.int(0), version: Int(row.int(1)), isDeleted: row.int(2) != 0),
-            isBlocked: row.int(3) != 0, isBeingErased: row.int(4) != 0)
+    private static func entry(_ row: StoredRow) throws -> Entry {
+        try Entry(
+            state: NameState(key: row[0], version: row.count(1), isDeleted: row[2]), isBlocked: row[3],
+            isBeingErased: row[4])
     }
 }
 

@@ -1,4 +1,5 @@
 import HashRing
+import ShardStore
 
 /// The lists of a shard's users: their tables, and the entry points for the rest of the shard.
 ///
@@ -28,7 +29,7 @@ final class Graph {
         self.channels = channels
         self.queues = queues
         self.tombstones = tombstones
-        let sql = StatementCache(context.connection)
+        let sql: StatementCache = context.sql
         lists = ListsTable(sql: sql)
         relations = RelationsTable(sql: sql)
         jobs = try GraphJobs(sql)

@@ -1,10 +1,9 @@
-import Coding
 import ShardStore
 
 /// Work on lists that can be too long for one log entry.
 struct GraphJob {
     /// In order of priority. The raw values are stored: never renumber them.
-    enum Kind: Int {
+    enum Kind: Int, ColumnProxy {
         /// Once, when lists come into use: finds the users that were deleted and added again before.
         case findReturnedUsers = 1
         /// After that: tells all shards of the other earlier deletions.
@@ -45,17 +44,14 @@ final class GraphJobs {
 
     init(_ sql: StatementCache) throws {
         self.sql = sql
-        let counts = try sql.all("SELECT kind, count(*) FROM graph_jobs GROUP BY kind") {
-            (try Self.kind($0), Int($0.int(1)))
-        }
-        for (kind, number) in counts { count(kind, number) }
+        try sql.forEach("SELECT kind, count(*) FROM graph_jobs GROUP BY kind") { try count($0[0], $0[1]) }
     }
 
     /// Adds a job, or moves the cursor of the same job.
     func save(_ job: GraphJob) throws {
         try finish(job)
         try sql.run(
-            "INSERT INTO graph_jobs VALUES(?, ?, ?, ?)", job.kind.rawValue, job.subject, job.listNumber, job.cursor)
+            "INSERT INTO graph_jobs VALUES(?, ?, ?, ?)", job.kind, job.subject, job.listNumber, job.cursor)
         count(job.kind, 1)
     }
 
@@ -69,7 +65,7 @@ final class GraphJobs {
 
     func finish(_ job: GraphJob) throws {
         let deleted = try sql.run(
-            "DELETE FROM graph_jobs WHERE kind = ? AND subject = ? AND list = ?", job.kind.rawValue, job.subject,
+            "DELETE FROM graph_jobs WHERE kind = ? AND subject = ? AND list = ?", job.kind, job.subject,
             job.listNumber)
         count(job.kind, -deleted)
     }
@@ -83,16 +79,11 @@ final class GraphJobs {
 
     func first() throws -> GraphJob? {
         try sql.first("SELECT * FROM graph_jobs ORDER BY kind, subject, list") {
-            GraphJob(kind: try Self.kind($0), subject: $0.int(1), listNumber: Int($0.int(2)), cursor: $0.int(3))
+            try GraphJob(kind: $0[0], subject: $0[1], listNumber: $0.count(2), cursor: $0[3])
         }
     }
 
     private func count(_ kind: GraphJob.Kind, _ change: Int) {
         if kind.isDiscovery { discoveryCount += change } else { erasureCount += change }
-    }
-
-    private static func kind(_ row: Statement) throws -> GraphJob.Kind {
-        guard let kind = GraphJob.Kind(rawValue: Int(row.int(0))) else { throw CodingError.malformed("job") }
-        return kind
     }
 }

@@ -117,9 +117,8 @@ final class ListHistory {
     /// Reads the check that brought a list. Returns `nil` unless the list decided it.
     private func readPeriod(of number: Int) throws -> Period? {
         checksRead += 1
-        guard let list = try store.graph.lists.list(ListID(owner: owner.id, number: number)),
-            let lease = try store.leases.find(number: list.lease)
-        else { return nil }
+        guard let list = try store.graph.lists.list(ListID(owner: owner.id, number: number)) else { return nil }
+        let lease: Lease = try store.leases.lease(numbered: list.lease)
         for task in try store.tasks.tasks(from: lease.first, count: lease.count) where task.uid == user.uid {
             var checks = CheckReader(upTo: task.key, in: store)
             for agreeing in try checks.next()?.decisions() ?? [] {

@@ -5,7 +5,7 @@ import ShardStore
 ///
 /// A shard numbers its services in the order of their first tasks. The lowest 7 bits hold that number. Revoked services
 /// keep theirs, so there can be more than 128: each further 128 have a block of ids above all before.
-struct OwnerID: Hashable, Comparable, Sendable, StatementParameter, CodedByProxy {
+struct OwnerID: Hashable, Comparable, Sendable, ColumnProxy, CodedByProxy {
     private static let blockBits: Int64 = 56
 
     let rawValue: Int64
@@ -29,7 +29,13 @@ struct OwnerID: Hashable, Comparable, Sendable, StatementParameter, CodedByProxy
     var next: OwnerID { OwnerID(rawValue: rawValue + 1) }
 
     static func < (lhs: OwnerID, rhs: OwnerID) -> Bool { lhs.rawValue < rhs.rawValue }
-    func bind(to statement: Statement, at position: Int32) { statement.bind(position, rawValue) }
+    var columnValue: Int64 { rawValue }
+
+    /// Refuses the ends of the range, where the id before or after it would overflow.
+    init?(columnValue: Int64) {
+        guard columnValue.magnitude < 1 << 62 else { return nil }
+        rawValue = columnValue
+    }
 
     var proxy: Int64 { rawValue }
     init?(proxy: Int64) { self.init(rawValue: proxy) }
@@ -61,7 +67,7 @@ struct ListID: Hashable, Sendable, PackedRecord {
 /// What one lease has reported as the list of one user. The names are in ``RelationsTable``.
 struct StoredList: PackedRecord {
     /// The raw values are stored: never renumber them.
-    enum State: Int {
+    enum State: Int, ColumnProxy {
         case open = 0, complete = 1, dropped = 2
         /// Complete, and discovery has taken it up.
         case followed = 3
@@ -153,14 +159,15 @@ struct ListsTable {
 
     /// The numbers of an owner's lists, by their leases.
     func numbers(of owner: OwnerID) throws -> [Int64: Int] {
-        let rows = try sql.all("SELECT lease, number FROM lists WHERE owner = ?", owner) { ($0.int(0), Int($0.int(1))) }
+        let rows: [(Int64, Int)] = try sql.all("SELECT lease, number FROM lists WHERE owner = ?", owner) {
+            try ($0[0], $0.count(1))
+        }
         return Dictionary(rows, uniquingKeysWith: max)
     }
 
     /// Whether any work of a lease that brought one of the owner's lists was ever reverted.
     func hasRevertedLease(_ owner: OwnerID) throws -> Bool {
-        try sql.first("SELECT 1 FROM lists CROSS JOIN revert_marks USING(lease) WHERE owner = ?", owner) { _ in true }
-            ?? false
+        try sql.exists("SELECT 1 FROM lists CROSS JOIN revert_marks USING(lease) WHERE owner = ?", owner)
     }
 
     func open(under lease: Int64) throws -> [StoredList] {
@@ -170,7 +177,7 @@ struct ListsTable {
     func save(_ list: StoredList) throws {
         try sql.run(
             "REPLACE INTO lists VALUES(?, ?, ?, ?, ?, ?)", list.id.owner, list.id.number, list.lease,
-            list.state.rawValue, list.size, list.encoded())
+            list.state, list.size, list.encoded())
     }
 
     /// Takes a deleted name out of the sizes, so that these lists can still agree with later ones.
@@ -182,17 +189,14 @@ struct ListsTable {
         }
     }
 
-    private static func owner(_ row: Statement) -> ListOwner {
-        ListOwner(
-            id: OwnerID(rawValue: row.int(0)), depth: Int(row.int(1)), lists: Int(row.int(2)), chunks: Int(row.int(3)))
+    private static func owner(_ row: StoredRow) throws -> ListOwner {
+        try ListOwner(id: row[0], depth: row.count(1), lists: row.count(2), chunks: row.count(3))
     }
 
-    private static func list(_ row: Statement) throws -> StoredList {
-        var list = try StoredList(encoded: row.blob(5))
-        list.id = ListID(owner: OwnerID(rawValue: row.int(0)), number: Int(row.int(1)))
-        list.lease = row.int(2)
-        list.state = StoredList.State(rawValue: Int(row.int(3))) ?? .dropped
-        list.size = Int(row.int(4))
+    private static func list(_ row: StoredRow) throws -> StoredList {
+        var list: StoredList = try row.record(5)
+        list.id = try ListID(owner: row[0], number: row.count(1))
+        (list.lease, list.state, list.size) = try (row[2], row[3], row[4])
         return list
     }
 }

@@ -33,7 +33,9 @@ struct ListSet: Hashable {
     init(bytes: [UInt8]) throws(CodingError) {
         var numbers = try [Int](encodedRows: bytes)[...]
         while let start = numbers.popFirst() {
-            runs.append(start..<start + (numbers.popFirst() ?? 1))
+            let count: Int = numbers.popFirst() ?? 1
+            guard count > 0, max(start, count) <= Int32.max else { throw .malformed("lists") }
+            runs.append(start..<start + count)
         }
     }
 }
@@ -79,12 +81,14 @@ struct NameChunk {
         return writer.bytes
     }
 
-    fileprivate static func names(packed bytes: [UInt8]) -> [ScreenName?] {
+    fileprivate static func names(packed bytes: [UInt8]) throws(CodingError) -> [ScreenName?] {
+        guard bytes.count.isMultiple(of: 2) else { throw .cutShort }
         var text: [UInt8] = []
         text.reserveCapacity(bytes.count / 2 * 3)
         for start in stride(from: 0, to: bytes.count - 1, by: 2) {
             let word = Int(bytes[start]) << 8 | Int(bytes[start + 1])
-            text.append(alphabet[word / 1600 % 40])
+            guard word < 40 * 40 * 40 else { throw .malformed("names") }
+            text.append(alphabet[word / 1600])
             text.append(alphabet[word / 40 % 40])
             text.append(alphabet[word % 40])
         }
@@ -147,10 +151,8 @@ struct RelationsTable {
             "SELECT * FROM relations WHERE name = ? AND owner <= ? ORDER BY owner DESC", name, owner, read: Self.row)
     }
 
-    private static func row(_ row: Statement) throws -> RelationRow {
-        try RelationRow(
-            name: row.int(0), owner: OwnerID(rawValue: row.int(1)), chunk: Int(row.int(2)),
-            lists: ListSet(bytes: row.blob(3)))
+    private static func row(_ row: StoredRow) throws -> RelationRow {
+        try RelationRow(name: row[0], owner: row[1], chunk: row.count(2), lists: ListSet(bytes: row[3]))
     }
 
     // MARK: Names
@@ -169,10 +171,8 @@ struct RelationsTable {
             read: Self.chunk)
     }
 
-    private static func chunk(_ row: Statement) -> NameChunk {
-        NameChunk(
-            owner: OwnerID(rawValue: row.int(0)), number: Int(row.int(1)), list: Int(row.int(2)),
-            names: NameChunk.names(packed: row.blob(3)))
+    private static func chunk(_ row: StoredRow) throws -> NameChunk {
+        try NameChunk(owner: row[0], number: row.count(1), list: row.count(2), names: NameChunk.names(packed: row[3]))
     }
 
     /// Writes a chunk, or deletes it if it has no name left.
@@ -197,13 +197,13 @@ struct RelationsTable {
     /// Lists agree by their names alone, and a wrong id would make every check of the user fail. So there is no id
     /// unless `witnesses` lists gave the same.
     func takeAccount(_ name: NameKey, in list: ListID, witnesses: Int) throws -> AccountID? {
-        let given = try sql.all(
+        let given: [(list: Int, account: AccountID)] = try sql.all(
             "SELECT list, account FROM related_accounts WHERE owner = ? AND name = ? AND list <= ?",
             list.owner, name, list.number
-        ) { (list: Int($0.int(0)), account: $0.text(1)) }
+        ) { try ($0[0], $0[1]) }
         try deleteAccounts(name, of: list.owner, lists: 0...list.number)
         guard let account = given.first(where: { $0.list == list.number })?.account else { return nil }
-        return given.count { $0.account == account } >= witnesses ? AccountID(account) : nil
+        return given.count { $0.account == account } >= witnesses ? account : nil
     }
 
     func deleteAccounts(_ name: NameKey, of owner: OwnerID, lists: ClosedRange<Int>) throws {

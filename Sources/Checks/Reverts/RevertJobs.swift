@@ -33,26 +33,14 @@ final class RevertJobs {
         CREATE INDEX leases_client ON leases(client);
         """
 
-    private(set) var hasWork: Bool
+    private(set) var hasWork: Bool = false
     private let store: TaskStore
-    private let insert: Statement
-    private let update: Statement
-    private let select: Statement
-    private let oldest: Statement
+    private let sql: StatementCache
 
     init(_ store: TaskStore) throws {
-        let connection = store.context.connection
         self.store = store
-        insert = try connection.prepare(
-            """
-            INSERT OR REPLACE INTO revert_jobs
-            VALUES(?1, ?2, (SELECT coalesce(max(turn), 0) + 1 FROM revert_jobs WHERE turn IS NOT NULL), ?3)
-            """)
-        update = try connection.prepare(
-            "UPDATE revert_jobs SET job = ?3, turn = iif(?4, NULL, turn) WHERE client = ?1 AND revert = ?2")
-        select = try connection.prepare("SELECT job FROM revert_jobs WHERE client = ?1 AND revert = ?2")
-        oldest = try connection.prepare("SELECT job FROM revert_jobs WHERE turn IS NOT NULL ORDER BY turn LIMIT 1")
-        hasWork = try !oldest.records(of: RevertJob.self).isEmpty
+        sql = store.context.sql
+        hasWork = try oldest() != nil
     }
 
     /// Starts a revert, or replaces it by its undo. A repeated order is answered with the progress.
@@ -77,7 +65,7 @@ final class RevertJobs {
 
     /// One bounded step of the oldest job.
     func step() throws {
-        guard hasWork, var job = try oldest.records(of: RevertJob.self).first else { return }
+        guard hasWork, var job = try oldest() else { return }
         let reader = WorkReader(store: store, work: job.work)
         let next = try reader.visitLeases(after: job.cursor) { lease in
             switch job.order {
@@ -87,16 +75,16 @@ final class RevertJobs {
             }
         }
         if let next { job.cursor = next } else { job.isDone = true }
-        update.bind(4, job.isDone ? 1 : 0)
-        try write(job, with: update)
+        try sql.run(
+            "UPDATE revert_jobs SET job = ?, turn = iif(?, NULL, turn) WHERE client = ? AND revert = ?", job.encoded(),
+            job.isDone, job.work.client, job.order?.id.rawValue ?? 0)
         try report(job)
-        if job.isDone { hasWork = try !oldest.records(of: RevertJob.self).isEmpty }
+        if job.isDone { hasWork = try oldest() != nil }
     }
 
     /// Every order that has reached this shard.
     func orders() throws -> [RevertOrder] {
-        try store.context.connection.prepare("SELECT job FROM revert_jobs ORDER BY client, revert")
-            .records(of: RevertJob.self).compactMap(\.order)
+        try sql.all("SELECT job FROM revert_jobs ORDER BY client, revert", read: Self.job).compactMap(\.order)
     }
 
     // MARK: One lease
@@ -137,20 +125,23 @@ final class RevertJobs {
     }
 
     private func add(_ job: RevertJob) throws {
-        try write(job, with: insert)
+        try sql.run(
+            """
+            INSERT OR REPLACE INTO revert_jobs
+            VALUES(?, ?, (SELECT coalesce(max(turn), 0) + 1 FROM revert_jobs WHERE turn IS NOT NULL), ?)
+            """, job.work.client, job.order?.id.rawValue ?? 0, job.encoded())
         hasWork = true
     }
 
-    private func write(_ job: RevertJob, with statement: Statement) throws {
-        statement.bind(1, Int64(bitPattern: job.work.client.rawValue))
-        statement.bind(2, job.order?.id.rawValue ?? 0)
-        statement.bind(3, record: job)
-        try statement.run()
+    private func oldest() throws -> RevertJob? {
+        try sql.first("SELECT job FROM revert_jobs WHERE turn IS NOT NULL ORDER BY turn LIMIT 1", read: Self.job)
     }
 
+    private static func job(_ row: StoredRow) throws -> RevertJob { try row.record(0) }
+
     private func find(_ client: ClientID, _ revert: RevertID?) throws -> RevertJob? {
-        select.bind(1, Int64(bitPattern: client.rawValue))
-        select.bind(2, revert?.rawValue ?? 0)
-        return try select.records(of: RevertJob.self).first
+        try sql.first(
+            "SELECT job FROM revert_jobs WHERE client = ? AND revert = ?", client, revert?.rawValue ?? 0, read: Self.job
+        )
     }
 }

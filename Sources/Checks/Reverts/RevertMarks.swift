@@ -52,28 +52,26 @@ final class RevertMarks {
     private(set) var isEmpty: Bool
     /// Increases with every write, for caches.
     private(set) var version = 0
-    private let upsert: Statement
-    private let select: Statement
+    private let sql: StatementCache
 
-    init(_ connection: Connection) throws {
-        upsert = try connection.prepare("INSERT OR REPLACE INTO revert_marks VALUES(?1, ?2, ?3)")
-        select = try connection.prepare("SELECT mark FROM revert_marks WHERE lease = ?1 ORDER BY revert")
-        isEmpty = try connection.number("SELECT EXISTS(SELECT 1 FROM revert_marks)") == 0
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        isEmpty = try !sql.exists("SELECT 1 FROM revert_marks")
     }
 
     func save(_ mark: RevertMark, of lease: Lease) throws {
-        upsert.bind(1, lease.number)
-        upsert.bind(2, mark.period.revert.rawValue)
-        upsert.bind(3, record: mark)
-        try upsert.run()
+        try sql.run(
+            "INSERT OR REPLACE INTO revert_marks VALUES(?, ?, ?)", lease.number, mark.period.revert.rawValue,
+            mark.encoded())
         isEmpty = false
         version += 1
     }
 
     func all(of lease: Lease) throws -> [RevertMark] {
         guard !isEmpty else { return [] }
-        select.bind(1, lease.number)
-        return try select.records(of: RevertMark.self)
+        return try sql.all("SELECT mark FROM revert_marks WHERE lease = ? ORDER BY revert", lease.number) {
+            try $0.record(0)
+        }
     }
 
     func isReverted(_ mismatch: AccountMismatch, of lease: Lease) throws -> Bool {

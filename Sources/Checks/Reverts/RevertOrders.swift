@@ -43,18 +43,13 @@ final class RevertOrders {
     private let context: ShardContext
     private let channels: Channels
     private let activity: ActivityTable
-    private let upsert: Statement
-    private let byID: Statement
-    private let byClient: Statement
+    private let sql: StatementCache
 
-    init(_ context: ShardContext, channels: Channels, activity: ActivityTable) throws {
+    init(_ context: ShardContext, channels: Channels, activity: ActivityTable) {
         self.context = context
         self.channels = channels
         self.activity = activity
-        upsert = try context.connection.prepare(
-            "INSERT INTO reverts(id, client, revert) VALUES(?1, ?2, ?3) ON CONFLICT(id) DO UPDATE SET revert = ?3")
-        byID = try context.connection.prepare("SELECT revert FROM reverts WHERE id = ?1")
-        byClient = try context.connection.prepare("SELECT revert FROM reverts WHERE client = ?1 ORDER BY number")
+        sql = context.sql
     }
 
     /// Starts a revert. A repeated call names the same revert, unless that is undone or has missed newer results.
@@ -112,8 +107,9 @@ final class RevertOrders {
             guard known == nil || order.undoneAt != nil && known?.order.undoneAt == nil else { continue }
             try save(StoredRevert(order: order, results: 0, parts: context.shards.map { _ in .init() }))
         }
-        let all = try context.connection.prepare("SELECT revert FROM reverts ORDER BY number")
-        for var revert in try all.records(of: StoredRevert.self) { try send(&revert) }
+        for var revert in try sql.all("SELECT revert FROM reverts ORDER BY number", read: Self.revert) {
+            try send(&revert)
+        }
     }
 
     private func send(_ revert: inout StoredRevert) throws {
@@ -129,21 +125,20 @@ final class RevertOrders {
     }
 
     private func save(_ revert: StoredRevert) throws {
-        upsert.bind(1, revert.order.id.rawValue)
-        upsert.bind(2, Int64(bitPattern: revert.order.work.client.rawValue))
-        upsert.bind(3, record: revert)
-        try upsert.run()
+        try sql.run(
+            "INSERT INTO reverts(id, client, revert) VALUES(?1, ?2, ?3) ON CONFLICT(id) DO UPDATE SET revert = ?3",
+            revert.order.id.rawValue, revert.order.work.client, revert.encoded())
     }
 
     private func find(_ id: RevertID) throws -> StoredRevert? {
-        byID.bind(1, id.rawValue)
-        return try byID.records(of: StoredRevert.self).first
+        try sql.first("SELECT revert FROM reverts WHERE id = ?", id.rawValue, read: Self.revert)
     }
 
     private func all(of client: ClientID) throws -> [StoredRevert] {
-        byClient.bind(1, Int64(bitPattern: client.rawValue))
-        return try byClient.records(of: StoredRevert.self)
+        try sql.all("SELECT revert FROM reverts WHERE client = ? ORDER BY number", client, read: Self.revert)
     }
+
+    private static func revert(_ row: StoredRow) throws -> StoredRevert { try row.record(0) }
 }
 
 extension ClientStore {

@@ -53,15 +53,13 @@ struct JobReports {
     let sql: StatementCache
 
     func hasBegun(_ id: JobID, for service: ServiceName) throws -> Bool {
-        try sql.first(
-            "SELECT 1 FROM job_reports WHERE id = ? AND service = ?", Int64(bitPattern: id.proxy), service.text
-        ) { _ in true } ?? false
+        try sql.exists("SELECT 1 FROM job_reports WHERE id = ? AND service = ?", id.proxy, service)
     }
 
     func begin(_ job: Job, as id: JobID) throws {
         try sql.run(
-            "INSERT INTO job_reports VALUES(NULL, ?1, ?2, ?3, ?4, ?4, 0)", Int64(bitPattern: id.proxy),
-            job.marking.service.text, job.number, job.lastUID)
+            "INSERT INTO job_reports VALUES(NULL, ?1, ?2, ?3, ?4, ?4, 0)", id.proxy,
+            job.marking.service, job.number, job.lastUID)
         try sql.run(
             "DELETE FROM job_reports WHERE job IS NULL AND number <= (SELECT max(number) FROM job_reports) - ?",
             Limits.jobReports)
@@ -78,10 +76,10 @@ struct JobReports {
     func progress(of id: JobID) throws -> JobProgress? {
         try sql.first(
             "SELECT sum(users), sum(remaining), sum(queued) FROM job_reports WHERE id = ? GROUP BY id",
-            Int64(bitPattern: id.proxy)
+            id.proxy
         ) { row in
             var progress = JobProgress()
-            (progress.users, progress.remaining, progress.queued) = (Int(row.int(0)), Int(row.int(1)), Int(row.int(2)))
+            (progress.users, progress.remaining, progress.queued) = try (row[0], row[1], row[2])
             return progress
         }
     }

@@ -43,49 +43,38 @@ struct Job: Equatable, PackedRecord {
 
 /// The jobs that are not done, oldest first.
 final class JobsTable {
-    private let insert: Statement
-    private let select: Statement
-    private let move: Statement
-    private let delete: Statement
+    private let sql: StatementCache
     private(set) var count: Int
     private var nextNumber: Int64
 
-    init(_ connection: Connection) throws {
-        insert = try connection.prepare("INSERT INTO jobs VALUES(?1, ?2, 0)")
-        select = try connection.prepare("SELECT number, order_bytes, cursor FROM jobs ORDER BY number LIMIT 1")
-        move = try connection.prepare("UPDATE jobs SET cursor = ?2 WHERE number = ?1")
-        delete = try connection.prepare("DELETE FROM jobs WHERE number = ?1")
-        count = Int(try connection.number("SELECT count(*) FROM jobs"))
-        nextNumber = try connection.number("SELECT coalesce(max(number), 0) + 1 FROM jobs")
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        count = try sql.value("SELECT count(*) FROM jobs") ?? 0
+        nextNumber = try sql.value("SELECT max(number) + 1 FROM jobs") ?? 1
     }
 
     func add(_ work: Job.Work, _ marking: Marking, lastUID: Int64) throws -> Job {
         let job = Job(number: nextNumber, work: work, marking: marking, lastUID: lastUID)
-        insert.bind(1, job.number)
-        insert.bind(2, record: job)
-        try insert.run()
+        try sql.run("INSERT INTO jobs VALUES(?, ?, 0)", job.number, job.encoded())
         count += 1
         nextNumber += 1
         return job
     }
 
     func oldest() throws -> Job? {
-        guard count > 0, try select.next() else { return nil }
-        defer { select.reset() }
-        var job = try Job(encoded: select.blob(1))
-        (job.number, job.cursor) = (select.int(0), select.int(2))
-        return job
+        guard count > 0 else { return nil }
+        return try sql.first("SELECT number, order_bytes, cursor FROM jobs ORDER BY number LIMIT 1") { row in
+            var job: Job = try row.record(1)
+            (job.number, job.cursor) = try (row[0], row[2])
+            try row.require(0 <= job.cursor && job.cursor <= job.lastUID, at: 2)
+            return job
+        }
     }
 
-    func move(_ job: Job) throws {
-        move.bind(1, job.number)
-        move.bind(2, job.cursor)
-        try move.run()
-    }
+    func move(_ job: Job) throws { try sql.run("UPDATE jobs SET cursor = ? WHERE number = ?", job.cursor, job.number) }
 
     func finish(_ job: Job) throws {
-        delete.bind(1, job.number)
-        try delete.run()
+        try sql.run("DELETE FROM jobs WHERE number = ?", job.number)
         count -= 1
         // Match the numbering of a replica that restarts now (I8).
         if count == 0 { nextNumber = 1 }

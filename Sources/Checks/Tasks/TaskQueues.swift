@@ -94,18 +94,19 @@ final class TaskQueues {
     func number(of service: ServiceName) -> Int { services.firstIndex(of: service) ?? 0 }
 
     private let context: ShardContext
-    private let insert: Statement
 
     init(_ context: ShardContext) throws {
         self.context = context
-        insert = try context.connection.prepare("INSERT INTO queues VALUES(?1, ?2, ?3)")
-        let select = try context.connection.prepare("SELECT id, service, lane FROM queues ORDER BY id")
-        while try select.next() {
-            var queue = try context.load("queue/\(select.int(0))") ?? TaskQueue()
-            queue.id = Int(select.int(0))
-            queue.service = ServiceName(stored: select.text(1))
-            queue.lane = select.int(2) & 1 == 1 ? .urgent : .normal
-            queue.role = TaskQueue.Role(rawValue: Int(select.int(2) >> 1)) ?? .main
+        try context.sql.forEach("SELECT id, service, lane FROM queues ORDER BY id") { row in
+            let (id, kind): (Int, Int) = try (row[0], row[2])
+            try row.require(id == all.count + 1, at: 0)
+            guard let role = TaskQueue.Role(rawValue: kind >> 1) else { throw CodingError.malformed("role") }
+            guard var queue: TaskQueue = try context.load("queue/\(id)") else {
+                throw context.sql.damage("the row of queue \(id) is missing in `state`")
+            }
+            (queue.id, queue.service, queue.lane, queue.role) = try (
+                id, row[1], kind & 1 == 1 ? .urgent : .normal, role
+            )
             all.append(queue)
             ids[queue.role, default: [:]][queue.marking] = queue.id
         }
@@ -121,6 +122,18 @@ final class TaskQueues {
         }
     }
 
+    /// Reads a task key, and checks that its queue exists.
+    func key(in row: StoredRow, at index: Int32) throws -> TaskKey {
+        let key: TaskKey = try row[index]
+        try row.require(key.queue <= all.count, at: index)
+        return key
+    }
+
+    /// The same for a column that may be `NULL`.
+    func optionalKey(in row: StoredRow, at index: Int32) throws -> TaskKey? {
+        row.column(index).isNull ? nil : try key(in: row, at: index)
+    }
+
     /// The queue of a service and lane, if anything was ever marked for it.
     func find(_ marking: Marking, role: TaskQueue.Role = .main) -> Int? { ids[role]?[marking] }
 
@@ -132,10 +145,8 @@ final class TaskQueues {
     func queue(_ marking: Marking, role: TaskQueue.Role = .main) throws -> Int {
         if let id = find(marking, role: role) { return id }
         let id = all.count + 1
-        insert.bind(1, id)
-        insert.bind(2, marking.service.text)
-        insert.bind(3, role.rawValue << 1 | Int(marking.lane.rawValue))
-        try insert.run()
+        try context.sql.run(
+            "INSERT INTO queues VALUES(?, ?, ?)", id, marking.service, role.rawValue << 1 | Int(marking.lane.rawValue))
         all.append(TaskQueue(id: id, service: marking.service, lane: marking.lane, role: role))
         ids[role, default: [:]][marking] = id
         if !services.contains(marking.service) { services.append(marking.service) }

@@ -1,3 +1,5 @@
+import ShardStore
+
 /// Identifies a task by its queue and arrival number. It is one integer, so a range of a queue is a range of keys.
 struct TaskKey: Hashable, Comparable {
     let rawValue: Int64
@@ -14,8 +16,18 @@ struct TaskKey: Hashable, Comparable {
     static func < (lhs: TaskKey, rhs: TaskKey) -> Bool { lhs.rawValue < rhs.rawValue }
 }
 
+extension TaskKey: ColumnProxy {
+    var columnValue: Int64 { rawValue }
+
+    init?(columnValue: Int64) {
+        // Queues count from 1. The upper bound keeps the end of a range from overflowing.
+        guard 1 << 40 <= columnValue, columnValue < 1 << 62 else { return nil }
+        rawValue = columnValue
+    }
+}
+
 /// The state of a task that is not in a bucket. The raw values are stored: never renumber them.
-enum TaskMark: Int64 {
+enum TaskMark: Int64, ColumnProxy {
     case waiting = 0, moved = 1, deleted = 2
 }
 

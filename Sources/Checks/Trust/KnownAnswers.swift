@@ -43,38 +43,17 @@ final class KnownAnswers {
     private var counts: [ServiceName: Int] = [:]
     private var nextUID: Int64
     private let context: ShardContext
-    private let upsert: Statement
-    private let byName: Statement
-    private let byUID: Statement
-    private let byRank: Statement
-    private let setLast: Statement
-    private let empty: Statement
-    private let insertShown: Statement
-    private let selectShown: Statement
-    private let deleteShown: Statement
+    private let queues: TaskQueues
+    private let sql: StatementCache
 
-    init(_ context: ShardContext) throws {
+    init(_ context: ShardContext, queues: TaskQueues) throws {
         self.context = context
-        let connection = context.connection
-        let select = "SELECT uid, name, account, verdict, last FROM known"
-        upsert = try connection.prepare(
-            """
-            INSERT INTO known VALUES(?1, ?2, ?3, ?4, ?5, ?6, NULL)
-            ON CONFLICT DO UPDATE SET account = coalesce(?4, account), verdict = ?5
-            """)
-        byName = try connection.prepare("\(select) WHERE name = ?1 AND service = ?2")
-        byUID = try connection.prepare("\(select) WHERE uid = ?1")
-        byRank = try connection.prepare(
-            "\(select) WHERE service = ?1 AND rank BETWEEN ?2 AND ?3 ORDER BY rank, uid LIMIT ?4")
-        setLast = try connection.prepare("UPDATE known SET last = ?2 WHERE uid = ?1")
-        empty = try connection.prepare("INSERT OR REPLACE INTO known(uid, service) VALUES(?1, ?2)")
-        insertShown = try connection.prepare("INSERT OR IGNORE INTO known_shown VALUES(?1, ?2, ?3)")
-        selectShown = try connection.prepare("SELECT 1 FROM known_shown WHERE uid = ?1 AND client = ?2")
-        deleteShown = try connection.prepare("DELETE FROM known_shown WHERE uid = ?1 RETURNING task")
-        nextUID = try connection.number("SELECT coalesce(min(uid), 0) - 1 FROM known")
-        let all = try connection.prepare(
-            "SELECT service, count(name) FROM known WHERE service NOT NULL GROUP BY service")
-        while try all.next() { counts[ServiceName(stored: all.text(0))] = Int(all.int(1)) }
+        self.queues = queues
+        sql = context.sql
+        nextUID = try sql.value("SELECT min(uid) - 1 FROM known") ?? -1
+        try sql.forEach("SELECT service, count(name) FROM known WHERE service NOT NULL GROUP BY service") {
+            try counts[$0[0]] = $0.count(1)
+        }
     }
 
     func count(in service: ServiceName) -> Int { counts[service] ?? 0 }
@@ -84,9 +63,7 @@ final class KnownAnswers {
 
     func noteUse(in service: ServiceName) throws {
         guard !areUsed(in: service) else { return }
-        empty.bind(1, nextUID)
-        empty.bind(2, service.text)
-        try empty.run()
+        try sql.run("INSERT OR REPLACE INTO known(uid, service) VALUES(?, ?)", nextUID, service)
         nextUID -= 1
         counts[service] = 0
     }
@@ -94,13 +71,12 @@ final class KnownAnswers {
     /// Adds an answer or corrects it. Returns whether it is new.
     func put(_ answer: KnownAnswer, in service: ServiceName) throws -> Bool {
         let existing = try find(answer.user.screenName, in: service)
-        upsert.bind(1, existing?.uid ?? nextUID)
-        upsert.bind(2, service.text)
-        upsert.bind(3, answer.user.screenName.folded)
-        if let account = answer.user.accountID { upsert.bind(4, account.text) } else { upsert.bindNull(4) }
-        upsert.bind(5, Int(answer.verdict.rawValue))
-        upsert.bind(6, context.draw(Int(nextUID), below: .max))
-        try upsert.run()
+        try sql.run(
+            """
+            INSERT INTO known VALUES(?1, ?2, ?3, ?4, ?5, ?6, NULL)
+            ON CONFLICT DO UPDATE SET account = coalesce(?4, account), verdict = ?5
+            """, existing?.uid ?? nextUID, service, answer.user.screenName, answer.user.accountID?.text, answer.verdict,
+            context.draw(Int(nextUID), below: .max))
         guard existing == nil else { return false }
         nextUID -= 1
         counts[service, default: 0] += 1
@@ -109,14 +85,12 @@ final class KnownAnswers {
 
     func find(_ name: ScreenName, in service: ServiceName) throws -> Row? {
         guard count(in: service) > 0 else { return nil }
-        byName.bind(1, name.folded)
-        byName.bind(2, service.text)
-        return try Self.rows(byName).first
+        return try sql.first("SELECT * FROM known WHERE name = ? AND service = ?", name, service, read: answer)
     }
 
+    /// `nil` if the answer was deleted.
     func find(uid: Int64) throws -> Row? {
-        byUID.bind(1, uid)
-        return try Self.rows(byUID).first
+        try sql.first("SELECT * FROM known WHERE uid = ? AND (name NOT NULL OR verdict NOT NULL)", uid, read: answer)
     }
 
     /// Up to `limit` answers at random.
@@ -124,56 +98,35 @@ final class KnownAnswers {
         let start = context.draw(0, below: .max)
         var rows: [Row] = []
         for (low, high) in [(start, Int.max), (0, start - 1)] where rows.count < limit {
-            byRank.bind(1, service.text)
-            byRank.bind(2, low)
-            byRank.bind(3, high)
-            byRank.bind(4, limit - rows.count)
-            rows += try Self.rows(byRank)
+            rows += try sql.all(
+                "SELECT * FROM known WHERE service = ? AND rank BETWEEN ? AND ? ORDER BY rank, uid LIMIT ?", service,
+                low, high, limit - rows.count, read: answer)
         }
         return rows
     }
 
     func wasShown(_ uid: Int64, to client: ClientID) throws -> Bool {
-        selectShown.bind(1, uid)
-        selectShown.bind(2, Int64(bitPattern: client.rawValue))
-        defer { selectShown.reset() }
-        return try selectShown.next()
+        try sql.exists("SELECT 1 FROM known_shown WHERE uid = ? AND client = ?", uid, client)
     }
 
     func show(_ uid: Int64, to client: ClientID, as task: TaskKey) throws {
-        insertShown.bind(1, uid)
-        insertShown.bind(2, Int64(bitPattern: client.rawValue))
-        insertShown.bind(3, task.rawValue)
-        try insertShown.run()
-        setLast.bind(1, uid)
-        setLast.bind(2, task.rawValue)
-        try setLast.run()
+        try sql.run("INSERT OR IGNORE INTO known_shown VALUES(?, ?, ?)", uid, client, task)
+        try sql.run("UPDATE known SET last = ? WHERE uid = ?", task, uid)
     }
 
     /// Deletes an answer. Returns the tasks under which it was shown.
     func delete(_ uid: Int64, in service: ServiceName) throws -> [TaskKey] {
-        empty.bind(1, uid)
-        empty.bindNull(2)
-        try empty.run()
+        try sql.run("INSERT OR REPLACE INTO known(uid) VALUES(?)", uid)
         counts[service, default: 0] -= 1
-        deleteShown.bind(1, uid)
-        var tasks: [TaskKey] = []
-        while try deleteShown.next() { tasks.append(TaskKey(rawValue: deleteShown.int(0))) }
-        return tasks.sorted()
+        return try sql.all("DELETE FROM known_shown WHERE uid = ? RETURNING task", uid) {
+            try queues.key(in: $0, at: 0)
+        }
+        .sorted()
     }
 
-    private static func rows(_ statement: Statement) throws -> [Row] {
-        var rows: [Row] = []
-        while try statement.next() {
-            guard let verdict = Verdict(rawValue: UInt8(clamping: statement.int(3))) else { continue }
-            let user = UserReference(
-                screenName: ScreenName(stored: statement.withBytes(1, ShortText.init)),
-                accountID: UsersTable.account(statement, 2))
-            rows.append(
-                Row(
-                    uid: statement.int(0), answer: KnownAnswer(user: user, verdict: verdict),
-                    last: statement.optionalInt(4).map(TaskKey.init(rawValue:))))
-        }
-        return rows
+    private func answer(_ row: StoredRow) throws -> Row {
+        let user: UserReference = try UserReference(screenName: row[2], accountID: row[3])
+        return try Row(
+            uid: row[0], answer: KnownAnswer(user: user, verdict: row[4]), last: queues.optionalKey(in: row, at: 6))
     }
 }

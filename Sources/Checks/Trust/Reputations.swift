@@ -33,37 +33,33 @@ final class Reputations {
     private let context: ShardContext
     private let channels: Channels
     private let statuses: TrustStatuses
-    private let select: Statement
-    private let upsert: Statement
-    private let sums: Statement
-    private let lowest: Statement
+    private let sql: StatementCache
 
-    init(_ context: ShardContext, channels: Channels, statuses: TrustStatuses) throws {
+    init(_ context: ShardContext, channels: Channels, statuses: TrustStatuses) {
         self.statuses = statuses
         self.context = context
         self.channels = channels
-        let connection = context.connection
-        select = try connection.prepare("SELECT record FROM reputations WHERE client = ?1")
-        upsert = try connection.prepare("INSERT OR REPLACE INTO reputations VALUES(?1, ?2, ?3, ?4)")
-        sums = try connection.prepare("SELECT sum(compared), sum(agreed) FROM reputations")
-        lowest = try connection.prepare(
-            """
-            SELECT compared, agreed, client FROM reputations WHERE compared > 0
-            ORDER BY 1.0 * agreed / compared, client LIMIT \(Limits.leastReliableClients)
-            """)
+        sql = context.sql
     }
 
     func reliability(of client: ClientID) throws -> Reliability? { try find(client)?.reliability }
 
     /// The totals of this shard's clients. O(clients).
     func totals() throws -> TrustTotals {
-        func agreement(_ row: Statement) -> Agreement { Agreement(compared: Int(row.int(0)), agreed: Int(row.int(1))) }
-        var totals = TrustTotals()
-        while try sums.next() { totals.agreement = agreement(sums) }
-        while try lowest.next() {
-            let client = ClientID(rawValue: UInt64(bitPattern: lowest.int(2)))
-            totals.leastReliable.append(ClientAgreement(client: client, agreement: agreement(lowest)))
+        func agreement(_ row: StoredRow) throws -> Agreement {
+            let agreement: Agreement = try Agreement(compared: row[0], agreed: row[1])
+            try row.require(0 <= agreement.agreed && agreement.agreed <= agreement.compared, at: 1)
+            return agreement
         }
+        var totals = TrustTotals()
+        totals.agreement =
+            try sql.first("SELECT sum(compared), sum(agreed) FROM reputations", read: agreement) ?? Agreement()
+        totals.leastReliable = try sql.all(
+            """
+            SELECT compared, agreed, client FROM reputations WHERE compared > 0
+            ORDER BY 1.0 * agreed / compared, client LIMIT ?
+            """, Limits.leastReliableClients
+        ) { try ClientAgreement(client: $0[2], agreement: agreement($0)) }
         return totals
     }
 
@@ -118,8 +114,7 @@ final class Reputations {
     }
 
     private func find(_ client: ClientID) throws -> Reputation? {
-        select.bind(1, Int64(bitPattern: client.rawValue))
-        return try select.records(of: Reputation.self).first
+        try sql.first("SELECT record FROM reputations WHERE client = ?", client) { try $0.record(0) as Reputation }
     }
 
     private func update(_ client: ClientID, _ change: (inout Reputation) -> Void) throws {
@@ -129,11 +124,9 @@ final class Reputations {
         let trusted = reputation.isQuarantined ? [] : reputation.tracks.filter(\.isTrusted)
         reputation.reliability.trustedFor = trusted.map(\.service)
         reputation.reliability.disputes = reputation.tracks.reduce(0) { $0 + $1.disputes }
-        upsert.bind(1, Int64(bitPattern: client.rawValue))
-        upsert.bind(2, reputation.reliability.agreement.compared)
-        upsert.bind(3, reputation.reliability.agreement.agreed)
-        upsert.bind(4, record: reputation)
-        try upsert.run()
+        try sql.run(
+            "INSERT OR REPLACE INTO reputations VALUES(?, ?, ?, ?)", client, reputation.reliability.agreement.compared,
+            reputation.reliability.agreement.agreed, reputation.encoded())
         guard reputation.isQuarantined != before.isQuarantined || reputation.reliability.trustedFor != before.trustedFor
         else { return }
         for shard in context.shards { channels.emit(.trustChanged(client: client, reputation.status), to: shard) }

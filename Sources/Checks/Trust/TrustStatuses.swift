@@ -27,23 +27,17 @@ final class TrustStatuses {
 
     private(set) var quarantined: Set<ClientID> = []
     private var trusted: [ServiceName: Set<ClientID>] = [:]
-    private let upsert: Statement
+    private let sql: StatementCache
 
-    init(_ connection: Connection) throws {
-        upsert = try connection.prepare("INSERT OR REPLACE INTO trust_statuses VALUES(?1, ?2)")
-        let all = try connection.prepare("SELECT client, status FROM trust_statuses")
-        while try all.next() {
-            let client = ClientID(rawValue: UInt64(bitPattern: all.int(0)))
-            index(try TrustStatus(encoded: all.blob(1)), of: client)
-        }
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        try sql.forEach("SELECT client, status FROM trust_statuses") { try index($0.record(1), of: $0[0]) }
     }
 
     func trusted(for service: ServiceName) -> Set<ClientID> { trusted[service] ?? [] }
 
     func set(_ status: TrustStatus, of client: ClientID) throws {
-        upsert.bind(1, Int64(bitPattern: client.rawValue))
-        upsert.bind(2, record: status)
-        try upsert.run()
+        try sql.run("INSERT OR REPLACE INTO trust_statuses VALUES(?, ?)", client, status.encoded())
         quarantined.remove(client)
         for service in Array(trusted.keys) { trusted[service]?.remove(client) }
         index(status, of: client)

@@ -2,7 +2,15 @@ import ShardStore
 
 /// Account ids that clients reported and that differ from the stored ones. There is one row per user and client with
 /// the latest report, and one for the operator's latest correction.
-final class AccountMismatches {
+struct AccountMismatches {
+    private struct Row {
+        let client: ClientID
+        let account: AccountID
+        /// `nil` in the operator's row.
+        let lease: LeaseID?
+        let at: Timestamp
+    }
+
     static let table = """
         CREATE TABLE account_mismatches(
             uid INTEGER NOT NULL, client INTEGER NOT NULL, account TEXT NOT NULL, lease BLOB NOT NULL, at INTEGER NOT NULL,
@@ -13,20 +21,7 @@ final class AccountMismatches {
     /// The client id in the operator's row. No real client has it.
     private static let byOperator = ClientID(rawValue: 0)
 
-    private let insert: Statement
-    private let byUser: Statement
-    private let delete: Statement
-
-    init(_ connection: Connection) throws {
-        insert = try connection.prepare(
-            """
-            INSERT INTO account_mismatches VALUES(?1, ?2, ?3, ?4, ?5)
-            ON CONFLICT DO UPDATE SET account = ?3, lease = ?4, at = ?5
-            """)
-        byUser = try connection.prepare(
-            "SELECT client, account, lease, at FROM account_mismatches WHERE uid = ?1 ORDER BY at, client")
-        delete = try connection.prepare("DELETE FROM account_mismatches WHERE uid = ?1")
-    }
+    let sql: StatementCache
 
     func add(_ mismatch: AccountMismatch, to uid: Int64) throws {
         let known = try rows(of: uid)
@@ -44,9 +39,7 @@ final class AccountMismatches {
     /// The mismatches that clients reported, oldest first.
     func all(of uid: Int64) throws -> [AccountMismatch] {
         try rows(of: uid).compactMap { row in
-            LeaseID(bytes: row.lease[...]).map {
-                AccountMismatch(account: row.account, client: row.client, lease: $0, at: row.at)
-            }
+            row.lease.map { AccountMismatch(account: row.account, client: row.client, lease: $0, at: row.at) }
         }
     }
 
@@ -55,35 +48,24 @@ final class AccountMismatches {
         try rows(of: uid).first { $0.client == Self.byOperator }.map { ($0.account, $0.at) }
     }
 
-    func erase(_ uid: Int64) throws {
-        delete.bind(1, uid)
-        try delete.run()
-    }
+    func erase(_ uid: Int64) throws { try sql.run("DELETE FROM account_mismatches WHERE uid = ?", uid) }
 
     private func write(_ uid: Int64, _ client: ClientID, _ account: AccountID, _ lease: [UInt8], _ at: Timestamp) throws
     {
-        insert.bind(1, uid)
-        insert.bind(2, Int64(bitPattern: client.rawValue))
-        insert.bind(3, account.text)
-        insert.bind(4, lease)
-        insert.bind(5, at.milliseconds)
-        try insert.run()
+        try sql.run(
+            """
+            INSERT INTO account_mismatches VALUES(?1, ?2, ?3, ?4, ?5)
+            ON CONFLICT DO UPDATE SET account = ?3, lease = ?4, at = ?5
+            """, uid, client, account.text, lease, at)
     }
 
-    private func rows(
-        of uid: Int64
-    ) throws -> [(client: ClientID, account: AccountID, lease: [UInt8], at: Timestamp)] {
-        byUser.bind(1, uid)
-        var rows: [(client: ClientID, account: AccountID, lease: [UInt8], at: Timestamp)] = []
-        while try byUser.next() {
-            guard let account = AccountID(byUser.text(1)) else { continue }
-            rows.append(
-                (
-                    ClientID(rawValue: UInt64(bitPattern: byUser.int(0))), account, byUser.blob(2),
-                    Timestamp(milliseconds: byUser.int(3))
-                ))
+    private func rows(of uid: Int64) throws -> [Row] {
+        try sql.all("SELECT client, account, lease, at FROM account_mismatches WHERE uid = ? ORDER BY at, client", uid)
+        { row in
+            let client: ClientID = try row[0]
+            let isCorrection: Bool = client == Self.byOperator && row.column(2).bytes.isEmpty
+            return try Row(client: client, account: row[1], lease: isCorrection ? nil : row[2] as LeaseID, at: row[3])
         }
-        return rows
     }
 }
 

@@ -37,37 +37,32 @@ final class TaskStore {
     private var savedTotals: UserTotals
 
     init(_ context: ShardContext, channels: Channels) throws {
-        let connection = context.connection
+        let sql: StatementCache = context.sql
         self.context = context
         self.channels = channels
-        users = try UsersTable(connection)
-        tombstones = try Tombstones(connection, key: context.keys.tombstone)
-        mismatches = try AccountMismatches(connection)
         queues = try TaskQueues(context)
-        tasks = try TasksTable(connection)
+        users = try UsersTable(sql, queues: queues)
+        tombstones = try Tombstones(sql, key: context.keys.tombstone)
+        mismatches = AccountMismatches(sql: sql)
+
+        tasks = TasksTable(sql: sql, queues: queues)
         graph = try Graph(context, channels: channels, queues: queues, tombstones: tombstones)
         datasets = try Datasets(context, channels: channels)
-        buckets = try BucketsTable(connection)
-        leases = try LeasesTable(connection, shard: context.shard)
-        refusals = try Refusals(connection)
-        observations = try ObservationsTable(connection)
-        revertMarks = try RevertMarks(connection)
-        exclusions = try Exclusions(connection)
-        jobs = try JobsTable(connection)
-        jobReports = JobReports(sql: StatementCache(connection))
-        streaks = Streaks(sql: StatementCache(connection), queues: queues)
-        trust = try TrustStatuses(connection)
-        confirmations = try Confirmations(connection)
-        known = try KnownAnswers(context)
+        buckets = BucketsTable(sql: sql, queues: queues)
+        leases = try LeasesTable(sql, shard: context.shard, queues: queues)
+        refusals = Refusals(sql)
+        observations = ObservationsTable(sql)
+        revertMarks = try RevertMarks(sql)
+        exclusions = try Exclusions(sql)
+        jobs = try JobsTable(sql)
+        jobReports = JobReports(sql: sql)
+        streaks = Streaks(sql: sql, queues: queues)
+        trust = try TrustStatuses(sql)
+        confirmations = try Confirmations(sql)
+        known = try KnownAnswers(context, queues: queues)
         totals = try context.load("totals") ?? UserTotals()
         savedTotals = totals
-        for (queue, entry) in try buckets.ready() {
-            if entry.apart == nil {
-                ready[queues.index(of: queue), default: ReadyBuckets()].put(entry)
-            } else {
-                apart[queues.index(of: queue), default: ReadyBuckets()].put(entry)
-            }
-        }
+        for bucket in try buckets.ready() { offer(bucket) }
     }
 
     var now: Timestamp { context.now }

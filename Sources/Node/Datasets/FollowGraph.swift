@@ -99,10 +99,9 @@ package struct FollowGraph: Sendable {
 private final class FollowCollection {
     private static let edgesAtOnce: Int = 2000
 
-    private let insertNode: Statement
-    private let insertList: Statement
-    private let insertFollow: Statement
-    private let selectEdges: Statement
+    private let sql: StatementCache
+    /// The last edge that ``nextEdges()`` returned. No name is empty.
+    private var lastEdge: (source: String, target: String) = ("", "")
     private var isAtEnd: Bool = false
 
     init(in folder: String) throws {
@@ -119,55 +118,39 @@ private final class FollowCollection {
             CREATE TABLE follows(source TEXT, target TEXT, at INTEGER, PRIMARY KEY(source, target)) WITHOUT ROWID;
             BEGIN;
             """)
-        insertNode = try connection.prepare("INSERT OR IGNORE INTO nodes VALUES(?) RETURNING 1")
-        insertList = try connection.prepare(
-            "INSERT INTO lists VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET at = max(at, excluded.at)")
-        insertFollow = try connection.prepare(
-            "INSERT INTO follows VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET at = max(at, excluded.at)")
-        selectEdges = try connection.prepare(
-            """
-            SELECT source, target FROM follows WHERE
-                NOT EXISTS(SELECT 1 FROM lists WHERE owner = source AND outgoing = 1 AND lists.at > follows.at)
-                AND NOT EXISTS(SELECT 1 FROM lists WHERE owner = target AND outgoing = 0 AND lists.at > follows.at)
-            ORDER BY source, target
-            """)
+        sql = StatementCache(connection)
     }
 
     /// Returns whether the node is new.
-    func declare(_ name: String) throws -> Bool {
-        insertNode.bind(1, name)
-        defer { insertNode.reset() }
-        return try insertNode.next()
-    }
+    func declare(_ name: String) throws -> Bool { try sql.run("INSERT OR IGNORE INTO nodes VALUES(?)", name) == 1 }
 
     func add(_ piece: FollowPiece) throws {
         let (owner, isOutgoing) = (piece.owner.folded, piece.direction == .followings)
-        insertList.bind(1, owner)
-        insertList.bind(2, isOutgoing ? 1 : 0)
-        insertList.bind(3, piece.at.milliseconds)
-        try insertList.run()
+        try sql.run(
+            "INSERT INTO lists VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET at = max(at, excluded.at)", owner, isOutgoing,
+            piece.at.milliseconds)
         for name in piece.names {
-            insertFollow.bind(1, isOutgoing ? owner : name.folded)
-            insertFollow.bind(2, isOutgoing ? name.folded : owner)
-            insertFollow.bind(3, piece.at.milliseconds)
-            try insertFollow.run()
+            try sql.run(
+                "INSERT INTO follows VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET at = max(at, excluded.at)",
+                isOutgoing ? owner : name.folded, isOutgoing ? name.folded : owner, piece.at.milliseconds)
         }
     }
 
     /// The next edges, in the order of their names. After `nil` it begins again.
     func nextEdges() throws -> [(source: String, target: String)]? {
         guard !isAtEnd else {
-            isAtEnd = false
+            (isAtEnd, lastEdge) = (false, ("", ""))
             return nil
         }
-        var edges: [(source: String, target: String)] = []
-        while edges.count < Self.edgesAtOnce, !isAtEnd {
-            if try selectEdges.next() {
-                edges.append((selectEdges.text(0), selectEdges.text(1)))
-            } else {
-                isAtEnd = true
-            }
-        }
+        let edges: [(source: String, target: String)] = try sql.all(
+            """
+            SELECT source, target FROM follows WHERE (source, target) > (?, ?)
+                AND NOT EXISTS(SELECT 1 FROM lists WHERE owner = source AND outgoing = 1 AND lists.at > follows.at)
+                AND NOT EXISTS(SELECT 1 FROM lists WHERE owner = target AND outgoing = 0 AND lists.at > follows.at)
+            ORDER BY source, target LIMIT ?
+            """, lastEdge.source, lastEdge.target, Self.edgesAtOnce
+        ) { try ($0[0], $0[1]) }
+        (isAtEnd, lastEdge) = (edges.count < Self.edgesAtOnce, edges.last ?? lastEdge)
         return edges
     }
 }

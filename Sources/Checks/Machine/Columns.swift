@@ -1,0 +1,94 @@
+import Coding
+import HashRing
+import ShardStore
+
+// How the values that many tables share are stored in a column. Reading refuses what no program has written.
+
+extension StoredRow {
+    /// Decodes a column that holds an encoded record.
+    func record<Record: Coded>(_ index: Int32) throws -> Record { try Record(encoded: self[index]) }
+}
+
+extension ShardID: ColumnProxy {}
+extension Lane: ColumnProxy {}
+extension Verdict: ColumnProxy {}
+
+extension ClientID: ColumnProxy {
+    package var columnValue: UInt64 { rawValue }
+
+    package init(columnValue: UInt64) { self.init(rawValue: columnValue) }
+}
+
+extension SlotID: ColumnProxy {
+    package var columnValue: UInt64 { rawValue }
+
+    package init(columnValue: UInt64) { self.init(rawValue: columnValue) }
+}
+
+extension Source: ColumnProxy {
+    package var columnValue: UInt64 { rawValue }
+
+    package init(columnValue: UInt64) { self.init(rawValue: columnValue) }
+}
+
+extension Timestamp: ColumnProxy {
+    package var columnValue: Int64 { milliseconds }
+
+    /// Refuses a time so far away that adding a duration could overflow.
+    package init?(columnValue: Int64) {
+        guard columnValue.magnitude < 1 << 62 else { return nil }
+        self.init(milliseconds: columnValue)
+    }
+}
+
+extension ServiceName: ColumnProxy {
+    package var columnValue: String { text }
+
+    package init?(columnValue: String) { self.init(columnValue) }
+}
+
+extension LeaseID: ColumnProxy {
+    package var columnValue: [UInt8] { bytes }
+
+    package init?(columnValue: [UInt8]) { self.init(bytes: columnValue) }
+}
+
+extension SecretHash: ColumnProxy {
+    package var columnValue: [UInt8] { bytes }
+
+    package init?(columnValue: [UInt8]) { self.init(columnValue) }
+}
+
+extension ScreenName: ColumnValue {
+    package func bind(to parameters: inout StatementParameters) { folded.bind(to: &parameters) }
+
+    /// Checks only the characters. A grant reads every name, and the full rule for a handle allocates.
+    package static func read(_ column: StoredColumn) -> ScreenName? {
+        let text: ShortText = ShortText(column.bytes)
+        let others: Int =
+            text.count - text.count(from: "a", through: "z") - text.count(from: "0", through: "9")
+        guard text.count > 0,
+            others == 0 || others == text.count(from: "_", through: "_") + text.count(from: "-", through: ".")
+        else { return nil }
+        return ScreenName(stored: text)
+    }
+}
+
+/// A number where that keeps its digits, else text.
+extension AccountID: ColumnValue {
+    package func bind(to parameters: inout StatementParameters) {
+        if let number = Int64(text), text.utf8.first != UInt8(ascii: "0") || text == "0" {
+            number.bind(to: &parameters)
+        } else {
+            text.bind(to: &parameters)
+        }
+    }
+
+    package static func read(_ column: StoredColumn) -> AccountID? {
+        switch column.storageClass {
+        case .integer: AccountID(number: column.integer)
+        case .text: AccountID(ShortText(column.bytes))
+        case .real, .blob, .null: nil
+        }
+    }
+}
