@@ -16,7 +16,7 @@ struct Bucket {
     /// How often a proven client gave the bucket back.
     var returned = 0
     /// When the bucket was set apart: since then its users are leased one by one. `nil` if they are leased together.
-    var apart: Timestamp?
+    var isolatedSince: Timestamp?
     /// Leases whose reports were complete, but left positions that wait for another client.
     var rounds = 0
     /// Agreeing observations that make a verdict; the service's setting when the bucket was formed.

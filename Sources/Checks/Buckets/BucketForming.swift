@@ -129,7 +129,7 @@ struct ReadyBuckets {
         var count: Int
         var waiting: Int
         var unproven: Int
-        var apart: Timestamp?
+        var isolatedSince: Timestamp?
         var isFresh: Bool
     }
 
@@ -141,7 +141,7 @@ struct ReadyBuckets {
     var oldest: TaskKey? { entries.first?.first }
 
     /// The earliest time at which one of the buckets was set apart. O(buckets).
-    var firstApart: Timestamp? { entries.compactMap(\.apart).min() }
+    var firstIsolated: Timestamp? { entries.compactMap(\.isolatedSince).min() }
 
     /// The index of the entry with this key, or its insertion point.
     private func place(_ epoch: Int64, _ first: TaskKey) -> Int {
@@ -161,7 +161,7 @@ struct ReadyBuckets {
     mutating func put(_ bucket: Bucket) {
         let entry = Entry(
             epoch: bucket.epoch.milliseconds, first: bucket.first, count: bucket.count, waiting: bucket.waiting,
-            unproven: bucket.unproven, apart: bucket.apart, isFresh: bucket.isFresh)
+            unproven: bucket.unproven, isolatedSince: bucket.isolatedSince, isFresh: bucket.isFresh)
         let place = place(entry.epoch, entry.first)
         if place < entries.count, entries[place].first == entry.first {
             entries[place] = entry

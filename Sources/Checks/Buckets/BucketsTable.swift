@@ -9,7 +9,8 @@ struct BucketsTable {
         try sql.run(
             "INSERT INTO buckets VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", bucket.first, bucket.count,
             bucket.state, bucket.waiting, bucket.attempts, bucket.rounds, bucket.redundancy, Self.flags(bucket),
-            bucket.uid, bucket.epoch, bucket.formed, bucket.outcomes, bucket.unproven, bucket.apart, bucket.returned)
+            bucket.uid, bucket.epoch, bucket.formed, bucket.outcomes, bucket.unproven, bucket.isolatedSince,
+            bucket.returned)
     }
 
     func save(_ bucket: Bucket) throws {
@@ -19,7 +20,7 @@ struct BucketsTable {
                 apart = ?, returned = ?, epoch = ?
             WHERE first = ?
             """, bucket.state, bucket.attempts, bucket.rounds, Self.flags(bucket), bucket.outcomes, bucket.waiting,
-            bucket.unproven, bucket.apart, bucket.returned, bucket.epoch, bucket.first)
+            bucket.unproven, bucket.isolatedSince, bucket.returned, bucket.epoch, bucket.first)
     }
 
     /// Saves a bucket whose range became shorter.
@@ -49,7 +50,7 @@ struct BucketsTable {
         let flags: Int = try row.count(7)
         let bucket: Bucket = try Bucket(
             first: queues.key(in: row, at: 0), state: row[2], attempts: row.count(4), unproven: row.count(12),
-            returned: row.count(14), apart: row[13], rounds: row.count(5), redundancy: row.count(6),
+            returned: row.count(14), isolatedSince: row[13], rounds: row.count(5), redundancy: row.count(6),
             hasEarlier: flags & 1 != 0, observed: flags & 2 != 0, uid: row[8], epoch: row[9], formed: row[10],
             outcomes: row[11])
         try row.require(0 <= bucket.uid && bucket.uid < 1 << 62, at: 8)

@@ -25,7 +25,7 @@ extension ClientStore {
         let cap = min(service.settings.maxOutstanding, client.capability.maxBuckets ?? service.settings.maxOutstanding)
         var answer = ReserveAnswer(cap: cap, outstanding: outstanding, slots: [])
         answer.isProven = client.isProven
-        if let key = reservation.key, let known = try remembered(key, of: client.id) {
+        if let key = reservation.key, let known = try earlierRequest(key, of: client.id) {
             guard !reservation.continues else { return try continuing(client, service, reservation, answer, open) }
             guard known.body == key.body else { return .refused(.idempotencyMismatch) }
             answer.replay = known.replay
@@ -83,7 +83,7 @@ extension ClientStore {
 
     /// The slots of an earlier request with this key. `nil` if the key has expired or no slot was, or may still be,
     /// granted.
-    private func remembered(
+    private func earlierRequest(
         _ key: Reservation.Key, of client: ClientID
     ) throws -> (body: [UInt8], replay: [ReplayedSlot])? {
         guard let row = try keys.find(key.key, of: client) else { return nil }

@@ -82,7 +82,7 @@ extension TaskStore {
                 number: 0, id: order.lease, first: bucket.first, count: bucket.count, client: order.client,
                 secret: order.secret, home: order.home, slot: order.slot, granted: now,
                 deadline: now.adding(seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds)), state: .live,
-                attempt: bucket.attempts + 1, users: waiting, reported: false,
+                attempt: bucket.attempts + 1, userCount: waiting, reported: false,
                 positions: waiting == bucket.count ? nil : positions, isProven: order.isProven))
         if settings.trust == .sampled { try confirmations.setNetwork(order.network, of: lease, in: order.service) }
         return .granted(try record(lease, bucket: bucket))
@@ -133,7 +133,7 @@ extension TaskStore {
     private func chooseApart(_ order: GrantOrder, from queue: Int, _ skipped: Set<TaskKey>) throws -> Bucket? {
         let leaseSeconds = settings(order.service).leaseSeconds
         guard
-            let entry = apart[queue]?.choose(
+            let entry = isolated[queue]?.choose(
                 allowance: 1, seed: context.choice,
                 excluded: {
                     !order.isProven && isReserved($0, leaseSeconds: leaseSeconds)
@@ -148,8 +148,8 @@ extension TaskStore {
     /// duration and doubles each time an unproven client fails to report. So unproven clients cannot hold a user until
     /// it fails.
     private func isReserved(_ entry: ReadyBuckets.Entry, leaseSeconds: Int) -> Bool {
-        guard let apart = entry.apart else { return false }
-        return now < apart.adding(seconds: leaseSeconds << min(entry.unproven, 16))
+        guard let since = entry.isolatedSince else { return false }
+        return now < since.adding(seconds: leaseSeconds << min(entry.unproven, 16))
     }
 
     /// Splits a bucket after its `count`-th waiting position and returns the front. The rest stays ready in its epoch.
@@ -166,7 +166,7 @@ extension TaskStore {
         rest.first = bucket.first.advanced(by: cut)
         rest.outcomes = Array(bucket.outcomes[cut...])
         rest.uid = bucket.uid == 0 ? 0 : bucket.uid + Int64(cut)
-        remembered.forget(bucket.first)
+        cache.forget(bucket.first)
         try buckets.saveShortened(front)
         try buckets.add(rest)
         if bucket.observed || bucket.waiting < bucket.count { try observations.split(bucket.first, at: cut) }

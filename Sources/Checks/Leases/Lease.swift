@@ -33,7 +33,7 @@ struct Lease {
     var state: State
     var attempt: Int
     /// The number of users that were granted.
-    var users: Int
+    var userCount: Int
     var reported: Bool
     /// The positions that were granted, a byte each; `nil`: all.
     var positions: [UInt8]?
@@ -57,9 +57,9 @@ struct Lease {
 extension TaskStore {
     /// The users of a bucket by position, from the cache if possible.
     func bucketUsers(_ bucket: Bucket) throws -> BucketUsers {
-        if let known = remembered.find(bucket.first), known.entries.count == bucket.count { return known }
+        if let known = cache.find(bucket.first), known.entries.count == bucket.count { return known }
         let users = try readUsers(from: bucket.first, count: bucket.count, neighboursFrom: bucket.uid)
-        remembered.keep(bucket.first, users)
+        cache.keep(bucket.first, users)
         return users
     }
 

@@ -37,8 +37,8 @@ extension TaskStore {
         }
         if bucket.attempts >= settings.maxAttempts {
             fail(&bucket, .attempts)
-        } else if bucket.apart == nil, bucket.waiting > 0, shouldSetApart(bucket, settings) {
-            bucket.apart = now
+        } else if bucket.isolatedSince == nil, bucket.waiting > 0, shouldSetApart(bucket, settings) {
+            bucket.isolatedSince = now
             bucket.unproven = 0
         }
         for position in bucket.outcomes.indices where bucket[position].reported { bucket[position].endLease() }
@@ -67,11 +67,12 @@ extension TaskStore {
         try leases.save(lease)
         context.note(.leaseEnded(lease.id))
         try graph.leaseEnded(lease)
-        if bucket.state == .closed { remembered.forget(bucket.first) }
+        if bucket.state == .closed { cache.forget(bucket.first) }
         let ending: OutboxEvent.Ending = how == .done ? .done : .released
         channels.emit(
             .leaseEnded(
-                client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.users, at: now),
+                client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.userCount, at: now
+            ),
             to: lease.home)
     }
 
@@ -97,7 +98,7 @@ extension TaskStore {
         case .givenBack, .releasedByReport, .cancelled:
             if lease.isProven {
                 bucket.returned += 1
-            } else if bucket.apart != nil {
+            } else if bucket.isolatedSince != nil {
                 bucket.unproven += 1
             }
         }
@@ -153,17 +154,17 @@ extension TaskStore {
 
     /// Adds a bucket to the index of grantable buckets, or updates its entry.
     func offer(_ bucket: Bucket) {
-        if bucket.apart == nil {
+        if bucket.isolatedSince == nil {
             ready[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
         } else {
-            apart[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
+            isolated[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
         }
     }
 
     /// Removes a bucket from the index of grantable buckets.
     func withdraw(_ bucket: Bucket) {
         let queue = queues.index(of: bucket.queue)
-        if bucket.apart == nil { ready[queue]?.remove(bucket) } else { apart[queue]?.remove(bucket) }
+        if bucket.isolatedSince == nil { ready[queue]?.remove(bucket) } else { isolated[queue]?.remove(bucket) }
     }
 
     /// When the next bucket that was set apart or held reaches `maxWaitSeconds`. O(buckets set apart).
@@ -172,7 +173,8 @@ extension TaskStore {
             guard let service = context.service(queue.service), service.state == .active else { return nil }
             let since =
                 queue.role == .held
-                ? ready[queue.id]?.entries.first.map { Timestamp(milliseconds: $0.epoch) } : apart[queue.id]?.firstApart
+                ? ready[queue.id]?.entries.first.map { Timestamp(milliseconds: $0.epoch) }
+                : isolated[queue.id]?.firstIsolated
             return since?.adding(seconds: service.settings.maxWaitSeconds)
         }.min()
     }
@@ -186,12 +188,12 @@ extension TaskStore {
             let entries =
                 queue.role == .held
                 ? (ready[queue.id]?.entries ?? []).filter { $0.epoch <= due.milliseconds }
-                : (apart[queue.id]?.entries ?? []).filter { $0.apart.map { $0 <= due } ?? false }
+                : (isolated[queue.id]?.entries ?? []).filter { $0.isolatedSince.map { $0 <= due } ?? false }
             for entry in entries.prefix(Limits.purgeRows) {
                 guard var bucket = try buckets.bucket(at: entry.first) else { continue }
                 fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)
                 try readyChanged(&bucket)
-                remembered.forget(bucket.first)
+                cache.forget(bucket.first)
             }
         }
     }

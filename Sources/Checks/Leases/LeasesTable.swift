@@ -29,7 +29,7 @@ final class LeasesTable {
         try sql.run(
             "INSERT INTO leases VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", lease.number,
             Self.bytes(lease.id), lease.first, lease.count, lease.client, lease.secret, lease.home, lease.slot,
-            lease.granted, lease.deadline, lease.ended, lease.dead, lease.state, lease.attempt, lease.users,
+            lease.granted, lease.deadline, lease.ended, lease.dead, lease.state, lease.attempt, lease.userCount,
             lease.reported, lease.positions, lease.isProven)
         live[lease.id] = lease
         changed.append(lease)
@@ -93,7 +93,7 @@ final class LeasesTable {
             number: row[0], id: LeaseID(shard: shard, secret: UInt128(bigEndian: id.loadUnaligned(as: UInt128.self))),
             first: queues.key(in: row, at: 2), count: row.count(3), client: row[4], secret: row[5], home: row[6],
             slot: row[7], granted: row[8], deadline: row[9], ended: row[10], dead: row[11], state: row[12],
-            attempt: row.count(13), users: row.count(14), reported: row[15], positions: row[16], isProven: row[17])
+            attempt: row.count(13), userCount: row.count(14), reported: row[15], positions: row[16], isProven: row[17])
         try row.require(lease.positions?.count ?? lease.count == lease.count, at: 16)
         return lease
     }

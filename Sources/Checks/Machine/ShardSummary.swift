@@ -152,7 +152,7 @@ extension TaskStore {
         for queue in queues.all where queue.role == .main {
             let held = queues.find(queue.marking, role: .held).flatMap { ready[$0]?.count } ?? 0
             let buckets =
-                (ready[queue.id]?.count ?? 0) + (apart[queue.id]?.count ?? 0) + (queue.waiting > 0 ? 1 : 0) + held
+                (ready[queue.id]?.count ?? 0) + (isolated[queue.id]?.count ?? 0) + (queue.waiting > 0 ? 1 : 0) + held
             guard buckets > 0, context.service(queue.service)?.state == .active else { continue }
             all.append(ShardSummary.Readiness(service: queue.service, lane: queue.lane, buckets: buckets))
         }

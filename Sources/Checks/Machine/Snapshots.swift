@@ -115,7 +115,7 @@ extension ShardMachine {
             try home.take(
                 .leaseEnded(
                     client: slot.client, slot: slot.id, lease: slot.lease, ending: ending,
-                    users: lease?.users ?? slot.allowance, at: context.now))
+                    users: lease?.userCount ?? slot.allowance, at: context.now))
         }
     }
 }

@@ -77,15 +77,15 @@ extension TaskStore {
                 }
             }
         }
-        if let apart = bucket.apart, events.contains(where: { $0.at >= apart }) {
-            events.append(EventRecord(at: apart, kind: "setApart", service: service))
+        if let since = bucket.isolatedSince, events.contains(where: { $0.at >= since }) {
+            events.append(EventRecord(at: since, kind: "setApart", service: service))
         }
         if let failure = bucket[position].failure, let last = events.map(\.at).max() {
             let isAgreed = mismatches.contains { mismatch in
                 mismatches.count { $0.account == mismatch.account } >= Limits.agreeingMismatches
             }
             let isAtOnce = failure == .attempts || failure == .accountMismatch && isAgreed
-            let end = (isHeld ? bucket.formed : bucket.apart)?.adding(seconds: settings(service).maxWaitSeconds)
+            let end = (isHeld ? bucket.formed : bucket.isolatedSince)?.adding(seconds: settings(service).maxWaitSeconds)
             events.append(
                 EventRecord(
                     at: isAtOnce ? last : max(last, end ?? last), kind: "failed", service: service,

@@ -172,7 +172,7 @@ extension TaskStore {
 
     /// When the first task of a queue that is neither leased nor finished was marked.
     private func oldestWaiting(_ queue: TaskQueue) throws -> Timestamp? {
-        let times = try [ready[queue.id]?.oldest, apart[queue.id]?.oldest].compactMap { first -> Timestamp? in
+        let times = try [ready[queue.id]?.oldest, isolated[queue.id]?.oldest].compactMap { first -> Timestamp? in
             guard let first, let bucket = try buckets.bucket(at: first) else { return nil }
             // A bucket that a revert reopened has not been waiting since its tasks arrived.
             return bucket.epoch > bucket.formed ? bucket.epoch : try tasks.arrival(of: first)

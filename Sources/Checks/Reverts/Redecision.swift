@@ -111,7 +111,7 @@ struct Redecision {
         }
         if bucket.attempts >= store.settings(service).maxAttempts { bucket.attempts = 0 }
         (bucket.rounds, bucket.unproven, bucket.returned) = (0, 0, 0)
-        bucket.apart = nil
+        bucket.isolatedSince = nil
         bucket.observed = true
     }
 

@@ -25,7 +25,7 @@ struct BucketMixer {
     /// The bucket to grant; `nil` if the list has no work for this client.
     func bucket() throws -> Bucket? {
         let base = try chooseBase()
-        if base?.apart != nil { return base }
+        if base?.isolatedSince != nil { return base }
         let known = try knownAnswers()
         let offers = try held.offers(for: order, limit: max(1, size - known.count)).filter { try !isBlocked($0.bucket) }
         guard base != nil || !offers.isEmpty else { return nil }
@@ -188,7 +188,7 @@ struct BucketBuilder {
         store.queues[bucket.queue].waiting = 0
         try store.buckets.add(bucket)
         store.offer(bucket)
-        if store.queues[bucket.queue].role == .mixed { store.remembered.keep(bucket.first, BucketUsers(users)) }
+        if store.queues[bucket.queue].role == .mixed { store.cache.keep(bucket.first, BucketUsers(users)) }
         return bucket
     }
 

@@ -158,7 +158,7 @@ extension TaskStore {
         case .ready:
             withdraw(bucket)
             bucket[position].dismissMismatch()
-            bucket.apart = nil
+            bucket.isolatedSince = nil
             offer(bucket)
         case .leased:
             if bucket[position].reported {
@@ -166,7 +166,7 @@ extension TaskStore {
             } else {
                 bucket[position].dismissMismatch()
             }
-            bucket.apart = nil
+            bucket.isolatedSince = nil
         case .closed: return
         }
         try buckets.save(bucket)

@@ -164,7 +164,7 @@ extension TaskStore {
             if try known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
         }
         // An account id may have changed.
-        if tally.existing > 0 { remembered = BucketCache() }
+        if tally.existing > 0 { cache = BucketCache() }
         return .added(tally)
     }
 
@@ -278,7 +278,7 @@ extension TaskStore {
     /// Evicts every bucket that contains the user from the cache.
     func forgetNames(of user: UserRow) throws {
         for task in try chain(from: user.last) {
-            if let bucket = try status(of: task.key).bucket?.bucket { remembered.forget(bucket.first) }
+            if let bucket = try status(of: task.key).bucket?.bucket { cache.forget(bucket.first) }
         }
     }
 }

@@ -66,7 +66,7 @@ extension TaskStore {
         }
         bucket[position] = .deleted
         try observations.erase(position, of: bucket.first)
-        remembered.forget(bucket.first)
+        cache.forget(bucket.first)
         switch bucket.state {
         case .ready: try readyChanged(&bucket)
         case .leased, .closed: try buckets.save(bucket)

@@ -30,8 +30,8 @@ final class TaskStore {
     /// The grantable buckets of each queue.
     var ready: [Int: ReadyBuckets] = [:]
     /// The buckets of each queue that were set apart. Their users are granted one by one.
-    var apart: [Int: ReadyBuckets] = [:]
-    var remembered = BucketCache()
+    var isolated: [Int: ReadyBuckets] = [:]
+    var cache = BucketCache()
     var observationCache = ObservationCache()
     var totals: UserTotals
     private var savedTotals: UserTotals
