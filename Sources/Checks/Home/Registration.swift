@@ -136,33 +136,6 @@ extension ClientStore {
         return .done
     }
 
-    // MARK: Operators
-
-    func quarantine(_ id: ClientID, reason: String) throws -> Outcome {
-        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
-        try update(id) { client in
-            if client.isRegistered { client.status = .quarantined }
-            client.reason = reason
-            client.throttledUntil = nil
-        }
-        try reputations.quarantine(id)
-        try activity.add(
-            "quarantined", of: id, at: context.now, details: [.init(name: "reason", value: .text(reason))])
-        return .done
-    }
-
-    func reinstate(_ id: ClientID) throws -> Outcome {
-        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
-        try update(id) { client in
-            if client.isRegistered { client.status = .active }
-            client.reason = nil
-            client.throttledUntil = nil
-            client.conduct = HomeClient.Conduct()
-        }
-        try reputations.reinstate(id)
-        try activity.add("reinstated", of: id, at: context.now)
-        return .done
-    }
 }
 
 /// Unregistration has three steps. The client becomes *ending* and gets no new slots. Each open slot is closed after

@@ -1,0 +1,127 @@
+// A quarantined client gets no leases until an operator reinstates it. Two rules lead there: the client malfunctions,
+// or its results are unreliable. An operator can also order it.
+
+/// The malfunction rules: warn, throttle, quarantine, each with its reason in the activity log, each reversible.
+extension ClientStore {
+    /// The number of successive windows with an offence that leads to quarantine.
+    private static let strikesUntilQuarantine = 3
+
+    /// Records an offence if too many of the client's ended buckets died.
+    func judgeDeaths(_ id: ClientID) throws {
+        guard let client = try clients.find(id), client.isRegistered else { return }
+        let rule = context.configuration.settings.malfunction
+        let (dead, ended) = (client.conduct.dead, client.conduct.ended)
+        if dead == 1, ended == 0 {
+            try activity.add("warned", of: id, at: context.now, details: [Self.reason("a bucket died")])
+        }
+        guard rule.enabled, ended >= rule.minimumBuckets, dead * 1000 > ended * rule.deadShareThousandths else {
+            return
+        }
+        try addStrike(id, "\(dead) of \(ended) buckets died")
+    }
+
+    /// A request was refused because the window is used up: the client asks faster than it can check.
+    func countRefusal(_ id: ClientID, cap: Int) throws {
+        let rule = context.configuration.settings.malfunction
+        var refused = 0
+        try update(id) { client in
+            client.lastAccessAt = context.now
+            if client.conduct.refusedFrom.adding(seconds: client.capability.windowSeconds) <= context.now {
+                client.conduct.refusedFrom = context.now
+                client.conduct.refused = 0
+            }
+            client.conduct.refused += 1
+            refused = client.conduct.refused
+        }
+        guard rule.enabled, refused > rule.windowFactor * cap else { return }
+        try update(id) { $0.conduct.refused = 0 }
+        try addStrike(id, "asked \(refused) times in one window after its users were used up")
+    }
+
+    private func addStrike(_ id: ClientID, _ reason: String) throws {
+        guard var client = try clients.find(id), client.status == .active || client.status == .throttled else {
+            return
+        }
+        let window = client.capability.windowSeconds
+        let sinceStrike = context.now.milliseconds - client.conduct.strikeAt.milliseconds
+        if client.conduct.strikes == 0 || sinceStrike > Int64(window) * 3000 {
+            client.conduct.strikes = 1
+            client.conduct.strikeAt = context.now
+        } else if sinceStrike >= Int64(window) * 1000 {
+            client.conduct.strikes += 1
+            client.conduct.strikeAt = context.now
+        }
+        client.reason = reason
+        if client.conduct.strikes >= Self.strikesUntilQuarantine {
+            client.status = .quarantined
+            client.throttledUntil = nil
+            try activity.add("quarantined", of: id, at: context.now, details: [Self.reason(reason)])
+        } else {
+            let isNew = !client.isThrottled(at: context.now)
+            client.status = .throttled
+            client.throttledUntil = context.now.adding(seconds: window)
+            if isNew { try activity.add("throttled", of: id, at: context.now, details: [Self.reason(reason)]) }
+        }
+        try clients.save(client)
+    }
+
+    private static func reason(_ text: String) -> EventRecord.Detail { .init(name: "reason", value: .text(text)) }
+}
+
+/// The rule for unreliable results. ``TrackRecord`` weighs the evidence.
+extension ClientStore {
+    /// Records the evidence, and updates the client's trust or quarantines it.
+    func recordEvidence(_ evidence: Evidence, about id: ClientID) throws {
+        try update(id) { client in
+            client.counters.agreeing += evidence.total.agreed
+            client.counters.judged += evidence.total.compared
+        }
+        switch try reputations.add(evidence, about: id) {
+        case nil: break
+        case .trusted: try activity.add("trusted", of: id, at: context.now, service: evidence.service)
+        case .trustLost(let since):
+            try activity.add("trustLost", of: id, at: context.now, service: evidence.service)
+            try requeueUnconfirmed(of: id, since: since)
+        case .unreliable(let since):
+            // The client sees the reason, so it has no figures.
+            _ = try quarantine(id, reason: "the agreement of its results for \(evidence.service) is too low")
+            try requeueUnconfirmed(of: id, since: since)
+        }
+    }
+
+    /// After a quarantine, distrusts the work of the client and its allies where mostly quarantined clients confirmed it.
+    func distrustAllies(of client: ClientID, _ status: TrustStatus) throws {
+        for id in [client] + status.allies where status.isQuarantined {
+            if let start = try reputations.startOfCollusion(of: id) { try requeueUnconfirmed(of: id, since: start) }
+        }
+    }
+}
+
+/// What an operator can order.
+extension ClientStore {
+    func quarantine(_ id: ClientID, reason: String) throws -> Outcome {
+        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
+        try update(id) { client in
+            if client.isRegistered { client.status = .quarantined }
+            client.reason = reason
+            client.throttledUntil = nil
+        }
+        try reputations.quarantine(id)
+        try activity.add(
+            "quarantined", of: id, at: context.now, details: [.init(name: "reason", value: .text(reason))])
+        return .done
+    }
+
+    func reinstate(_ id: ClientID) throws -> Outcome {
+        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
+        try update(id) { client in
+            if client.isRegistered { client.status = .active }
+            client.reason = nil
+            client.throttledUntil = nil
+            client.conduct = HomeClient.Conduct()
+        }
+        try reputations.reinstate(id)
+        try activity.add("reinstated", of: id, at: context.now)
+        return .done
+    }
+}
