@@ -79,7 +79,6 @@ package final class ShardFile {
             try Self.claim(connection, sql, shard: shard, cluster: cluster)
         }
         committedIndex = UInt64(bitPattern: try connection.number("SELECT applied FROM position"))
-
     }
 
     /// Stores the shard and cluster in a new file, or verifies them in an existing one.

@@ -60,13 +60,26 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
     }
 }
 
-extension TaskStore {
+/// Answers questions about accounts from what clients have found.
+final class AnswerReader {
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let observations: ObservationStore
+    private let graph: Graph
+
+    init(users: UsersTable, tasks: TaskStore, observations: ObservationStore, graph: Graph) {
+        self.users = users
+        self.tasks = tasks
+        self.observations = observations
+        self.graph = graph
+    }
+
     /// `nil` for a deleted user.
     func answer(about user: UserRow, to questions: [Question], asOf: Timestamp? = nil) throws -> AccountAnswer? {
         guard let reference = user.reference else { return nil }
         var answer = AccountAnswer(user: reference)
         for question in questions {
-            let findings: Findings = try findings(of: user, on: question, asOf: asOf)
+            let findings: Findings = try observations.findings(of: user, on: question, asOf: asOf)
             answer.flags.formUnion(findings.flags)
             guard let shown = findings.shown else {
                 if findings.state != .failed, !findings.isDisputed { answer.flags.insert(.notChecked) }
@@ -105,11 +118,11 @@ extension TaskStore {
         let rows: [UserRow] = try users.users(after + 1...Int64.max, limit: limit)
         let items: [AccountAnswer] = try rows.compactMap { user in
             guard let platform = user.name?.platform, user.last != nil,
-                try service.map({ try latest(of: user, service: $0) != nil }) ?? true,
+                try service.map({ try tasks.latest(of: user, service: $0) != nil }) ?? true,
                 asOf.map({ user.added <= $0 }) ?? true
             else { return nil }
             let asked: [Question] = try Question.allCases.filter {
-                try latest(of: user, service: $0.service(on: platform)) != nil
+                try tasks.latest(of: user, service: $0.service(on: platform)) != nil
             }
             return try answer(about: user, to: asked, asOf: asOf)
         }

@@ -18,7 +18,7 @@ struct Findings {
     /// Reads back to the last check that decided.
     ///
     /// - Parameter asOf: ignores later observations.
-    init(of user: UserRow, for service: ServiceName, asOf: Timestamp? = nil, in store: TaskStore) throws {
+    init(of user: UserRow, for service: ServiceName, asOf: Timestamp? = nil, in store: ObservationStore) throws {
         var reader = try DecisionReader(of: user, for: service, asOf: asOf, in: store)
         var checks: [Check] = []
         while reader.pending.isEmpty, let check = try reader.readCheck() { checks.append(check) }
@@ -75,7 +75,7 @@ struct Findings {
 
 /// Reads the deciding observations of one user and service, newest first. It skips the middle of each streak.
 private struct DecisionReader {
-    private let store: TaskStore
+    private let store: ObservationStore
     private let user: UserRow
     private let service: ServiceName
     private let asOf: Timestamp?
@@ -90,12 +90,12 @@ private struct DecisionReader {
     /// The streak whose first check is known to be of no use.
     private var unskippable: Int?
 
-    init(of user: UserRow, for service: ServiceName, asOf: Timestamp?, in store: TaskStore) throws {
+    init(of user: UserRow, for service: ServiceName, asOf: Timestamp?, in store: ObservationStore) throws {
         self.store = store
         self.user = user
         self.service = service
         self.asOf = asOf
-        checks = CheckReader(upTo: try store.latest(of: user, service: service), in: store)
+        checks = CheckReader(upTo: try store.tasks.latest(of: user, service: service), in: store)
     }
 
     mutating func readCheck() throws -> Check? {
@@ -154,21 +154,5 @@ extension AccountID {
     /// Whether the ids are equal, or one is the other with its last digits lost.
     func isSameAccount(as other: AccountID) -> Bool {
         self == other || isRounded(from: other) || other.isRounded(from: self)
-    }
-}
-
-extension TaskStore {
-    /// The findings of the built-in service that answers a question on the user's platform.
-    func findings(of user: UserRow, on question: Question, asOf: Timestamp? = nil) throws -> Findings {
-        guard let service = user.name.flatMap({ self.service(answering: question, on: $0.platform) }) else {
-            return Findings()
-        }
-        return try Findings(of: user, for: service.name, asOf: asOf, in: self)
-    }
-
-    func service(answering question: Question, on platform: Platform) -> Service? {
-        context.service(question.service(on: platform)).flatMap {
-            $0.platform == platform && question.isAnswered(by: $0) ? $0 : nil
-        }
     }
 }

@@ -6,7 +6,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     /// How a lease ended.
     package enum Ending: UInt8, Hashable, Sendable, CodedByProxy { case done = 1, released = 2 }
 
-    /// Concerns lists, and goes to the task store.
+    /// Concerns lists, and goes to ``GraphWork``.
     case graph(GraphEvent)
 
     /// From the catalog to all shards: the rows of this dataset are to be erased.
@@ -104,12 +104,12 @@ extension ShardMachine {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
         case .trustChanged(let client, let status):
-            try users.trust.set(status, of: client)
+            try parts.trust.statuses.set(status, of: client)
             try home.take(event)
-        case .graph(let event): try users.graph.take(event, from: source, in: users)
-        case .datasetDropped(let id): try users.datasets.drop(id)
-        case .revert(.order(let order)): try revertJobs.start(order)
-        case .revert(.distrust(let work)): try revertJobs.distrust(work)
+        case .graph(let event): try parts.graphWork.take(event, from: source)
+        case .datasetDropped(let id): try parts.datasets.drop(id)
+        case .revert(.order(let order)): try parts.revertJobs.start(order)
+        case .revert(.distrust(let work)): try parts.revertJobs.distrust(work)
         case .revert(.progress(let order, let counts, let isDone)):
             try home.reverts.noteProgress(order, counts, isDone: isDone, of: source)
         }

@@ -164,47 +164,47 @@ extension ShardMachine {
         switch entry.command {
         case .configure(let configuration):
             try context.configure(configuration)
-            users.leases.noteAllLive()
+            parts.leases.noteAllLive()
             return .done
         case .digest: return .digest(try beginDigest())
         case .jobStep:
             // A step of each kind, so that a long revert does not hold up the other jobs.
-            try users.jobStep()
-            try users.graph.step(in: users)
-            try revertJobs.step()
-            try users.datasets.step(in: users)
+            try parts.jobs.step()
+            try parts.graphWork.step()
+            try parts.revertJobs.step()
+            try parts.datasets.step()
             return .jobStep(more: hasJobs)
         case .purge:
-            try users.purge()
+            try parts.purge()
             try home.purge()
-            try users.datasets.purge()
+            try parts.datasets.purge()
             return .done
         case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
         case .outboxDelivered(let target, let through):
             try channels.delivered(target, through: through)
             return .done
         case .addUsers(let references, let marking, let replacingAccounts):
-            return try users.add(references, mark: marking, replacingAccounts: replacingAccounts)
-        case .addKnown(let answers, let service): return try users.addKnown(answers, to: service)
-        case .mark(let names, let marking): return try users.mark(names, marking)
-        case .markUnmarked(let marking): return try users.start(.markUnmarked, marking)
-        case .recheck(let names, let marking): return try users.recheck(names, marking)
-        case .recheckOlder(let moment, let marking): return try users.start(.recheck(olderThan: moment), marking)
+            return try parts.adding.add(references, mark: marking, replacingAccounts: replacingAccounts)
+        case .addKnown(let answers, let service): return try parts.adding.addKnown(answers, to: service)
+        case .mark(let names, let marking): return try parts.adding.mark(names, marking)
+        case .markUnmarked(let marking): return try parts.jobs.start(.markUnmarked, marking)
+        case .recheck(let names, let marking): return try parts.adding.recheck(names, marking)
+        case .recheckOlder(let moment, let marking): return try parts.jobs.start(.recheck(olderThan: moment), marking)
         case .reportedJob(let id, let marking, let moment):
             guard context.hasLongHistories else { return .refused(.notConfigured) }
-            return try users.start(moment.map { .recheck(olderThan: $0) } ?? .markUnmarked, marking, as: id)
-        case .deleteUser(let name): return try users.delete(name)
-        case .graph(let command): return try users.graph.apply(command, in: users)
-        case .dataset(let command): return try users.apply(command)
-        case .grant(let order): return try users.grant(order)
-        case .fence(let lease, let client): return try users.fence(lease, client: client)
-        case .cancel(let lease, let client): return try users.cancel(lease, client: client)
+            return try parts.jobs.start(moment.map { .recheck(olderThan: $0) } ?? .markUnmarked, marking, as: id)
+        case .deleteUser(let name): return try parts.deleting.delete(name)
+        case .graph(let command): return try parts.graphWork.apply(command)
+        case .dataset(let command): return try parts.datasetCalls.apply(command)
+        case .grant(let order): return try parts.granting.grant(order)
+        case .fence(let lease, let client): return try parts.holding.fence(lease, client: client)
+        case .cancel(let lease, let client): return try parts.holding.cancel(lease, client: client)
         case .report(let lease, let client, let secret, let rows, let release):
-            return try users.report(lease, client, secret, rows: rows, release: release)
-        case .renew(let lease, let client, let secret): return try users.renew(lease, client, secret)
-        case .giveBack(let lease, let client, let secret): return try users.giveBack(lease, client, secret)
-        case .lapse(let leases): return try users.lapse(leases)
-        case .release(let leases): return try users.release(leases)
+            return try parts.reporting.report(lease, client, secret, rows: rows, release: release)
+        case .renew(let lease, let client, let secret): return try parts.holding.renew(lease, client, secret)
+        case .giveBack(let lease, let client, let secret): return try parts.holding.giveBack(lease, client, secret)
+        case .lapse(let leases): return try parts.holding.lapse(leases)
+        case .release(let leases): return try parts.holding.release(leases)
         case .register(let id, let registration): return try home.register(id, registration)
         case .reserve(let reservation): return try home.reserve(reservation)
         case .ask(let slot, let lease, let shard): return try home.ask(slot, after: lease, shard: shard)

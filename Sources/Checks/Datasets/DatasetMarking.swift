@@ -1,46 +1,65 @@
-/// Has the accounts of one dataset checked, in steps of bounded size.
-struct DatasetMarking {
+/// Has the accounts of a dataset checked, in steps of bounded size.
+///
+/// A step throws ``CheckRefusal/unknownDataset`` if the dataset was dropped.
+final class DatasetMarking {
     private enum Effect { case requeued, running, kept }
 
-    private let store: TaskStore
-    private let tables: DatasetTables
-    private var part: DatasetPart
+    private let context: ShardContext
+    private let users: UsersTable
+    private let queues: TaskQueues
+    private let observations: ObservationStore
+    private let graph: Graph
+    private let datasets: Datasets
+    private let marker: TaskMarker
+    private let adding: AddingUsers
 
-    /// - Throws: ``CheckRefusal/unknownDataset`` if the dataset was dropped.
-    init(_ id: DatasetID, in store: TaskStore) throws {
-        self.store = store
-        tables = store.datasets.tables
-        part = try store.datasets.livePart(id)
+    init(
+        context: ShardContext, users: UsersTable, queues: TaskQueues, observations: ObservationStore, graph: Graph,
+        datasets: Datasets, marker: TaskMarker, adding: AddingUsers
+    ) {
+        self.context = context
+        self.users = users
+        self.queues = queues
+        self.observations = observations
+        self.graph = graph
+        self.datasets = datasets
+        self.marker = marker
+        self.adding = adding
     }
 
+    private var tables: DatasetTables { datasets.tables }
+
     /// Adds the accounts of the next rows as users, and marks those without an answer.
-    consuming func adoptNextRows(asking questions: [Question], lane: Lane) throws -> DatasetStep {
+    func adoptNextRows(of id: DatasetID, asking questions: [Question], lane: Lane) throws -> DatasetStep {
+        var part: DatasetPart = try datasets.livePart(id)
         guard part.state != .whole else { return DatasetStep() }
         part.questions = questions
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
-        let users: [UserReference] = rows.compactMap(\.user)
-        guard case .added(let tally) = try store.add(users, mark: nil, replacingAccounts: false) else {
+        let references: [UserReference] = rows.compactMap(\.user)
+        guard case .added(let tally) = try adding.add(references, mark: nil, replacingAccounts: false) else {
             throw CheckRefusal.notConfigured
         }
         let (blocked, mismatched) = (Set(tally.blocked), Set(tally.accountMismatches))
         for (position, row) in rows.filter({ $0.user != nil }).enumerated() {
-            guard !blocked.contains(position), let named = row.user, let user = try store.users.find(named.screenName)
+            guard !blocked.contains(position), let named = row.user, let user = try users.find(named.screenName)
             else {
                 try tables.deleteRow(row.number, of: part.id, uid: nil)
                 part.progress.blocked += 1
                 continue
             }
             let otherID: String = mismatched.contains(position) ? named.accountID?.text ?? "" : ""
-            try adopt(user, inRow: row.number, otherID: otherID, lane: lane)
+            try adopt(user, inRow: row.number, otherID: otherID, lane: lane, into: &part)
         }
-        part.progress.invalid += rows.count - users.count
-        part.progress.rows += rows.count - users.count
+        part.progress.invalid += rows.count - references.count
+        part.progress.rows += rows.count - references.count
         (part.state, part.nextRow) = (next == nil ? .whole : .adopting, next ?? 0)
-        store.datasets.save(part)
+        datasets.save(part)
         return DatasetStep(next: next)
     }
 
-    private mutating func adopt(_ user: UserRow, inRow row: Int, otherID: String, lane: Lane) throws {
+    private func adopt(_ user: UserRow, inRow row: Int, otherID: String, lane: Lane, into part: inout DatasetPart)
+        throws
+    {
         try tables.addMember(user.uid, row: row, of: part.id)
         part.progress.rows += 1
         guard try tables.firstRow(of: user.uid, in: part.id, otherID: otherID) == nil else { return }
@@ -48,7 +67,7 @@ struct DatasetMarking {
         if otherID.isEmpty {
             var user = user
             for question in part.questions { _ = try ask(question, about: &user, lane: lane, olderThan: nil) }
-            standing = try Standing(of: user, questions: part.questions, in: store)
+            standing = try Standing(of: user, questions: part.questions, in: observations)
         }
         try tables.save(
             DatasetAccount(uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing))
@@ -56,12 +75,13 @@ struct DatasetMarking {
     }
 
     /// Checks the accounts of the next rows again, unless they have an answer since `moment`.
-    func recheck(olderThan moment: Timestamp, from first: Int) throws -> DatasetStep {
+    func recheck(_ id: DatasetID, olderThan moment: Timestamp, from first: Int) throws -> DatasetStep {
+        let part: DatasetPart = try datasets.livePart(id)
         guard part.state == .whole else { throw CheckRefusal.unknownDataset }
         let (rows, next) = try tables.rows(of: part.id, from: first)
         var step = DatasetStep(next: next)
         for row in rows {
-            guard let name = row.user?.screenName, var user = try store.users.find(name),
+            guard let name = row.user?.screenName, var user = try users.find(name),
                 try tables.firstRow(of: user.uid, in: part.id) == row.number
             else { continue }
             let effects: [Effect] = try part.questions.map {
@@ -80,20 +100,20 @@ struct DatasetMarking {
     private func ask(_ question: Question, about user: inout UserRow, lane: Lane, olderThan moment: Timestamp?) throws
         -> Effect
     {
-        guard let platform = user.name?.platform, let service = store.service(answering: question, on: platform),
+        guard let platform = user.name?.platform, let service = context.service(answering: question, on: platform),
             service.state != .revoked
         else { return .kept }
-        let findings = try Findings(of: user, for: service.name, in: store)
+        let findings = try Findings(of: user, for: service.name, in: observations)
         if findings.state == .done, let last = findings.decision, moment.map({ last.at > $0 }) ?? true {
             return .kept
         }
         let marking = Marking(service: service.name, lane: lane)
-        let isNew: Bool = try store.recheck(user, marking, store.queues.queue(marking))
+        let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking))
         if findings.state == .unmarked, service.schema == .users {
-            let owner: OwnerID = store.graph.ownerID(user.uid, service.name)
-            try store.graph.lists.save(ListOwner(id: owner, depth: ListOwner.outsideCrawl))
+            let owner: OwnerID = graph.ownerID(user.uid, service.name)
+            try graph.lists.save(ListOwner(id: owner, depth: ListOwner.outsideCrawl))
         }
-        user = try store.users.find(uid: user.uid) ?? user
+        user = try users.find(uid: user.uid) ?? user
         return isNew ? .requeued : .running
     }
 }

@@ -27,7 +27,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// A row has another id than the one that is stored for its name. It can get no answer.
     static let otherAccount: Standing = Standing(proxy: Bit.failed | Bit.otherAccount)
 
-    init(of user: UserRow, questions: [Question], in store: TaskStore) throws {
+    init(of user: UserRow, questions: [Question], in store: ObservationStore) throws {
         var bits: Int = user.name?.platform == .bluesky ? Bit.bluesky : 0
         for question in questions {
             let findings: Findings = try store.findings(of: user, on: question)

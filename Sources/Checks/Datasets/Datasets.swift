@@ -11,6 +11,7 @@ final class Datasets {
     let tables: DatasetTables
     private let context: ShardContext
     private let channels: Channels
+    private let users: UsersTable
     /// The parts that are not erased.
     private var parts: [DatasetID: DatasetPart]
     /// What this log entry has changed.
@@ -18,10 +19,11 @@ final class Datasets {
     private var changedUsers: Set<Int64> = []
     private var changedTasks: [TaskKey] = []
 
-    init(_ context: ShardContext, channels: Channels) throws {
+    init(_ context: ShardContext, channels: Channels, users: UsersTable) throws {
         let sql: StatementCache = context.sql
         self.context = context
         self.channels = channels
+        self.users = users
         catalog = try DatasetCatalog(context, sql)
         tables = DatasetTables(sql: sql)
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
@@ -63,9 +65,9 @@ final class Datasets {
     func noteChange(ofTask key: TaskKey) { if isInUse { changedTasks.append(key) } }
 
     /// Counts the changed users again, and writes the changed parts.
-    func finishEntry(in store: TaskStore) throws {
+    func finishEntry(in store: ObservationStore) throws {
         guard isInUse else { return }
-        for key in changedTasks { if let task = try store.tasks.task(key) { changedUsers.insert(task.uid) } }
+        for key in changedTasks { if let task = try store.tasks.table.task(key) { changedUsers.insert(task.uid) } }
         for uid in changedUsers.sorted() { try recount(uid, in: store) }
         for id in changedParts.sorted() {
             guard let part = parts[id] else { continue }
@@ -75,9 +77,9 @@ final class Datasets {
         (changedParts, changedUsers, changedTasks) = ([], [], [])
     }
 
-    private func recount(_ uid: Int64, in store: TaskStore) throws {
+    private func recount(_ uid: Int64, in store: ObservationStore) throws {
         for var account in try tables.accounts(of: uid) where account.otherID.isEmpty {
-            guard let part = parts[account.dataset], !part.isDropped, let user = try store.users.find(uid: uid) else {
+            guard let part = parts[account.dataset], !part.isDropped, let user = try users.find(uid: uid) else {
                 continue
             }
             let standing = try Standing(of: user, questions: part.questions, in: store)
@@ -125,12 +127,12 @@ final class Datasets {
         save(DatasetPart(id: id, state: .erasing))
     }
 
-    func erase(_ id: DatasetID, in store: TaskStore) throws -> DatasetStep {
+    func erase(_ id: DatasetID) throws -> DatasetStep {
         try drop(id)
         guard parts[id] != nil else { return DatasetStep() }
         let (rows, next) = try tables.rows(of: id, from: 0)
         for row in rows {
-            let uid: Int64? = try row.user.flatMap { try store.users.find($0.screenName)?.uid }
+            let uid: Int64? = try row.user.flatMap { try users.find($0.screenName)?.uid }
             try tables.deleteRow(row.number, of: id, uid: uid)
             if let uid { try tables.deleteAccounts(of: uid, in: id) }
         }
@@ -138,12 +140,12 @@ final class Datasets {
         return DatasetStep(next: next)
     }
 
-    /// Whether ``step(in:)`` has work to do.
+    /// Whether ``step()`` has work to do.
     var hasWork: Bool { parts.values.contains { $0.state == .erasing } }
 
-    func step(in store: TaskStore) throws {
+    func step() throws {
         guard let id = parts.values.filter({ $0.state == .erasing }).map(\.id).min() else { return }
-        _ = try erase(id, in: store)
+        _ = try erase(id)
     }
 
     func purge() throws {
@@ -154,8 +156,9 @@ final class Datasets {
 
     /// Drops the datasets that a backup does not hold whole: those that were added, replaced or deleted while its
     /// shards were copied.
-    static func reconcile(_ stores: [TaskStore]) throws {
-        let current: [TaskStore] = stores.filter(\.context.hasDatasets)
+    static func reconcile(_ stores: [(datasets: Datasets, observations: ObservationStore)]) throws {
+        let current: [(datasets: Datasets, observations: ObservationStore)] = stores.filter(
+            \.datasets.context.hasDatasets)
         let published: [DatasetID] = try current.flatMap { try $0.datasets.catalog.publishedIDs() }
         let whole = Set(published.filter { id in stores.allSatisfy { $0.datasets.whole(id) != nil } })
         let known: [DatasetID] = try current.flatMap {
@@ -166,7 +169,7 @@ final class Datasets {
                 try store.datasets.catalog.delete(id)
                 try store.datasets.drop(id)
             }
-            try store.datasets.finishEntry(in: store)
+            try store.datasets.finishEntry(in: store.observations)
         }
     }
 }

@@ -135,7 +135,6 @@ extension ClientStore {
         )
         return .done
     }
-
 }
 
 /// Unregistration has three steps. The client becomes *ending* and gets no new slots. Each open slot is closed after

@@ -16,62 +16,89 @@ package struct LeaseDeadline: Hashable, Sendable, NumberedRecord {
     }
 }
 
-extension TaskStore {
+/// Ends a lease, and decides what becomes of the users that it leaves without a verdict.
+final class LeaseEnding {
+    private let context: ShardContext
+    private let channels: Channels
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let leases: LeasesTable
+    private let graph: Graph
+    private let marker: TaskMarker
+    private let held: HeldUsers
+
+    init(
+        context: ShardContext, channels: Channels, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
+        leases: LeasesTable, graph: Graph, marker: TaskMarker, held: HeldUsers
+    ) {
+        self.context = context
+        self.channels = channels
+        self.users = users
+        self.tasks = tasks
+        self.buckets = buckets
+        self.leases = leases
+        self.graph = graph
+        self.marker = marker
+        self.held = held
+    }
+
     /// Ends a live lease. Its bucket is closed, or becomes ready again in its old epoch if tasks remain.
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
-        let service = service(of: lease.first)
-        let settings = settings(service)
+        let service = tasks.service(of: lease.first)
+        let settings = context.settings(service)
         for position in bucket.outcomes.indices where bucket[position].isKnown { bucket[position] = .deleted }
         var observed = isObserved(bucket, how)
         if observed { bucket.observed = true }
         let left = bucket.waiting
-        queues.count(service) {
+        tasks.queues.count(service) {
             $0.leased -= left
             $0.bucketed += left
         }
         countAttempt(of: lease, how, left: left, &bucket)
         try raiseMarked(&bucket)
         if settings.trust == .sampled, let sampled = context.service(service) {
-            try HeldUsers(store: self, service: sampled, lane: lane(of: bucket.first)).collect(from: &bucket)
+            try held.collect(from: &bucket, for: sampled, lane: tasks.lane(of: bucket.first))
             observed = isObserved(bucket, how)
         }
         if bucket.attempts >= settings.maxAttempts {
-            fail(&bucket, .attempts)
+            buckets.fail(&bucket, .attempts)
         } else if bucket.isolatedSince == nil, bucket.waiting > 0, shouldSetApart(bucket, settings) {
-            bucket.isolatedSince = now
+            bucket.isolatedSince = context.now
             bucket.unproven = 0
         }
         for position in bucket.outcomes.indices where bucket[position].reported { bucket[position].endLease() }
         if observed {
-            try exclusions.add(lease.client, bucket.first, bucket.count, until: Exclusions.forEver)
+            try buckets.exclusions.add(lease.client, bucket.first, bucket.count, until: Exclusions.forEver)
         }
         switch how {
         case .givenBack, .releasedByReport, .cancelled:
             // A client that gives a bucket back must not get the same users again at once.
             if settings.coolDownSeconds > 0 {
-                let until = now.adding(seconds: settings.coolDownSeconds).milliseconds
-                try exclusions.add(lease.client, lease.first, lease.count, until: until)
+                let until = context.now.adding(seconds: settings.coolDownSeconds).milliseconds
+                try buckets.exclusions.add(lease.client, lease.first, lease.count, until: until)
             }
         case .live, .done, .expired: break
         }
         if context.rules.mayCloseBucket(waiting: bucket.waiting) {
             bucket.state = .closed
-            try exclusions.bucketClosed(bucket)
+            try buckets.exclusions.bucketClosed(bucket)
         } else {
             bucket.state = .ready
-            offer(bucket)
+            buckets.offer(bucket)
         }
-        try buckets.save(bucket)
+        try buckets.table.save(bucket)
         lease.state = how
-        lease.ended = now
+        lease.ended = context.now
         try leases.save(lease)
         context.note(.leaseEnded(lease.id))
         try graph.leaseEnded(lease)
-        if bucket.state == .closed { cache.forget(bucket.first) }
+        if bucket.state == .closed { buckets.forgetNames(in: bucket.first) }
         let ending: OutboxEvent.Ending = how == .done ? .done : .released
         channels.emit(
             .leaseEnded(
-                client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.userCount, at: now
+                client: lease.client, slot: lease.slot, lease: lease.id, ending: ending, users: lease.userCount,
+                at: context.now
             ),
             to: lease.home)
     }
@@ -113,7 +140,7 @@ extension TaskStore {
         bucket.outcomes.allSatisfy { !PositionOutcome(byte: $0).isWaiting || PositionOutcome(byte: $0).isMismatched }
             || bucket.unproven >= settings.maxAttempts || bucket.rounds >= bucket.redundancy + settings.maxAttempts
             || bucket.returned >= settings.maxAttempts
-                && bucket.formed.adding(seconds: settings.maxWaitSeconds) <= now
+                && bucket.formed.adding(seconds: settings.maxWaitSeconds) <= context.now
     }
 
     /// Users that were marked urgent while they were leased go to the urgent lane now.
@@ -123,78 +150,16 @@ extension TaskStore {
         for position in bucket.outcomes.indices where bucket[position].raised && !bucket[position].isWaiting {
             bucket[position].raised = false
         }
-        let service = service(of: bucket.first)
-        let entries = try bucketUsers(bucket).entries
+        let service = tasks.service(of: bucket.first)
+        let entries = try buckets.bucketUsers(bucket).entries
         for position in raised {
             guard let user = try users.find(uid: entries[position].uid) else { continue }
             bucket[position] = .moved
-            try appendUrgent(user, service)
+            try marker.appendUrgent(user, service)
         }
-        queues.count(service) {
+        tasks.queues.count(service) {
             $0.bucketed -= raised.count
             $0.pending += raised.count
-        }
-    }
-
-    /// Fails all waiting positions, or those in `positions`. They stay failed until they are rechecked.
-    func fail(_ bucket: inout Bucket, _ failure: TaskFailure, positions: Range<Int>? = nil) {
-        var waiting = 0
-        for position in positions ?? bucket.outcomes.indices where bucket[position].isWaiting {
-            bucket[position] = .failed(bucket[position].isMismatched ? .accountMismatch : failure)
-            datasets.noteChange(ofTask: bucket.first.advanced(by: position))
-            waiting += 1
-        }
-        queues.count(service(of: bucket.first)) {
-            $0.bucketed -= waiting
-            $0.failed += waiting
-        }
-    }
-
-    // MARK: Users that are leased one by one
-
-    /// Adds a bucket to the index of grantable buckets, or updates its entry.
-    func offer(_ bucket: Bucket) {
-        if bucket.isolatedSince == nil {
-            ready[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
-        } else {
-            isolated[queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
-        }
-    }
-
-    /// Removes a bucket from the index of grantable buckets.
-    func withdraw(_ bucket: Bucket) {
-        let queue = queues.index(of: bucket.queue)
-        if bucket.isolatedSince == nil { ready[queue]?.remove(bucket) } else { isolated[queue]?.remove(bucket) }
-    }
-
-    /// When the next bucket that was set apart or held reaches `maxWaitSeconds`. O(buckets set apart).
-    var nextGivingUp: Timestamp? {
-        queues.all.compactMap { queue in
-            guard let service = context.service(queue.service), service.state == .active else { return nil }
-            let since =
-                queue.role == .held
-                ? ready[queue.id]?.entries.first.map { Timestamp(milliseconds: $0.epoch) }
-                : isolated[queue.id]?.firstIsolated
-            return since?.adding(seconds: service.settings.maxWaitSeconds)
-        }.min()
-    }
-
-    /// Fails a bounded number of users that were set apart or held and got no verdict within `maxWaitSeconds`. Skips
-    /// services that are not active.
-    func giveUpApart() throws {
-        for queue in queues.all {
-            guard let service = context.service(queue.service), service.state == .active else { continue }
-            let due = now.adding(seconds: -service.settings.maxWaitSeconds)
-            let entries =
-                queue.role == .held
-                ? (ready[queue.id]?.entries ?? []).filter { $0.epoch <= due.milliseconds }
-                : (isolated[queue.id]?.entries ?? []).filter { $0.isolatedSince.map { $0 <= due } ?? false }
-            for entry in entries.prefix(Limits.purgeRows) {
-                guard var bucket = try buckets.bucket(at: entry.first) else { continue }
-                fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)
-                try readyChanged(&bucket)
-                cache.forget(bucket.first)
-            }
         }
     }
 }

@@ -15,7 +15,7 @@ package struct ShardKeys: Sendable {
     }
 }
 
-/// State shared by both stores while an entry is applied: time, random seed and the registry's configuration.
+/// State shared by all parts of a shard while an entry is applied: time, random seed and the registry's configuration.
 ///
 /// Nothing in apply reads a clock.
 final class ShardContext {

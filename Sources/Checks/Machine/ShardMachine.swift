@@ -19,8 +19,7 @@ package final class ShardMachine {
     package let file: ShardFile
     let context: ShardContext
     package let channels: Channels
-    let users: TaskStore
-    let revertJobs: RevertJobs
+    let parts: ShardParts
     let home: ClientStore
     /// Set after a failed apply or commit. The open transaction is then in an unknown state, so no more entries are
     /// accepted.
@@ -46,13 +45,13 @@ package final class ShardMachine {
         appliedIndex = file.committedIndex
         context = try ShardContext(shard: shard, file: file, keys: keys)
         channels = try Channels(file.sql)
-        users = try TaskStore(context, channels: channels)
-        home = try ClientStore(context, channels: channels, trust: users.trust, isMeasuring: users.measuresClients)
-        revertJobs = try RevertJobs(users)
+        parts = try ShardParts(context, channels: channels)
+        home = try ClientStore(
+            context, channels: channels, trust: parts.trust.statuses, isMeasuring: parts.trust.measuresClients)
     }
 
     /// Whether a durable job waits.
-    var hasJobs: Bool { users.jobs.count > 0 || users.graph.hasWork || revertJobs.hasWork || users.datasets.hasWork }
+    var hasJobs: Bool { parts.hasJobs }
 
     /// Replaces the standard rules.
     package func follow(_ rules: any ShardRules) { context.rules = rules }
@@ -78,11 +77,9 @@ package final class ShardMachine {
                 if let bytes = entry.command {
                     applying = entry.index
                     let outcome = try context.rules.apply(CommandEnvelope(encoded: bytes), to: self)
-                    try users.graph.finishEntry(in: users)
-                    try users.formDue()
-                    try users.datasets.finishEntry(in: users)
+                    try parts.finishEntry()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))
-                    leases += users.takeLeaseChanges()
+                    leases += parts.leaseReader.takeLeaseChanges()
                 }
                 appliedIndex = entry.index
             }
@@ -122,15 +119,15 @@ package final class ShardMachine {
     package func flush() throws {
         try context.flush()
         try channels.flush()
-        try users.flush()
+        try parts.flush()
         try home.flush()
     }
 
     /// The shard's summary. Called after each batch and after opening.
     package func summary() throws -> ShardSummary {
         ShardSummary(
-            applied: appliedIndex, time: context.now, ready: users.readiness, jobs: hasJobs,
-            nextPurge: [try users.nextPurge(), try home.nextPurge(), users.datasets.catalog.nextExpiry]
+            applied: appliedIndex, time: context.now, ready: parts.buckets.readiness, jobs: hasJobs,
+            nextPurge: [try parts.nextPurge(), try home.nextPurge(), parts.datasets.catalog.nextExpiry]
                 .compactMap { $0 }.min())
     }
 
@@ -143,7 +140,6 @@ package final class ShardMachine {
         defer { context.asked = nil }
         return try context.rules.answer(query, from: self)
     }
-
 }
 
 /// A log entry that cannot be decoded. The replica halts, because skipping the entry would make replicas diverge.

@@ -43,14 +43,14 @@ extension ShardMachine {
     /// Whether the file still holds parts of a user or dataset that was deleted: rows that a job has yet to erase, or
     /// events on their way to other shards. That ends by itself.
     package func holdsDeletedData() throws -> Bool {
-        if try users.graph.jobs.isErasingUsers || users.datasets.hasWork { return true }
+        if try parts.graph.jobs.isErasingUsers || parts.datasets.hasWork { return true }
         return try channels.heads.contains { head in
             try channels.events(head.target, after: head.first - 1, limit: .max).events.contains { event in
                 // A backup copies the catalog first, so the other shards must have heard from it by then.
                 if case .datasetDropped = event { return true }
                 guard case .graph(.found(let findings)) = event else { return false }
                 return try findings.flatMap(\.users).contains {
-                    try users.graph.deleted.hides(users.graph.key($0.screenName))
+                    try parts.graph.deleted.hides(parts.graph.key($0.screenName))
                 }
             }
         }
@@ -73,7 +73,7 @@ extension ShardMachine {
     ///   the events in between are lost. They carry client statistics and the ends of leases.
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
-    /// - They also carry deletions and discovered users. ``Graph`` repeats those.
+    /// - They also carry deletions and discovered users. ``GraphWork`` repeats those.
     /// - A dataset that some shards do not hold whole is dropped.
     /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
@@ -92,9 +92,10 @@ extension ShardMachine {
                 to.channels.take(source, through: from.channels.sent(to: target).delivered)
             }
         }
-        if losesEvents { try Graph.reconcile(machines.sorted { $0.key < $1.key }.map(\.value.users)) }
-        try Datasets.reconcile(machines.sorted { $0.key < $1.key }.map(\.value.users))
-        let orders = try machines.keys.sorted().flatMap { try machines[$0]?.revertJobs.orders() ?? [] }
+        let parts: [ShardParts] = machines.sorted { $0.key < $1.key }.map(\.value.parts)
+        if losesEvents { try GraphWork.reconcile(parts.map(\.graphWork)) }
+        try Datasets.reconcile(parts.map { ($0.datasets, $0.observations) })
+        let orders = try machines.keys.sorted().flatMap { try machines[$0]?.parts.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {
             guard let machine = machines[shard] else { continue }
             try machine.file.openTransaction()
@@ -108,7 +109,7 @@ extension ShardMachine {
         context.begin(stamp: context.now, seed: RandomSeed(rawValue: 0))
         for slot in home.slots.living {
             guard let keeper = machines[slot.lease.shard] else { continue }
-            let lease = try keeper.users.leases.find(slot.lease)
+            let lease = try keeper.parts.leases.find(slot.lease)
             // An ask that was never counted is settled by the shard's next leader.
             guard lease?.state != .live, lease != nil || slot.isCounted else { continue }
             let ending: OutboxEvent.Ending = lease?.state == .done ? .done : .released

@@ -23,11 +23,11 @@ struct Check {
 
 /// Reads a user's checks for one service, newest first. A reader of the present stops after one or two.
 struct CheckReader {
-    private let store: TaskStore
+    private let store: ObservationStore
     /// The last task of the next check.
     private var upcoming: TaskKey?
 
-    init(upTo last: TaskKey?, in store: TaskStore) {
+    init(upTo last: TaskKey?, in store: ObservationStore) {
         self.store = store
         upcoming = last
     }
@@ -36,12 +36,12 @@ struct CheckReader {
 
     mutating func next() throws -> Check? {
         guard let last = upcoming else { return nil }
-        let status: TaskStatus = try store.status(of: last)
+        let status: TaskStatus = try store.tasks.status(of: last)
         var tasks: [ObservedTask] = [try store.observed(status)]
-        upcoming = try store.task(before: store.tasks.task(last))
-        while let key = upcoming, case let earlier = try store.status(of: key), earlier.outcome == .moved {
+        upcoming = try store.tasks.task(before: store.tasks.table.task(last))
+        while let key = upcoming, case let earlier = try store.tasks.status(of: key), earlier.outcome == .moved {
             tasks.insert(try store.observed(earlier), at: 0)
-            upcoming = try store.task(before: store.tasks.task(key))
+            upcoming = try store.tasks.task(before: store.tasks.table.task(key))
         }
         return Check(tasks: tasks, state: status.state)
     }

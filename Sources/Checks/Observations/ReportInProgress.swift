@@ -80,7 +80,7 @@ struct ReportInProgress {
     }
 
     /// The row that this lease reported for a position, in this report or an earlier one.
-    mutating func taken(_ position: Int, by store: TaskStore) throws -> ObservationRow? {
+    mutating func taken(_ position: Int, by store: ObservationStore) throws -> ObservationRow? {
         if let row = rows.last(where: { $0.position == position }) { return row }
         let earlier = try earlierRows ?? store.rows(of: lease)
         earlierRows = earlier

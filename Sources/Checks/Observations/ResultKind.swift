@@ -16,7 +16,7 @@ protocol ResultKind {
     static func agree(_ first: ObservationRow, _ second: ObservationRow) -> Bool
 
     /// - Parameter isPreview: if set, the instance must write nothing.
-    init(_ lease: Lease, in store: TaskStore, isPreview: Bool)
+    init(_ lease: Lease, for service: ServiceName, context: ShardContext, graph: Graph, isPreview: Bool)
 
     /// Takes a row for a user that the lease has not reported yet. It may complete or change `observation`.
     func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> RowOutcome
@@ -40,7 +40,7 @@ protocol SingleRowKind: ResultKind {
 }
 
 extension SingleRowKind {
-    init(_ lease: Lease, in store: TaskStore, isPreview: Bool) { self.init() }
+    init(_ lease: Lease, for service: ServiceName, context: ShardContext, graph: Graph, isPreview: Bool) { self.init() }
 
     func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) -> RowOutcome { .whole }
 

@@ -38,7 +38,7 @@ struct CurrentVerdict {
 }
 
 /// Folds the observations of one user and service into verdicts with periods of validity.
-private struct VerdictHistory {
+struct VerdictHistory {
     /// An observation with the rule that it was counted under.
     private struct Vote {
         var observation: Observation
@@ -115,68 +115,5 @@ private struct VerdictHistory {
             record.validFrom = moment
             records.append(record)
         }
-    }
-}
-
-extension TaskStore {
-    /// A user's verdicts for one service or all, oldest first. They are derived from the observations, so a recheck
-    /// or a revert adds to the history and overwrites nothing (I7).
-    ///
-    /// - Parameter only: ignores every other verdict, which then closes nothing.
-    func history(of user: UserRow, service: ServiceName? = nil, only: Verdict? = nil) throws -> [VerdictRecord] {
-        let tasks = try observedTasks(upTo: user.last, service: service)
-        var seen: Set<ServiceName> = []
-        let records = tasks.filter { seen.insert($0.service).inserted }
-            .flatMap { VerdictHistory(tasks, service: $0.service, only: only).records }
-        return records.enumerated()
-            .sorted { ($0.element.validFrom, $0.offset) < ($1.element.validFrom, $1.offset) }.map(\.element)
-    }
-
-    /// The last record of ``history(of:service:only:)`` that is still valid. `last` is the service's latest task.
-    ///
-    /// A verdict that no revert has touched closes all before it, so older checks are not read.
-    func currentRecord(upTo last: TaskKey?, service: ServiceName) throws -> VerdictRecord? {
-        var checks = CheckReader(upTo: last, in: self)
-        var tasks: [ObservedTask] = []
-        while let check = try checks.next() {
-            tasks.insert(contentsOf: check.tasks, at: 0)
-            if !check.wasEverReverted, !check.decisions().isEmpty { break }
-        }
-        return VerdictHistory(tasks, service: service, only: nil).records.last { $0.validTo == nil }
-    }
-
-    /// The verdict that the service's task `last` and those before it make. It reads back to the last check that decided.
-    func currentVerdict(upTo last: TaskKey?, service: ServiceName) throws -> CurrentVerdict {
-        var checks = CheckReader(upTo: last, in: self)
-        var tasks: [ObservedTask] = []
-        while let check = try checks.next() {
-            tasks.insert(contentsOf: check.tasks, at: 0)
-            if !check.decisions(counting: { !$0.isReverted }).isEmpty { break }
-        }
-        return CurrentVerdict(tasks, service: service)
-    }
-
-    /// The task `last` and the user's earlier tasks, of one service or all, oldest first.
-    func observedTasks(upTo last: TaskKey?, service: ServiceName? = nil) throws -> [ObservedTask] {
-        try chain(from: last).reversed().compactMap { task in
-            guard service == nil || service == self.service(of: task.key) else { return nil }
-            return try observed(status(of: task.key))
-        }
-    }
-
-    func observed(_ status: TaskStatus) throws -> ObservedTask {
-        let bucket = status.bucket?.bucket
-        return try reloaded(
-            ObservedTask(
-                key: status.key, service: service(of: status.key), bucket: bucket?.first,
-                redundancy: bucket?.redundancy ?? 1, isMoved: status.outcome == .moved))
-    }
-
-    /// The task with its observations as they are stored now.
-    func reloaded(_ task: ObservedTask) throws -> ObservedTask {
-        guard let bucket = task.bucket else { return task }
-        var task = task
-        task.observations = try allObservations(of: bucket, at: task.key.number - bucket.number)
-        return task
     }
 }

@@ -1,27 +1,50 @@
-extension TaskStore {
+/// Tells what has happened to a user.
+final class TraceReader {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let leases: LeasesTable
+    private let observations: ObservationStore
+    private let mismatches: MismatchRules
+    private let discovery: Discovery
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, leases: LeasesTable, observations: ObservationStore,
+        mismatches: MismatchRules, discovery: Discovery
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.leases = leases
+        self.observations = observations
+        self.mismatches = mismatches
+        self.discovery = discovery
+    }
+
     /// A user's events in order. They are derived from the other tables and not stored separately.
     func trace(_ name: ScreenName, _ page: Page) throws -> QueryResult {
         guard let user = try users.find(name) else { return .refused(.unknownUser) }
         var events = [EventRecord(at: user.added, kind: "added")]
         var known: Set<ServiceName> = []
-        let mismatches = try self.mismatches.all(of: user.uid)
-        let deciding = Set(try history(of: user).filter { !$0.conditional }.compactMap(\.leases.last))
-        for task in try chain(from: user.last).reversed() {
-            let service = service(of: task.key)
+        let mismatches = try self.mismatches.table.all(of: user.uid)
+        let deciding = Set(try observations.history(of: user).filter { !$0.conditional }.compactMap(\.leases.last))
+        for task in try tasks.chain(from: user.last).reversed() {
+            let service = tasks.service(of: task.key)
             let again = !known.insert(service).inserted
-            if queues[task.key.queue].role == .main {
+            if tasks.queues[task.key.queue].role == .main {
                 events.append(
                     EventRecord(
-                        at: try tasks.arrival(of: task.key), kind: again ? "markedAgain" : "marked", service: service,
-                        details: [EventRecord.Detail(name: "lane", value: .text(lane(of: task.key).name))]))
+                        at: try tasks.table.arrival(of: task.key), kind: again ? "markedAgain" : "marked",
+                        service: service,
+                        details: [EventRecord.Detail(name: "lane", value: .text(tasks.lane(of: task.key).name))]))
             }
-            if let (bucket, position) = try status(of: task.key).bucket {
+            if let (bucket, position) = try tasks.status(of: task.key).bucket {
                 events += try trace(
                     task.key, in: bucket, at: position, service: service, mismatches, deciding: deciding)
             }
         }
-        events += try Discovery(self).events(of: user)
-        if let correction = try self.mismatches.correction(of: user.uid) {
+        events += try discovery.events(of: user)
+        if let correction = try self.mismatches.table.correction(of: user.uid) {
             events.append(
                 EventRecord(
                     at: correction.at, kind: "accountReplaced",
@@ -36,7 +59,7 @@ extension TaskStore {
         _ key: TaskKey, in bucket: Bucket, at position: Int, service: ServiceName, _ mismatches: [AccountMismatch],
         deciding: Set<LeaseID>
     ) throws -> [EventRecord] {
-        let isHeld = queues[bucket.queue].role == .held
+        let isHeld = tasks.queues[bucket.queue].role == .held
         var events = [
             EventRecord(at: bucket.formed, kind: isHeld ? "awaitsConfirmation" : "bucketed", service: service)
         ]
@@ -48,7 +71,7 @@ extension TaskStore {
             }
             events.append(event("leased", lease.granted, [.init(name: "attempt", value: .number(lease.attempt))]))
             if let dead = lease.dead { events.append(event("leaseDead", dead)) }
-            let said = try allObservations(of: bucket.first, at: position).filter { $0.lease == lease.id }
+            let said = try observations.allObservations(of: bucket.first, at: position).filter { $0.lease == lease.id }
             for observation in said {
                 var details: [EventRecord.Detail] = [.init(name: "verdict", value: .text(observation.row.verdict.name))]
                 if observation.row.followsChecker { details.append(.init(name: "followsChecker", value: .flag(true))) }
@@ -85,7 +108,8 @@ extension TaskStore {
                 mismatches.count { $0.account == mismatch.account } >= Limits.agreeingMismatches
             }
             let isAtOnce = failure == .attempts || failure == .accountMismatch && isAgreed
-            let end = (isHeld ? bucket.formed : bucket.isolatedSince)?.adding(seconds: settings(service).maxWaitSeconds)
+            let end = (isHeld ? bucket.formed : bucket.isolatedSince)?.adding(
+                seconds: context.settings(service).maxWaitSeconds)
             events.append(
                 EventRecord(
                     at: isAtOnce ? last : max(last, end ?? last), kind: "failed", service: service,

@@ -3,26 +3,30 @@ import HashRing
 /// Adds and marks the users that decided lists name (N2).
 ///
 /// 1. The list's shard sends the names to their shards: ``collect(_:into:_:)``.
-/// 2. Those keep the new ones as candidates and ask for budget: ``receive(_:from:)``.
-/// 3. They add as many as the budget allows: ``admit(_:allowed:)``.
+/// 2. Those keep the new ones as candidates and ask for budget: ``DiscoveredUsers/receive(_:from:)``.
+/// 3. They add as many as the budget allows: ``DiscoveredUsers/admit(_:allowed:)``.
 /// 4. The list's shard records the outcome of each name: ``record(_:)``.
-struct Discovery {
-    private let store: TaskStore
+final class Discovery {
+    private let context: ShardContext
+    private let tasks: TaskStore
     private let graph: Graph
-    private let ledger: DiscoveryLedger
+    private let lists: ListSource
 
-    init(_ store: TaskStore) {
-        self.store = store
-        graph = store.graph
-        ledger = store.graph.ledger
+    init(context: ShardContext, tasks: TaskStore, graph: Graph, lists: ListSource) {
+        self.context = context
+        self.tasks = tasks
+        self.graph = graph
+        self.lists = lists
     }
+
+    private var ledger: DiscoveryLedger { graph.ledger }
 
     // MARK: In the list's shard
 
     /// Queues the owner's current list, or records that it is beyond `maxDepth`. With `again`, also a list that was
     /// followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
-        guard owner.depth != ListOwner.outsideCrawl, let history = try ListHistory(owner, in: store),
+        guard owner.depth != ListOwner.outsideCrawl, let history = try ListHistory(owner, in: lists),
             let number = try history.currentList(),
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
             again || list.state == .complete
@@ -42,8 +46,8 @@ struct Discovery {
         }
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
         // While clients have other work, lists wait a moment. Many of them then share one event to each shard.
-        let waiting = store.queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
-        let due = store.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
+        let waiting = tasks.queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
+        let due = context.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
         ledger.flow.due = min(due, ledger.flow.due ?? due)
     }
 
@@ -66,7 +70,7 @@ struct Discovery {
         guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let service = graph.service(of: owner.id)
         else { return nil }
-        let witnesses = try list.hasAccounts && owner.lists > 1 ? ListHistory(owner, in: store)?.witnesses() ?? 1 : 1
+        let witnesses = try list.hasAccounts && owner.lists > 1 ? ListHistory(owner, in: lists)?.witnesses() ?? 1 : 1
         var users: [ShardID: [UserReference]] = [:]
         let cursor = try graph.visitChunks(of: job, &rows) { chunk in
             for case let name? in chunk.names {
@@ -77,7 +81,7 @@ struct Discovery {
                     try chunk.list == job.listNumber
                     || graph.relations.row(key, of: owner.id)?.lists.contains(job.listNumber) == true
                 guard isInList else { continue }
-                users[store.context.shard(of: name), default: []].append(.init(screenName: name, accountID: account))
+                users[context.shard(of: name), default: []].append(.init(screenName: name, accountID: account))
             }
         }
         let origin = GraphEvent.Origin(list: list.id, isRepeated: job.kind == .followListAgain)
@@ -129,66 +133,6 @@ struct Discovery {
 
     // MARK: In the user's shard
 
-    func receive(_ findings: [GraphEvent.Finding], from source: ShardID) throws {
-        var settlements: [GraphEvent.Settlement] = []
-        for service in Set(findings.map(\.service)).sorted() {
-            let targets = targets(of: service)
-            var claim = GraphEvent.BudgetClaim(service: service, first: try ledger.nextCandidateID(), count: 0)
-            for finding in findings where finding.service == service {
-                for user in finding.users {
-                    let stop = try reach(user.screenName, at: finding.depth, for: targets)
-                    if stop == nil, try ledger.addCandidate(user, of: finding, from: source) {
-                        claim.count += 1
-                    } else {
-                        settlements.add(stop ?? .alreadyMarked, of: finding.origin)
-                    }
-                }
-            }
-            if claim.count > 0 { try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard) }
-        }
-        if !settlements.isEmpty { try graph.send(.settled(settlements), to: source) }
-    }
-
-    func admit(_ claim: GraphEvent.BudgetClaim, allowed: Int) throws {
-        let targets = targets(of: claim.service)
-        let candidates = try ledger.takeCandidates(claim)
-        var settlements: [GraphEvent.Settlement] = []
-        var allowed = allowed
-        for candidate in candidates {
-            guard let user = candidate.user else {
-                settlements.add(.deleted, of: candidate.origin)
-                continue
-            }
-            let stop =
-                try reach(user.screenName, at: candidate.depth, for: targets) ?? (allowed > 0 ? nil : .dailyBudget)
-            if stop == nil {
-                try add(user, at: candidate.depth, for: targets)
-                allowed -= 1
-            }
-            settlements.add(stop, of: candidate.origin)
-        }
-        // The candidates of one claim came in one event.
-        if let source = candidates.first?.source { try graph.send(.settled(settlements), to: source) }
-    }
-
-    /// The services that can take the users which `name` finds.
-    private func targets(of name: ServiceName) -> [ServiceName] {
-        guard let service = store.context.service(name) else { return [] }
-        return service.discoversFor.compactMap(store.context.service)
-            .filter { $0.state != .revoked && $0.platform == service.platform }.map(\.name)
-    }
-
-    /// Notes a path to a user. Returns why it leads to no new work, or `nil` if it does.
-    private func reach(_ name: ScreenName, at depth: Int, for targets: [ServiceName]) throws -> DiscoveryStop? {
-        guard let user = try store.users.find(name) else {
-            return try graph.deleted.hides(graph.key(name)) || store.tombstones.generation(of: name) > 0
-                ? .deleted : nil
-        }
-        let marked = try targets.filter { try store.latest(of: user, service: $0) != nil }
-        for service in marked { try lowerDepth(of: user.uid, in: service, to: depth) }
-        return marked.count == targets.count ? .alreadyMarked : nil
-    }
-
     /// Keeps the depth at the length of the shortest path, so that the order of reports does not change what is found.
     func lowerDepth(of uid: Int64, in service: ServiceName, to depth: Int) throws {
         guard graph.isInUse, var owner = try graph.lists.owner(graph.ownerID(uid, service)), depth < owner.depth else {
@@ -197,20 +141,6 @@ struct Discovery {
         owner.depth = depth
         try graph.lists.save(owner)
         try followCurrentList(of: owner, again: true)
-    }
-
-    private func add(_ reference: UserReference, at depth: Int, for targets: [ServiceName]) throws {
-        // A list never changes the account id of an existing user.
-        if try store.users.find(reference.screenName) == nil {
-            _ = try store.add([reference], mark: nil, replacingAccounts: false)
-        }
-        for service in targets {
-            let marking = Marking(service: service, lane: .normal)
-            guard let user = try store.users.find(reference.screenName),
-                try store.mark(user, marking, store.queues.queue(marking))
-            else { continue }
-            try graph.lists.save(ListOwner(id: graph.ownerID(user.uid, service), depth: depth))
-        }
     }
 
     // MARK: Reading
@@ -231,11 +161,11 @@ struct Discovery {
         for owner in try owners(of: user) {
             let service = graph.service(of: owner.id)?.name
             if owner.depth > 0,
-                let task = try store.chain(from: user.last).last(where: { store.service(of: $0.key) == service })
+                let task = try tasks.chain(from: user.last).last(where: { tasks.service(of: $0.key) == service })
             {
                 events.append(
                     EventRecord(
-                        at: try store.tasks.arrival(of: task.key), kind: "discovered", service: service,
+                        at: try tasks.table.arrival(of: task.key), kind: "discovered", service: service,
                         details: [.init(name: "depth", value: .number(owner.depth))]))
             }
             for (reason, at, count) in try ledger.stops(of: owner.id) {
@@ -250,16 +180,5 @@ struct Discovery {
 
     private func owners(of user: UserRow) throws -> [ListOwner] {
         graph.isInUse ? try graph.lists.owners(of: user.uid).filter { $0.depth != ListOwner.outsideCrawl } : []
-    }
-}
-
-extension [GraphEvent.Settlement] {
-    /// Counts one name.
-    fileprivate mutating func add(_ stop: DiscoveryStop?, of origin: GraphEvent.Origin) {
-        if let last, last.origin == origin, last.stop == stop {
-            self[count - 1].count += 1
-        } else {
-            append(GraphEvent.Settlement(origin: origin, stop: stop, count: 1))
-        }
     }
 }

@@ -57,13 +57,13 @@ final class DeletedNames {
 /// Takes deleted users and dropped lists out of the relations (F9, I5).
 ///
 /// A deleted name is hidden as soon as a shard learns of it. Jobs then erase its rows.
-struct Erasure {
-    private let store: TaskStore
+final class Erasure {
+    private let users: UsersTable
     private let graph: Graph
 
-    init(_ store: TaskStore) {
-        self.store = store
-        graph = store.graph
+    init(users: UsersTable, graph: Graph) {
+        self.users = users
+        self.graph = graph
     }
 
     // MARK: In the name's shard
@@ -123,7 +123,7 @@ struct Erasure {
 
     /// Gives a state to the users that have a tombstone but exist again, so that the next job skips them.
     func findReturnedUsers(after uid: Int64, _ rows: inout Int) throws -> Int64? {
-        let users = try store.users.users(uid + 1...Int64.max, limit: Limits.rowsPerEntry)
+        let users = try self.users.users(uid + 1...Int64.max, limit: Limits.rowsPerEntry)
         rows += users.count
         let returned = users.filter { $0.generation > 1 }.compactMap(\.name)
         try adopt(returned.map { NameState(key: graph.key($0), version: 1, isDeleted: false) })
@@ -132,7 +132,7 @@ struct Erasure {
     }
 
     func announceDeletions(after key: NameKey, _ rows: inout Int) throws -> NameKey? {
-        let keys = try store.tombstones.shortHashes(after: key, limit: Limits.rowsPerEntry)
+        let keys = try users.tombstones.shortHashes(after: key, limit: Limits.rowsPerEntry)
         rows += keys.count
         try announce(keys.map { try nextState(of: $0, isDeleted: true) }.filter { $0.version == 1 })
         return keys.last

@@ -59,22 +59,24 @@ struct FollowReader {
         }
     }
 
-    private let store: TaskStore
+    private let source: ListSource
+    private let datasets: DatasetTables
     private let filter: FollowFilter
     private let limit: Int
     private var cursor: Cursor
     private var pieces: [FollowPiece] = []
     private var rowsRead: Int = 0
 
-    init(_ filter: FollowFilter, _ page: Page, in store: TaskStore) {
-        self.store = store
+    init(_ filter: FollowFilter, _ page: Page, in source: ListSource, datasets: DatasetTables) {
+        self.datasets = datasets
+        self.source = source
         self.filter = filter
         limit = max(1, page.limit)
         cursor = page.cursor(Cursor.self) ?? Cursor()
     }
 
     consuming func page() throws -> Listing<FollowPiece> {
-        while let owner = try store.graph.lists.firstOwner(from: cursor.owner) {
+        while let owner = try source.graph.lists.firstOwner(from: cursor.owner) {
             if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
             guard mayReadMore, try read(owner) else { return Listing(items: pieces, next: cursor.encoded()) }
             cursor = Cursor(owner: owner.id.next)
@@ -87,24 +89,24 @@ struct FollowReader {
     /// Returns whether it came to the end of the owner's list.
     private mutating func read(_ owner: ListOwner) throws -> Bool {
         rowsRead += 1
-        guard owner.lists > 0, let service = store.graph.service(of: owner.id), let direction = service.direction,
+        guard owner.lists > 0, let service = source.graph.service(of: owner.id), let direction = service.direction,
             filter.service.map({ $0 == service.name }) ?? true,
-            try filter.dataset.map({ try store.datasets.tables.contains(owner.id.uid, in: $0) }) ?? true,
-            let user = try store.users.find(uid: owner.id.uid), let name = user.name
+            try filter.dataset.map({ try datasets.contains(owner.id.uid, in: $0) }) ?? true,
+            let user = try source.users.find(uid: owner.id.uid), let name = user.name
         else { return true }
         if cursor.list == 0 {
             rowsRead += Limits.rowsPerListHistory
-            let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: store)
+            let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: source.observations)
             // A list that can no longer be read stays as it was last seen, but it ends with its account.
             let latest = try findings.lastDecision { $0.row.list != nil || $0.row.verdict == .nonexistent }
             guard let latest, let list = latest.row.list else { return true }
             (cursor.list, cursor.at) = (list.number, latest.at)
             pieces.append(FollowPiece(owner: name, direction: direction, at: latest.at, names: []))
         }
-        while let chunk = try store.graph.relations.chunk(of: owner.id, from: cursor.chunk) {
+        while let chunk = try source.graph.relations.chunk(of: owner.id, from: cursor.chunk) {
             guard mayReadMore else { return false }
             let names: [ScreenName] = try chunk.names.compactMap(\.self).filter {
-                try store.graph.listNumbers(with: $0, in: chunk, of: owner)?.contains(cursor.list) == true
+                try source.graph.listNumbers(with: $0, in: chunk, of: owner)?.contains(cursor.list) == true
             }
             if pieces.last?.owner == name, pieces.last?.direction == direction, pieces.last?.at == cursor.at {
                 pieces[pieces.count - 1].names += names

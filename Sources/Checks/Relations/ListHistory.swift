@@ -1,3 +1,20 @@
+/// What relations are derived from: the stored lists, their owners, and the verdicts that rest on them.
+final class ListSource {
+    let graph: Graph
+    let users: UsersTable
+    let tasks: TaskStore
+    let leases: LeasesTable
+    let observations: ObservationStore
+
+    init(graph: Graph, users: UsersTable, tasks: TaskStore, leases: LeasesTable, observations: ObservationStore) {
+        self.graph = graph
+        self.users = users
+        self.tasks = tasks
+        self.leases = leases
+        self.observations = observations
+    }
+}
+
 /// Which list of an owner was valid when. It is derived from the verdicts, so relations follow every quorum and revert.
 ///
 /// Unless one of the owner's lists was reverted, the valid lists follow each other without a gap, in the order of their
@@ -15,7 +32,7 @@ final class ListHistory {
     /// How many checks were read so far.
     private(set) var checksRead: Int = 0
 
-    private let store: TaskStore
+    private let source: ListSource
     private let owner: ListOwner
     private let user: UserRow
     private let name: ScreenName
@@ -26,20 +43,22 @@ final class ListHistory {
     private var relationsByLists: [ListSet: [Relation]] = [:]
 
     /// `nil` if the owner has no list or is deleted.
-    init?(_ owner: ListOwner, in store: TaskStore) throws {
-        guard owner.lists > 0, let service = store.graph.service(of: owner.id),
-            let user = try store.users.find(uid: owner.id.uid), let name = user.name
+    init?(_ owner: ListOwner, in source: ListSource) throws {
+        guard owner.lists > 0, let service = source.graph.service(of: owner.id),
+            let user = try source.users.find(uid: owner.id.uid), let name = user.name
         else { return nil }
-        (self.service, self.store, self.owner, self.user, self.name) = (service, store, owner, user, name)
-        if try !store.revertMarks.isEmpty && store.graph.lists.hasRevertedLease(owner.id) { try readWhole() }
+        (self.service, self.source, self.owner, self.user, self.name) = (service, source, owner, user, name)
+        if try !source.observations.revertMarks.isEmpty && source.graph.lists.hasRevertedLease(owner.id) {
+            try readWhole()
+        }
     }
 
     /// Derives all periods from the history of verdicts. O(the user's tasks).
     func readWhole() throws {
         guard whole == nil else { return }
-        let numbers: [Int64: Int] = try store.graph.lists.numbers(of: owner.id)
-        whole = try store.history(of: user, service: service.name, only: .listed).compactMap { verdict in
-            guard let id = verdict.leases.last, let lease = try store.leases.find(id), let list = numbers[lease.number]
+        let numbers: [Int64: Int] = try source.graph.lists.numbers(of: owner.id)
+        whole = try source.observations.history(of: user, service: service.name, only: .listed).compactMap { verdict in
+            guard let id = verdict.leases.last, let lease = try source.leases.find(id), let list = numbers[lease.number]
             else { return nil }
             let relation = Relation(
                 service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
@@ -117,10 +136,10 @@ final class ListHistory {
     /// Reads the check that brought a list. Returns `nil` unless the list decided it.
     private func readPeriod(of number: Int) throws -> Period? {
         checksRead += 1
-        guard let list = try store.graph.lists.list(ListID(owner: owner.id, number: number)) else { return nil }
-        let lease: Lease = try store.leases.lease(numbered: list.lease)
-        for task in try store.tasks.tasks(from: lease.first, count: lease.count) where task.uid == user.uid {
-            var checks = CheckReader(upTo: task.key, in: store)
+        guard let list = try source.graph.lists.list(ListID(owner: owner.id, number: number)) else { return nil }
+        let lease: Lease = try source.leases.lease(numbered: list.lease)
+        for task in try source.tasks.table.tasks(from: lease.first, count: lease.count) where task.uid == user.uid {
+            var checks = CheckReader(upTo: task.key, in: source.observations)
             for agreeing in try checks.next()?.decisions() ?? [] {
                 guard let deciding = agreeing.last, deciding.lease == lease.id, deciding.row.verdict == .listed else {
                     continue

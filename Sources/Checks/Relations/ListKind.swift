@@ -31,7 +31,7 @@ final class ListKind: ResultKind {
     }
 
     private let lease: Lease
-    private let store: TaskStore
+    private let context: ShardContext
     private let graph: Graph
     private let service: ServiceName
     private let settings: ServiceSettings
@@ -39,13 +39,13 @@ final class ListKind: ResultKind {
     /// The lists as a preview would have stored them, by uid.
     private var previewed: [Int64: StoredList] = [:]
 
-    init(_ lease: Lease, in store: TaskStore, isPreview: Bool) {
+    init(_ lease: Lease, for service: ServiceName, context: ShardContext, graph: Graph, isPreview: Bool) {
         self.lease = lease
-        self.store = store
+        self.context = context
         self.isPreview = isPreview
-        graph = store.graph
-        service = store.service(of: lease.first)
-        settings = store.settings(service)
+        self.graph = graph
+        self.service = service
+        settings = context.settings(service)
     }
 
     func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> RowOutcome {
@@ -92,7 +92,7 @@ final class ListKind: ResultKind {
 
     /// Keyed, because the checksum of a short part could identify a name that is deleted later.
     private func checksum(of part: ListPart) -> Int {
-        Int(store.tombstones.shortHash(part.checksum.encoded()) & 0xFFF_FFFF)
+        Int(graph.tombstones.shortHash(part.checksum.encoded()) & 0xFFF_FFFF)
     }
 
     /// Counts the part if it is the next one. Otherwise returns why it is not taken.
@@ -176,7 +176,7 @@ final class ListKind: ResultKind {
         try graph.lists.save(owner)
         try graph.lists.save(list)
         switch list.state {
-        case .open: store.context.note(.partStored(lease.id))
+        case .open: context.note(.partStored(lease.id))
         // A known answer is not a user. Its list is taken like any other, but not kept.
         case .complete where owner.id.uid < 0: try graph.jobs.add(.dropList, list)
         case .complete, .followed: graph.noteChange(of: owner.id)

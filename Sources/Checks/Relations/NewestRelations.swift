@@ -15,7 +15,7 @@ struct NewestRelations {
         }
     }
 
-    private let store: TaskStore
+    private let source: ListSource
     private let graph: Graph
     private let query: RelationQuery
     private var cursor: Cursor
@@ -23,10 +23,10 @@ struct NewestRelations {
     private var found: [Relation] = []
     private var rowsRead = 0
 
-    init(_ query: RelationQuery, in store: TaskStore) {
-        self.store = store
+    init(_ query: RelationQuery, in source: ListSource) {
+        self.source = source
         self.query = query
-        graph = store.graph
+        graph = source.graph
         cursor = query.page.cursor(Cursor.self) ?? Cursor()
     }
 
@@ -43,10 +43,10 @@ struct NewestRelations {
     private var mayReadMore: Bool { rowsRead < Limits.relationsPerScan }
 
     private mutating func searchLists(of name: ScreenName) throws {
-        guard let user = try store.users.find(name) else { return }
+        guard let user = try source.users.find(name) else { return }
         for owner in try graph.lists.owners(of: user.uid).reversed() where owner.id <= cursor.owner {
             if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
-            guard let history = try ListHistory(owner, in: store), let latest = try history.lastStart(query.filter)
+            guard let history = try ListHistory(owner, in: source), let latest = try history.lastStart(query.filter)
             else { continue }
             while isAmongNewest(latest), let chunk = try graph.relations.chunk(of: owner.id, upTo: cursor.chunk) {
                 for case let other? in chunk.names {
@@ -66,7 +66,7 @@ struct NewestRelations {
         while mayReadMore, let row = try graph.relations.row(key, upTo: cursor.owner) {
             cursor.owner = OwnerID(rawValue: row.owner.rawValue - 1)
             rowsRead += 1
-            guard let owner = try graph.lists.owner(row.owner), let history = try ListHistory(owner, in: store) else {
+            guard let owner = try graph.lists.owner(row.owner), let history = try ListHistory(owner, in: source) else {
                 continue
             }
             keepNewest(try history.relations(to: name, in: row.lists))

@@ -18,17 +18,17 @@ struct RelationReader {
         }
     }
 
-    private let store: TaskStore
+    private let source: ListSource
     private let graph: Graph
     private let query: RelationQuery
     private var cursor: Cursor
     private var found: [Relation] = []
     private var rowsRead = 0
 
-    init(_ query: RelationQuery, in store: TaskStore) {
-        self.store = store
+    init(_ query: RelationQuery, in source: ListSource) {
+        self.source = source
         self.query = query
-        graph = store.graph
+        graph = source.graph
         cursor = query.page.cursor(Cursor.self) ?? Cursor()
     }
 
@@ -38,13 +38,13 @@ struct RelationReader {
         switch query.scope {
         case .all: isAtEnd = try readOwners(OwnerID(rawValue: 0)...OwnerID(rawValue: .max))
         case .from(let name):
-            let user = try store.users.find(name)
+            let user = try source.users.find(name)
             knowsName = user != nil
             if let user { isAtEnd = try OwnerID.all(of: user.uid).allSatisfy { try readOwners($0) } }
         case .to(let name):
             let key = graph.key(name)
             let isListed = try !graph.deleted.hides(key) && graph.relations.row(key) != nil
-            knowsName = try isListed || store.users.find(name) != nil
+            knowsName = try isListed || source.users.find(name) != nil
             if isListed, query.page.limit > 0 { isAtEnd = try readRows(of: name, key) }
         }
         return RelationPage(Listing(items: found, next: isAtEnd ? nil : cursor.encoded()), knowsName: knowsName)
@@ -112,7 +112,7 @@ struct RelationReader {
         guard let owner, query.filter.service.map({ $0 == graph.service(of: owner.id)?.name }) ?? true else {
             return nil
         }
-        return try ListHistory(owner, in: store)
+        return try ListHistory(owner, in: source)
     }
 }
 

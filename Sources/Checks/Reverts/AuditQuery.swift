@@ -138,11 +138,11 @@ extension ShardMachine {
         case .reverts(let client, let page):
             return try home.answer(about: client) { _ in .audit(.reverts(try home.reverts.list(of: client, page))) }
         case .count(let work, let after):
-            return .audit(try WorkReader(store: users, work: work).count(after: after))
+            return .audit(try parts.workReader.count(work, after: after))
         case .observations(let work, let page):
-            return .audit(.observations(try WorkReader(store: users, work: work).list(page)))
+            return .audit(.observations(try parts.workReader.list(work, page)))
         case .origin(let name, let service, let asOf):
-            return try users.origin(of: name, service: service, asOf: asOf).map { .audit(.origin($0)) }
+            return try parts.originReader.origin(of: name, service: service, asOf: asOf).map { .audit(.origin($0)) }
                 ?? .refused(.unknownUser)
         }
     }

@@ -2,7 +2,7 @@
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that
 /// bucket, so they still count.
-struct Redecision {
+final class Redecision {
     /// A bucket with changes that are not saved yet.
     private struct Edit {
         var bucket: Bucket
@@ -11,121 +11,151 @@ struct Redecision {
         var voters: Set<ClientID> = []
     }
 
-    private let store: TaskStore
-    private let lease: Lease
-    private let service: ServiceName
-    private let isUndo: Bool
-    private var edits: [TaskKey: Edit] = [:]
+    /// The work on one lease.
+    private struct Pass {
+        let lease: Lease
+        let service: ServiceName
+        let isUndo: Bool
+        var edits: [TaskKey: Edit] = [:]
+    }
+
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let observations: ObservationStore
+    private let mismatches: MismatchRules
+    private let graph: Graph
+    private let datasets: Datasets
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
+        observations: ObservationStore, mismatches: MismatchRules, graph: Graph, datasets: Datasets
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.buckets = buckets
+        self.observations = observations
+        self.mismatches = mismatches
+        self.graph = graph
+        self.datasets = datasets
+    }
 
     /// Stores the mark, and decides again on `users`, which were read before.
-    static func apply(_ mark: RevertMark, to lease: Lease, users: [LeasedUser], in store: TaskStore) throws {
-        try store.revertMarks.save(mark, of: lease)
-        var redecision = Redecision(
-            store: store, lease: lease, service: store.service(of: lease.first), isUndo: mark.period.until != nil)
+    func apply(_ mark: RevertMark, to lease: Lease, users: [LeasedUser]) throws {
+        try observations.revertMarks.save(mark, of: lease)
+        var pass: Pass = Pass(lease: lease, service: tasks.service(of: lease.first), isUndo: mark.period.until != nil)
         for user in users {
-            let hasMismatch = try redecision.updateRenamed(user.user, within: mark.work)
-            if hasMismatch || mark.covers(user.position) { try redecision.decide(user) }
+            let hasMismatch = try updateRenamed(user.user, within: mark.work, pass)
+            if hasMismatch || mark.covers(user.position) { try decide(user, &pass) }
         }
-        for (_, edit) in redecision.edits.sorted(by: { $0.key < $1.key }) { try redecision.save(edit) }
+        for (_, edit) in pass.edits.sorted(by: { $0.key < $1.key }) { try save(edit, pass) }
     }
 
     /// If the lease reported an account mismatch for the user, updates `possiblyRenamed` and returns `true`.
-    private func updateRenamed(_ user: UserRow, within work: ClientWork) throws -> Bool {
-        guard user.possiblyRenamed || isUndo,
-            try store.mismatches.all(of: user.uid).contains(where: { $0.lease == lease.id && work.includes($0.at) })
-        else { return false }
-        let isRenamed = try store.currentMismatches(of: user.uid).contains { $0.account != user.account }
+    private func updateRenamed(_ user: UserRow, within work: ClientWork, _ pass: Pass) throws -> Bool {
+        guard user.possiblyRenamed || pass.isUndo else { return false }
+        let reported: [AccountMismatch] = try mismatches.table.all(of: user.uid)
+        guard reported.contains(where: { $0.lease == pass.lease.id && work.includes($0.at) }) else { return false }
+        let isRenamed = try mismatches.current(of: user.uid).contains { $0.account != user.account }
         if isRenamed != user.possiblyRenamed {
-            try store.users.flagRenamed(user.uid, isRenamed)
-            store.totals.possiblyRenamed += isRenamed ? 1 : -1
+            try users.flagRenamed(user.uid, isRenamed)
+            users.totals.possiblyRenamed += isRenamed ? 1 : -1
         }
         return true
     }
 
-    private mutating func decide(_ user: LeasedUser) throws {
-        let tasks = try user.tasks.compactMap { $0.service == service ? try store.reloaded($0) : nil }
-        let current = CurrentVerdict(tasks, service: service)
-        store.datasets.noteChange(ofUser: user.user.uid)
-        store.queues.count(service) { counts in
+    private func decide(_ user: LeasedUser, _ pass: inout Pass) throws {
+        let observed = try user.tasks.compactMap { $0.service == pass.service ? try observations.reloaded($0) : nil }
+        let current = CurrentVerdict(observed, service: pass.service)
+        datasets.noteChange(ofUser: user.user.uid)
+        tasks.queues.count(pass.service) { counts in
             if let old = user.current.verdict { counts.byVerdict[Int(old.rawValue)] -= 1 }
             if let new = current.verdict { counts.byVerdict[Int(new.rawValue)] += 1 }
         }
-        if current.verdict == .listed { store.graph.noteChange(of: store.graph.ownerID(user.user.uid, service)) }
-        guard let task = tasks.last, let first = task.bucket, var edit = try takeEdit(of: first) else { return }
+        if current.verdict == .listed { graph.noteChange(of: graph.ownerID(user.user.uid, pass.service)) }
+        guard let task = observed.last, let first = task.bucket, var edit = try takeEdit(of: first, &pass) else {
+            return
+        }
         let position = task.key.number - first.number
         let before = edit.bucket[position]
-        let after = outcome(after: before, current, isLeased: edit.bucket.state == .leased)
+        let after = outcome(after: before, current, isLeased: edit.bucket.state == .leased, pass)
         if after != before {
-            store.queues.count(service) { counts in
+            tasks.queues.count(pass.service) { counts in
                 counts[TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: before).state] -= 1
                 counts[TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: after).state] += 1
             }
             edit.bucket[position] = after
         }
         if after.isWaiting {
-            edit.isReopened = edit.isReopened || !before.isWaiting || before.isMismatched && !isUndo
+            edit.isReopened = edit.isReopened || !before.isWaiting || before.isMismatched && !pass.isUndo
             for vote in current.quorum.votes { edit.voters.insert(vote.client) }
         }
-        edits[first] = edit
+        pass.edits[first] = edit
     }
 
-    private mutating func takeEdit(of first: TaskKey) throws -> Edit? {
-        if let edit = edits.removeValue(forKey: first) { return edit }
-        guard let bucket = try store.buckets.bucket(at: first) else { return nil }
-        store.withdraw(bucket)
+    private func takeEdit(of first: TaskKey, _ pass: inout Pass) throws -> Edit? {
+        if let edit = pass.edits.removeValue(forKey: first) { return edit }
+        guard let bucket = try buckets.table.bucket(at: first) else { return nil }
+        buckets.withdraw(bucket)
         return Edit(bucket: bucket)
     }
 
-    private func outcome(after before: PositionOutcome, _ current: CurrentVerdict, isLeased: Bool) -> PositionOutcome {
+    private func outcome(after before: PositionOutcome, _ current: CurrentVerdict, isLeased: Bool, _ pass: Pass)
+        -> PositionOutcome
+    {
         // A volunteer is working on the user. Its result is still accepted.
         if isLeased, before.isOpen { return before }
         if current.isOfLatestTask, let verdict = current.verdict { return .verdict(verdict) }
-        if isUndo, before.verdict == nil { return before }
+        if pass.isUndo, before.verdict == nil { return before }
         var after = isLeased ? PositionOutcome.reopened : .waiting
         after.raised = before.isWaiting && before.raised
         return after
     }
 
-    private func save(_ edit: Edit) throws {
+    private func save(_ edit: Edit, _ pass: Pass) throws {
         var bucket = edit.bucket
-        if edit.isReopened { restart(&bucket) }
-        if isUndo || bucket.waiting > 0 { try exclude(edit.voters, from: bucket) }
-        if store.queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket) }
-        if bucket.state == .ready { try store.readyChanged(&bucket) } else { try store.buckets.save(bucket) }
+        if edit.isReopened { restart(&bucket, pass) }
+        if pass.isUndo || bucket.waiting > 0 { try exclude(edit.voters, from: bucket, pass) }
+        if tasks.queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket, pass) }
+        if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
     }
 
     /// A held bucket stands for a set of voters, which has changed. Its users return to the ordinary buckets, where the
     /// next grant holds those again that still have votes.
-    private func release(_ held: inout Bucket) throws {
-        var builder = try BucketBuilder(.mixed, store.queues[held.queue].marking, in: store)
-        builder.bucket.epoch = store.currentEpoch(of: service)
+    private func release(_ held: inout Bucket, _ pass: Pass) throws {
+        var builder = try BucketBuilder(.mixed, tasks.queues[held.queue].marking, in: buckets)
+        builder.bucket.epoch = context.currentEpoch(of: pass.service)
         try builder.move(held.outcomes.indices.filter { held[$0].isWaiting }, from: &held)
         _ = try builder.finish()
     }
 
     /// Reopens a bucket and resets the counters that would make it fail.
-    private func restart(_ bucket: inout Bucket) {
+    private func restart(_ bucket: inout Bucket, _ pass: Pass) {
         if bucket.state == .closed {
             bucket.state = .ready
-            bucket.epoch = store.currentEpoch(of: service)
+            bucket.epoch = context.currentEpoch(of: pass.service)
         }
-        if bucket.attempts >= store.settings(service).maxAttempts { bucket.attempts = 0 }
+        if bucket.attempts >= context.settings(pass.service).maxAttempts { bucket.attempts = 0 }
         (bucket.rounds, bucket.unproven, bucket.returned) = (0, 0, 0)
         bucket.isolatedSince = nil
         bucket.observed = true
     }
 
     /// Excludes the bucket's voters from it, and the reverted client during the cool-down.
-    private func exclude(_ voters: Set<ClientID>, from bucket: Bucket) throws {
-        let exclusions = store.exclusions
-        try exclusions.lift(lease.client, from: bucket.first)
+    private func exclude(_ voters: Set<ClientID>, from bucket: Bucket, _ pass: Pass) throws {
+        try buckets.exclusions.lift(pass.lease.client, from: bucket.first)
         // With sampling, a grant looks at the voters of each user.
-        let voters = store.settings(service).trust == .sampled ? [] : voters
+        let voters = context.settings(pass.service).trust == .sampled ? [] : voters
         var ends = voters.sorted().map { (client: $0, until: Exclusions.forEver) }
-        let coolDown = store.settings(service).coolDownSeconds
-        if !isUndo, coolDown > 0 { ends.append((lease.client, store.now.adding(seconds: coolDown).milliseconds)) }
-        for (client, until) in ends where exclusions.byClient[client, default: []].count < Limits.exclusionsByRevert {
-            try exclusions.add(client, bucket.first, bucket.count, until: until)
+        let coolDown = context.settings(pass.service).coolDownSeconds
+        if !pass.isUndo, coolDown > 0 {
+            ends.append((pass.lease.client, context.now.adding(seconds: coolDown).milliseconds))
+        }
+        for (client, until) in ends
+        where buckets.exclusions.byClient[client, default: []].count < Limits.exclusionsByRevert {
+            try buckets.exclusions.add(client, bucket.first, bucket.count, until: until)
         }
     }
 }

@@ -34,12 +34,28 @@ final class RevertJobs {
         """
 
     private(set) var hasWork: Bool = false
-    private let store: TaskStore
     private let sql: StatementCache
 
-    init(_ store: TaskStore) throws {
-        self.store = store
-        sql = store.context.sql
+    private let context: ShardContext
+    private let channels: Channels
+    private let tasks: TaskStore
+    private let revertMarks: RevertMarks
+    private let marker: TaskMarker
+    private let reader: WorkReader
+    private let redecision: Redecision
+
+    init(
+        context: ShardContext, channels: Channels, tasks: TaskStore, revertMarks: RevertMarks, marker: TaskMarker,
+        reader: WorkReader, redecision: Redecision
+    ) throws {
+        self.context = context
+        self.channels = channels
+        self.tasks = tasks
+        self.revertMarks = revertMarks
+        self.marker = marker
+        self.reader = reader
+        self.redecision = redecision
+        sql = context.sql
         hasWork = try oldest() != nil
     }
 
@@ -48,7 +64,7 @@ final class RevertJobs {
         guard let known = try find(order.work.client, order.id) else {
             // What the client reports from now on counts, whatever the order's end is.
             var work = order.work
-            let end = Timestamp(milliseconds: store.now.milliseconds + 1)
+            let end = Timestamp(milliseconds: context.now.milliseconds + 1)
             work.to = min(work.to ?? end, end)
             return try add(RevertJob(order: order, work: work))
         }
@@ -66,12 +82,12 @@ final class RevertJobs {
     /// One bounded step of the oldest job.
     func step() throws {
         guard hasWork, var job = try oldest() else { return }
-        let reader = WorkReader(store: store, work: job.work)
-        let next = try reader.visitLeases(after: job.cursor) { lease in
+
+        let next = try reader.visitLeases(of: job.work, after: job.cursor) { lease in
             switch job.order {
-            case let order? where order.undoneAt == nil: job.counts.add(try revert(lease, order.id, reader))
-            case let order?: try restore(lease, order.id, reader)
-            case nil: try requeueUnconfirmed(lease, reader)
+            case let order? where order.undoneAt == nil: job.counts.add(try revert(lease, order.id, job.work))
+            case let order?: try restore(lease, order.id, job.work)
+            case nil: try requeueUnconfirmed(lease, job.work)
             }
         }
         if let next { job.cursor = next } else { job.isDone = true }
@@ -89,31 +105,31 @@ final class RevertJobs {
 
     // MARK: One lease
 
-    private func revert(_ lease: Lease, _ id: RevertID, _ reader: WorkReader) throws -> WorkCounts {
-        let users = try reader.users(of: lease)
+    private func revert(_ lease: Lease, _ id: RevertID, _ work: ClientWork) throws -> WorkCounts {
+        let users = try reader.users(of: lease, in: work)
         let mark = RevertMark(
-            period: RevertPeriod(revert: id, since: store.now), work: reader.work,
+            period: RevertPeriod(revert: id, since: context.now), work: work,
             positions: users.compactMap { $0.observation == nil ? nil : $0.position })
-        try Redecision.apply(mark, to: lease, users: users, in: store)
-        return reader.counts(of: users)
+        try redecision.apply(mark, to: lease, users: users)
+        return reader.counts(of: users, in: work)
     }
 
-    private func restore(_ lease: Lease, _ id: RevertID, _ reader: WorkReader) throws {
-        for var mark in try store.revertMarks.all(of: lease) where mark.period.revert == id && mark.period.until == nil
-        {
-            mark.period.until = store.now
-            try Redecision.apply(mark, to: lease, users: reader.users(of: lease), in: store)
+    private func restore(_ lease: Lease, _ id: RevertID, _ work: ClientWork) throws {
+        for var mark in try revertMarks.all(of: lease) where mark.period.revert == id && mark.period.until == nil {
+            mark.period.until = context.now
+            try redecision.apply(mark, to: lease, users: reader.users(of: lease, in: work))
         }
     }
 
-    private func requeueUnconfirmed(_ lease: Lease, _ reader: WorkReader) throws {
-        let marking = Marking(service: store.service(of: lease.first), lane: store.lane(of: lease.first))
-        guard lease.reported, store.refusal(for: marking) == nil else { return }
-        for user in try reader.users(of: lease) where user.observation != nil && user.current.rests(on: lease.id) {
+    private func requeueUnconfirmed(_ lease: Lease, _ work: ClientWork) throws {
+        let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
+        guard lease.reported, context.refusal(for: marking) == nil else { return }
+        for user in try reader.users(of: lease, in: work)
+        where user.observation != nil && user.current.rests(on: lease.id) {
             let isUnconfirmed = try user.current.sources.allSatisfy { source in
                 try source.client == lease.client || find(source.client, nil)?.work.includes(source) == true
             }
-            if isUnconfirmed { _ = try store.recheck(user.user, marking, store.queues.queue(marking)) }
+            if isUnconfirmed { _ = try marker.recheck(user.user, marking, tasks.queues.queue(marking)) }
         }
     }
 
@@ -121,7 +137,7 @@ final class RevertJobs {
 
     private func report(_ job: RevertJob) throws {
         guard let order = job.order else { return }
-        store.channels.emit(.revert(.progress(order, job.counts, isDone: job.isDone)), to: order.id.home)
+        channels.emit(.revert(.progress(order, job.counts, isDone: job.isDone)), to: order.id.home)
     }
 
     private func add(_ job: RevertJob) throws {

@@ -14,47 +14,63 @@ struct LeasedUser {
 }
 
 /// Reads a client's work in one shard, lease by lease. A revert and its dry run both use it, so they count alike.
-struct WorkReader {
-    let store: TaskStore
-    let work: ClientWork
+final class WorkReader {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let buckets: BucketsTable
+    private let leases: LeasesTable
+    private let observations: ObservationStore
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketsTable, leases: LeasesTable,
+        observations: ObservationStore
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.buckets = buckets
+        self.leases = leases
+        self.observations = observations
+    }
 
     /// Visits the leases after the number `cursor`, until they add up to about ``Limits/rowsPerEntry`` users.
     ///
     /// - Returns: the cursor to continue with; `nil` at the end.
-    func visitLeases(after cursor: Int64, _ visit: (Lease) throws -> Void) throws -> Int64? {
+    func visitLeases(of work: ClientWork, after cursor: Int64, _ visit: (Lease) throws -> Void) throws -> Int64? {
         var cursor = cursor
         var rows = 0
-        while let lease = try lease(after: cursor) {
+        while let lease = try lease(of: work, after: cursor) {
             guard rows < Limits.rowsPerEntry else { return cursor }
             cursor = lease.number
             rows += 1
-            guard work.overlaps(lease.granted, lease.ended ?? store.now) else { continue }
+            guard work.overlaps(lease.granted, lease.ended ?? context.now) else { continue }
             rows += lease.count
             try visit(lease)
         }
         return nil
     }
 
-    private func lease(after cursor: Int64) throws -> Lease? {
-        guard let id = work.lease else { return try store.leases.next(of: work.client, after: cursor) }
-        return try store.leases.find(id).flatMap { $0.client == work.client && $0.number > cursor ? $0 : nil }
+    private func lease(of work: ClientWork, after cursor: Int64) throws -> Lease? {
+        guard let id = work.lease else { return try leases.next(of: work.client, after: cursor) }
+        return try leases.find(id).flatMap { $0.client == work.client && $0.number > cursor ? $0 : nil }
     }
 
     /// The users that the lease was granted, without the deleted ones.
-    func users(of lease: Lease) throws -> [LeasedUser] {
-        let service = store.service(of: lease.first)
-        let bucket = try store.buckets.bucket(at: lease.first)
-        return try store.tasks.tasks(from: lease.first, count: lease.count).enumerated().compactMap { position, task in
-            guard lease.holds(position), let user = try store.users.find(uid: task.uid), user.name != nil else {
+    func users(of lease: Lease, in work: ClientWork) throws -> [LeasedUser] {
+        let service = tasks.service(of: lease.first)
+        let bucket = try buckets.bucket(at: lease.first)
+        return try tasks.table.tasks(from: lease.first, count: lease.count).enumerated().compactMap { position, task in
+            guard lease.holds(position), let user = try users.find(uid: task.uid), user.name != nil else {
                 return nil
             }
             let tasks: [ObservedTask]
             if let bucket, position < bucket.count, user.last == task.key, task.previous == nil {
                 // The user's only task, which is the usual case, needs no further reads.
                 let status = TaskStatus(key: task.key, bucket: (bucket, position), outcome: bucket[position])
-                tasks = [try store.observed(status)]
+                tasks = [try observations.observed(status)]
             } else {
-                tasks = try store.observedTasks(upTo: user.last)
+                tasks = try observations.observedTasks(upTo: user.last)
             }
             let said = tasks.first { $0.key == task.key }?.observations ?? []
             return LeasedUser(
@@ -64,7 +80,7 @@ struct WorkReader {
         }
     }
 
-    func counts(of users: [LeasedUser]) -> WorkCounts {
+    func counts(of users: [LeasedUser], in work: ClientWork) -> WorkCounts {
         var counts = WorkCounts()
         for user in users {
             guard let observation = user.observation, !observation.isReverted else { continue }
@@ -84,26 +100,29 @@ struct WorkReader {
     }
 
     /// One bounded step of a dry run.
-    func count(after cursor: Int64) throws -> AuditResult {
+    func count(_ work: ClientWork, after cursor: Int64) throws -> AuditResult {
         var sum = WorkCounts()
-        let next = try visitLeases(after: cursor) { sum.add(counts(of: try users(of: $0))) }
+        let next = try visitLeases(of: work, after: cursor) {
+            sum.add(counts(of: try users(of: $0, in: work), in: work))
+        }
         return .counted(sum, next: next)
     }
 
     /// A page of the observations.
-    func list(_ page: Page) throws -> Listing<ObservationItem> {
+    func list(_ work: ClientWork, _ page: Page) throws -> Listing<ObservationItem> {
         let cursor = page.cursor(Cursor.self) ?? Cursor(after: 0)
         var items: [ObservationItem] = []
         var next: Cursor?
-        let last = try visitLeases(after: cursor.after) { lease in
+        let last = try visitLeases(of: work, after: cursor.after) { lease in
             guard next == nil else { return }
-            for user in try users(of: lease) where lease.number - 1 > cursor.after || user.position >= cursor.start {
+            for user in try users(of: lease, in: work)
+            where lease.number - 1 > cursor.after || user.position >= cursor.start {
                 guard let observation = user.observation, let name = user.user.name else { continue }
                 guard items.count < page.limit else {
                     next = Cursor(after: lease.number - 1, start: user.position)
                     return
                 }
-                items.append(ObservationItem(observation, name, store.service(of: lease.first), user.current))
+                items.append(ObservationItem(observation, name, tasks.service(of: lease.first), user.current))
             }
         }
         return Listing(items: items, next: (next ?? last.map { Cursor(after: $0) })?.encoded())
@@ -121,16 +140,27 @@ struct WorkReader {
     }
 }
 
-extension TaskStore {
+/// Shows which observations a user's verdict rests on.
+final class OriginReader {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let observations: ObservationStore
+
+    init(context: ShardContext, users: UsersTable, observations: ObservationStore) {
+        self.context = context
+        self.users = users
+        self.observations = observations
+    }
+
     /// The verdict that is valid now or was valid at `asOf`, with the user's observations. `nil` for an unknown user.
     func origin(of name: ScreenName, service: ServiceName, asOf: Timestamp?) throws -> VerdictOrigin? {
         guard let user = try users.find(name) else { return nil }
-        let moment = asOf ?? now
-        let valid = try history(of: user, service: service).filter { record in
+        let moment = asOf ?? context.now
+        let valid = try observations.history(of: user, service: service).filter { record in
             record.validFrom <= moment && (record.validTo.map { moment < $0 } ?? true)
         }
         let verdict = valid.last { !$0.conditional } ?? valid.last
-        let tasks = try observedTasks(upTo: user.last, service: service)
+        let tasks = try observations.observedTasks(upTo: user.last, service: service)
         let current = CurrentVerdict(tasks, service: service)
         let all = tasks.flatMap(\.observations)
         let sources = all.dropLast(Limits.observationsPerOrigin).filter { verdict?.leases.contains($0.lease) == true }

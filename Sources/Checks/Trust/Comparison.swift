@@ -1,9 +1,10 @@
 import HashRing
 
 /// Compares the rows of one report with other clients' results and with known answers. It says how many clients must
-/// agree with each row, and collects the evidence. Nothing is written before ``save()``.
+/// agree with each row, and collects the evidence. Nothing is written before ``save(leases:channels:)``.
 final class Comparison {
-    private let store: TaskStore
+    private let context: ShardContext
+    private let trust: TrustStore
     private let lease: Lease
     private let service: Service
     private let isTrusted: Bool
@@ -16,17 +17,16 @@ final class Comparison {
     let isSampled: Bool
 
     /// `nil` if there is nothing to compare, and the client's results count as usual.
-    init?(_ lease: Lease, in store: TaskStore) {
-        guard let service = store.context.service(store.service(of: lease.first)),
-            store.measuresClients(service)
-        else { return nil }
-        self.store = store
+    init?(_ lease: Lease, for name: ServiceName, context: ShardContext, trust: TrustStore) {
+        guard let service = context.service(name), trust.measuresClients(service) else { return nil }
+        self.context = context
+        self.trust = trust
         self.lease = lease
         self.service = service
         isSampled = service.settings.trust == .sampled
-        isTrusted = store.trust.trusted(for: service.name).contains(lease.client)
-        isQuarantined = store.trust.quarantined.contains(lease.client)
-        hasKnown = store.known.count(in: service.name) > 0
+        isTrusted = trust.statuses.trusted(for: service.name).contains(lease.client)
+        isQuarantined = trust.statuses.quarantined.contains(lease.client)
+        hasKnown = trust.known.count(in: service.name) > 0
     }
 
     /// Stores in `row` what it needs to make a verdict, so that later changes of trust do not change the history.
@@ -37,7 +37,7 @@ final class Comparison {
         let standsAlone =
             !isSampled
             || isTrusted && !others.contains { counts($0) && !$0.row.isConditional }
-                && store.context.draw(row.position, below: ServiceSettings.wholeShare)
+                && context.draw(row.position, below: ServiceSettings.wholeShare)
                     >= service.settings.spotCheckShare
         row.needsSecond = !standsAlone
     }
@@ -68,30 +68,30 @@ final class Comparison {
 
     /// Compares a row with its user's known answer, if there is one. Each answer measures a client once.
     func compareWithKnown(_ row: ObservationRow, of entry: BucketUsers.Entry) throws {
-        guard hasKnown, let name = entry.user?.screenName, let known = try store.known.find(name, in: service.name)
+        guard hasKnown, let name = entry.user?.screenName, let known = try trust.known.find(name, in: service.name)
         else { return }
         if entry.uid != known.uid {
-            guard try !store.known.wasShown(known.uid, to: lease.client) else { return }
+            guard try !trust.known.wasShown(known.uid, to: lease.client) else { return }
             shown.append((known.uid, lease.first.advanced(by: row.position)))
         }
         if row.isConclusive { note(lease.id) { $0.withKnown.count(agrees: row.verdict == known.answer.verdict) } }
     }
 
     /// Sends the evidence to the clients' home shards.
-    func save() throws {
-        for (uid, task) in shown { try store.known.show(uid, to: lease.client, as: task) }
+    func save(leases: LeasesTable, channels: Channels) throws {
+        for (uid, task) in shown { try trust.known.show(uid, to: lease.client, as: task) }
         guard !evidence.isEmpty else { return }
-        let voices = try store.confirmations.independentClients(in: service)
+        let voices = try trust.confirmations.independentClients(in: service)
         for id in evidence.keys.sorted() {
-            guard var found = evidence[id], let compared = try store.leases.find(id) else { continue }
+            guard var found = evidence[id], let compared = try leases.find(id) else { continue }
             (found.granted, found.voices) = (compared.granted, voices)
             found.isRoutine =
-                found.total.disagreed == 0 && store.trust.trusted(for: service.name).contains(compared.client)
-            store.channels.emit(.compared(client: compared.client, found), to: compared.home)
+                found.total.disagreed == 0 && trust.statuses.trusted(for: service.name).contains(compared.client)
+            channels.emit(.compared(client: compared.client, found), to: compared.home)
         }
     }
 
-    private func counts(_ vote: Observation) -> Bool { !store.trust.quarantined.contains(vote.client) }
+    private func counts(_ vote: Observation) -> Bool { !trust.statuses.quarantined.contains(vote.client) }
 
     private func note(_ id: LeaseID, _ change: (inout Evidence) -> Void) {
         change(&evidence[id, default: Evidence(service: service.name)])

@@ -1,8 +1,8 @@
-/// The users of one service and lane that have a result and wait for another client.
+/// The users that have a result and wait for another client.
 ///
 /// They wait in *held* buckets, one for each set of voters. A held bucket is never leased, because its size would
 /// reveal it. ``BucketMixer`` moves its users into ordinary leases.
-struct HeldUsers {
+final class HeldUsers {
     /// Users of one held bucket that a client may get.
     struct Offer {
         var bucket: TaskKey
@@ -11,30 +11,49 @@ struct HeldUsers {
         var isDue: Bool
     }
 
-    let store: TaskStore
-    let service: Service
-    let lane: Lane
+    private let context: ShardContext
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let leases: LeasesTable
+    private let observations: ObservationStore
+    private let trust: TrustStore
+    private let mismatches: MismatchRules
 
-    private var settings: ServiceSettings { service.settings }
-    private var marking: Marking { Marking(service: service.name, lane: lane) }
-
-    /// Oldest first. The epoch of a held bucket is the time at which it was made.
-    private var entries: [ReadyBuckets.Entry] {
-        store.queues.find(marking, role: .held).flatMap { store.ready[$0]?.entries } ?? []
+    init(
+        context: ShardContext, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
+        observations: ObservationStore, trust: TrustStore, mismatches: MismatchRules
+    ) {
+        self.context = context
+        self.tasks = tasks
+        self.buckets = buckets
+        self.leases = leases
+        self.observations = observations
+        self.trust = trust
+        self.mismatches = mismatches
     }
 
+    /// Oldest first. The epoch of a held bucket is the time at which it was made.
+    private func entries(of service: ServiceName, lane: Lane) -> [ReadyBuckets.Entry] {
+        tasks.queues.find(Marking(service: service, lane: lane), role: .held).flatMap { buckets.ready[$0]?.entries }
+            ?? []
+    }
+
+    /// Whether any user waits in the service and lane of the order.
+    func hasUsers(for order: GrantOrder) -> Bool { !entries(of: order.service, lane: order.lane).isEmpty }
+
     /// Moves the waiting users that have a result out of a bucket without a live lease. The caller saves the bucket.
-    func collect(from bucket: inout Bucket) throws {
+    func collect(from bucket: inout Bucket, for service: Service, lane: Lane) throws {
+        let settings: ServiceSettings = service.settings
         guard settings.trust == .sampled, bucket.observed, bucket.waiting > 0 else { return }
-        var reader = try VoteReader(bucket, in: store)
+        var reader = try VoteReader(bucket, in: observations)
         var networks: [LeaseID: Source?] = [:]
         var positions: [Voters: [Int]] = [:]
         for position in bucket.outcomes.indices where bucket[position].isWaiting {
             let votes = try reader.votes(at: position).votes
             guard !votes.isEmpty else { continue }
-            let counting = votes.filter { !store.trust.quarantined.contains($0.client) }
+            let counting = votes.filter { !trust.statuses.quarantined.contains($0.client) }
             guard counting.count < max(2, bucket.redundancy) + settings.maxAttempts else {
-                store.fail(&bucket, .noAgreement, positions: position..<position + 1)
+                buckets.fail(&bucket, .noAgreement, positions: position..<position + 1)
                 continue
             }
             // Conditional results are never evidence. If they repeat, they are doubted: otherwise one person under a few
@@ -42,54 +61,58 @@ struct HeldUsers {
             let isDoubted = counting.count(where: \.row.isConditional) > 1
             var voters = Voters(
                 all: try votes.map {
-                    isDoubted || !$0.row.isConditional ? try voter($0, &networks) : .init(client: $0.client)
+                    isDoubted || !$0.row.isConditional
+                        ? try voter($0, in: service.name, &networks) : .init(client: $0.client)
                 },
                 isDisputed: isDoubted || counting.filter { !$0.row.isConditional }.isDisputed)
             if bucket[position].isMismatched {
-                let uid = try store.bucketUsers(bucket).entries[position].uid
-                voters.all += try store.currentMismatches(of: uid).map { Voters.Voter(client: $0.client) }
+                let uid = try buckets.bucketUsers(bucket).entries[position].uid
+                voters.all += try mismatches.current(of: uid).map { Voters.Voter(client: $0.client) }
             }
             bucket[position].endLease()
             positions[voters, default: []].append(position)
         }
         for (voters, positions) in positions.sorted(by: { $0.value[0] < $1.value[0] }) {
-            var builder = try BucketBuilder(.held, marking, in: store)
+            var builder = try BucketBuilder(.held, Marking(service: service.name, lane: lane), in: buckets)
             try builder.move(positions, from: &bucket)
-            try store.confirmations.add(voters, of: try builder.finish().first)
+            try trust.confirmations.add(voters, of: try builder.finish().first)
         }
     }
 
-    private func voter(_ vote: Observation, _ networks: inout [LeaseID: Source?]) throws -> Voters.Voter {
+    private func voter(_ vote: Observation, in service: ServiceName, _ networks: inout [LeaseID: Source?]) throws
+        -> Voters.Voter
+    {
         if let network = networks[vote.lease] { return Voters.Voter(client: vote.client, network: network) }
-        let network = try store.leases.find(vote.lease).flatMap {
-            try store.confirmations.network(of: $0, in: service.name)
+        let network = try leases.find(vote.lease).flatMap {
+            try trust.confirmations.network(of: $0, in: service)
         }
         networks[vote.lease] = .some(network)
         return Voters.Voter(client: vote.client, network: network)
     }
 
     /// Up to `limit` users that the client may confirm, oldest first. O(held buckets).
-    func offers(for order: GrantOrder, limit: Int) throws -> [Offer] {
-        let entries = entries
+    func offers(for order: GrantOrder, in service: Service, limit: Int) throws -> [Offer] {
+        let settings: ServiceSettings = service.settings
+        let entries = entries(of: order.service, lane: order.lane)
         guard !entries.isEmpty else { return [] }
 
-        let trusted = store.trust.trusted(for: service.name)
+        let trusted = trust.statuses.trusted(for: service.name)
         // In a crowd, the results of one lease are spread over several clients.
         let portion = max(1, settings.bucketSize / Limits.confirmersPerLease)
         let doesCrowdMatter = entries.contains {
-            $0.waiting > portion || store.confirmations.voters[$0.first]?.isDisputed == true
+            $0.waiting > portion || trust.confirmations.voters[$0.first]?.isDisputed == true
         }
-        let isCrowded = try doesCrowdMatter && store.confirmations.independentClients(in: service) >= Limits.crowd
+        let isCrowded = try doesCrowdMatter && trust.confirmations.independentClients(in: service) >= Limits.crowd
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
             guard room > 0 else { break }
-            guard let voters = store.confirmations.voters[entry.first], isIndependent(order, of: voters),
-                !store.exclusions.excludes(order.client, entry.first, entry.count, at: store.now)
+            guard let voters = trust.confirmations.voters[entry.first], isIndependent(order, of: voters, settings),
+                !buckets.exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
             else { continue }
-            let seconds = Int(store.now.milliseconds - entry.epoch) / 1000
+            let seconds = Int(context.now.milliseconds - entry.epoch) / 1000
             let trustedVoters = voters.all.count { trusted.contains($0.client) }
-            if needsTrustedThird(voters, after: seconds), !trusted.contains(order.client),
+            if needsTrustedThird(voters, after: seconds, settings), !trusted.contains(order.client),
                 isCrowded || trusted.count > trustedVoters
             {
                 continue
@@ -102,26 +125,26 @@ struct HeldUsers {
         return offers
     }
 
-    private func isIndependent(_ order: GrantOrder, of voters: Voters) -> Bool {
+    private func isIndependent(_ order: GrantOrder, of voters: Voters, _ settings: ServiceSettings) -> Bool {
         let isVoter = voters.all.contains { $0.client == order.client }
         // After sampling was turned off, one client may finish what it began.
         guard settings.trust == .sampled else { return !isVoter || settings.redundancy == 1 }
         let isNeighbour = voters.all.contains {
-            $0.network == order.network && !store.trust.quarantined.contains($0.client)
+            $0.network == order.network && !trust.statuses.quarantined.contains($0.client)
         }
         return !isVoter && !(isNeighbour && settings.distinctNetworks)
     }
 
     /// A dispute is kept for trusted clients for one lease duration. Then anybody may settle it (I6).
-    private func needsTrustedThird(_ voters: Voters, after seconds: Int) -> Bool {
+    private func needsTrustedThird(_ voters: Voters, after seconds: Int, _ settings: ServiceSettings) -> Bool {
         voters.isDisputed && settings.trust == .sampled
             && seconds < min(settings.leaseSeconds, settings.maxWaitSeconds / 2)
-            && !voters.all.contains { store.trust.quarantined.contains($0.client) }
+            && !voters.all.contains { trust.statuses.quarantined.contains($0.client) }
     }
 
-    func count(into totals: inout TrustTotals.OfService) {
-        for entry in entries {
-            if store.confirmations.voters[entry.first]?.isDisputed == true {
+    func count(into totals: inout TrustTotals.OfService, lane: Lane) {
+        for entry in entries(of: totals.service, lane: lane) {
+            if trust.confirmations.voters[entry.first]?.isDisputed == true {
                 totals.awaitingThird += entry.waiting
             } else {
                 totals.awaitingSecond += entry.waiting

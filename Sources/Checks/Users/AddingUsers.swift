@@ -90,46 +90,74 @@ package struct RecheckTally: Hashable, Sendable, PackedRecord {
     }
 }
 
-extension TaskStore {
+/// Adds users and known answers, and marks or rechecks the users that an operator names.
+final class AddingUsers {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let trust: TrustStore
+    private let graph: Graph
+    private let marker: TaskMarker
+    private let mismatches: MismatchRules
+    private let erasure: Erasure
+    private let discovery: Discovery
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, trust: TrustStore,
+        graph: Graph, marker: TaskMarker, mismatches: MismatchRules, erasure: Erasure, discovery: Discovery
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.buckets = buckets
+        self.trust = trust
+        self.graph = graph
+        self.marker = marker
+        self.mismatches = mismatches
+        self.erasure = erasure
+        self.discovery = discovery
+    }
+
     /// Adds users, and marks them if asked; existing users are not duplicated. Users of another platform than the
     /// service's are added but not marked.
     func add(_ references: [UserReference], mark marking: Marking?, replacingAccounts: Bool) throws -> Outcome {
-        if let marking, let refusal = refusal(for: marking) { return .refused(refusal) }
-        let markingQueue = try marking.map { try queues.queue($0) }
-        let markingPlatform = marking.map { platform(of: $0.service) }
+        if let marking, let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        let markingQueue = try marking.map { try tasks.queues.queue($0) }
+        let markingPlatform = marking.map { context.platform(of: $0.service) }
         var fresh = 0
         var tally = UserTally()
-        let erasure = Erasure(self)
+
         var returned: [NameState] = []
         for (row, reference) in references.enumerated() {
             let platform = reference.screenName.platform
             let queue = platform == markingPlatform ? markingQueue : nil
             let isUnsuitable = markingQueue != nil && queue == nil
-            let generation = try tombstones.generation(of: reference.screenName) + 1
+            let generation = try users.tombstones.generation(of: reference.screenName) + 1
             guard try erasure.allowsAdding(reference.screenName, hasTombstone: generation > 1, returned: &returned)
             else {
                 tally.blocked.append(row)
                 continue
             }
-            let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
+            let key = queue.map { TaskKey(queue: $0, number: tasks.queues[$0].next) }
             let uid = users.nextUID
-            if try users.add(reference, at: now, last: key, generation: generation) {
+            if try users.add(reference, at: context.now, last: key, generation: generation) {
                 tally.added += 1
                 if isUnsuitable { tally.unsuitable += 1 }
-                totals.addUsers(1, of: platform)
-                if generation > 1 { totals.deleted -= 1 }
+                users.totals.addUsers(1, of: platform)
+                if generation > 1 { users.totals.deleted -= 1 }
                 if let queue {
-                    try append(uid: uid, to: queue, previous: nil)
+                    try tasks.append(uid: uid, to: queue, previous: nil)
                     fresh += 1
                     tally.marked += 1
                 } else {
-                    totals.unmarked += 1
+                    users.totals.unmarked += 1
                 }
                 continue
             }
             guard var user = try users.find(reference.screenName) else { continue }
             if let account = reference.accountID {
-                guard let joined = try joined(user, account, replacing: replacingAccounts) else {
+                guard let joined = try mismatches.joined(user, account, replacing: replacingAccounts) else {
                     tally.accountMismatches.append(row)
                     continue
                 }
@@ -140,7 +168,7 @@ extension TaskStore {
             if let marking, let queue, try markAsSeed(user, marking, queue) { tally.marked += 1 }
         }
         if let marking {
-            queues.count(marking.service) {
+            tasks.queues.count(marking.service) {
                 $0.marked += fresh
                 $0.pending += fresh
             }
@@ -151,9 +179,9 @@ extension TaskStore {
 
     /// Adds known answers, or corrects them. One without an account id takes that of the user on the list.
     func addKnown(_ answers: [KnownAnswer], to service: ServiceName) throws -> Outcome {
-        if let refusal = refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
+        if let refusal = context.refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
         guard context.hasVersion3 else { return .refused(.unknownService) }
-        try known.noteUse(in: service)
+        try trust.known.noteUse(in: service)
         var tally = UserTally()
         for case (let row, var answer) in answers.enumerated() {
             guard try !graph.deleted.entry(graph.key(answer.user.screenName)).isBlocked else {
@@ -161,19 +189,19 @@ extension TaskStore {
                 continue
             }
             answer.user.accountID = try answer.user.accountID ?? users.find(answer.user.screenName)?.account
-            if try known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
+            if try trust.known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
         }
         // An account id may have changed.
-        if tally.existing > 0 { cache = BucketCache() }
+        if tally.existing > 0 { buckets.forgetAllNames() }
         return .added(tally)
     }
 
     /// Marks users for a service.
     func mark(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
-        if let refusal = refusal(for: marking) { return .refused(refusal) }
-        let queue = try queues.queue(marking)
+        if let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        let queue = try tasks.queues.queue(marking)
         var tally = MarkTally()
-        let platform = platform(of: marking.service)
+        let platform = context.platform(of: marking.service)
         for name in names {
             guard let user = try users.find(name) else {
                 tally.unknown.append(name)
@@ -190,10 +218,10 @@ extension TaskStore {
 
     /// Creates new tasks for users whose task has ended. An unfinished task is kept.
     func recheck(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
-        if let refusal = refusal(for: marking) { return .refused(refusal) }
-        let queue = try queues.queue(marking)
+        if let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        let queue = try tasks.queues.queue(marking)
         var tally = RecheckTally()
-        let platform = platform(of: marking.service)
+        let platform = context.platform(of: marking.service)
         for name in names {
             guard let user = try users.find(name) else {
                 tally.unknown.append(name)
@@ -203,82 +231,14 @@ extension TaskStore {
                 tally.unsuitable.append(name)
                 continue
             }
-            if try recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
+            if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
         }
         return .rechecked(tally)
     }
 
-    /// Refuses marking for an unknown or revoked service.
-    func refusal(for marking: Marking) -> CheckRefusal? {
-        guard let service = context.service(marking.service) else { return .unknownService }
-        return service.state == .revoked ? .revokedService : nil
-    }
-
     /// Marks a user that an operator has named. Discovery starts from it at depth 0, even if it was discovered before.
     private func markAsSeed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        try Discovery(self).lowerDepth(of: user.uid, in: marking.service, to: 0)
-        return try mark(user, marking, queue)
-    }
-
-    /// Marks one user; an urgent mark raises a waiting task.
-    ///
-    /// - Returns: whether the user was not marked before.
-    func mark(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        if let key = try latest(of: user, service: marking.service) {
-            if marking.lane == .urgent { try raise(key, user: user) }
-            return false
-        }
-        let key = try append(uid: user.uid, to: queue, previous: user.last)
-        try users.setLast(user.uid, key)
-        if user.last == nil { totals.unmarked -= 1 }
-        queues.count(marking.service) {
-            $0.marked += 1
-            $0.pending += 1
-        }
-        return true
-    }
-
-    /// - Returns: whether a new task was made; otherwise one is under way.
-    func recheck(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        guard let last = try latest(of: user, service: marking.service) else {
-            return try mark(user, marking, queue)
-        }
-        let status = try status(of: last)
-        guard !status.outcome.isWaiting else {
-            if marking.lane == .urgent { try raise(last, user: user) }
-            return false
-        }
-        let key = try append(uid: user.uid, to: queue, previous: user.last)
-        try users.setLast(user.uid, key)
-        queues.count(marking.service) {
-            $0[status.state] -= 1
-            $0.pending += 1
-        }
-        return true
-    }
-
-    /// Appends a task to a queue. The caller updates the service's counters.
-    @discardableResult
-    func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
-        var queue = queues[id]
-        let key = TaskKey(queue: id, number: queue.next)
-        if queue.next == 0 { try graph.noteFirstTask(of: queue.service) }
-        if queue.next == 0 || queue.lastArrival != now {
-            try tasks.arrived(key, at: now)
-            queue.lastArrival = now
-        }
-        try tasks.append(key, uid: uid, previous: previous)
-        datasets.noteChange(ofUser: uid)
-        queue.next += 1
-        queue.waiting += 1
-        queues[id] = queue
-        return key
-    }
-
-    /// Evicts every bucket that contains the user from the cache.
-    func forgetNames(of user: UserRow) throws {
-        for task in try chain(from: user.last) {
-            if let bucket = try status(of: task.key).bucket?.bucket { cache.forget(bucket.first) }
-        }
+        try discovery.lowerDepth(of: user.uid, in: marking.service, to: 0)
+        return try marker.mark(user, marking, queue)
     }
 }

@@ -17,16 +17,31 @@ struct UserRow {
     var reference: UserReference? { name.map { UserReference(screenName: $0, accountID: account) } }
 }
 
-/// The users, append-only in order of arrival.
+/// The users, append-only in order of arrival, with their totals and the tombstones of the deleted ones.
 final class UsersTable {
+    let tombstones: Tombstones
+    var totals: UserTotals
+    private var savedTotals: UserTotals
+    private let context: ShardContext
     private let queues: TaskQueues
     private let sql: StatementCache
     private(set) var nextUID: Int64
 
-    init(_ sql: StatementCache, queues: TaskQueues) throws {
-        self.sql = sql
+    init(_ context: ShardContext, queues: TaskQueues) throws {
+        self.context = context
+        sql = context.sql
         self.queues = queues
         nextUID = try sql.value("SELECT max(uid) + 1 FROM users") ?? 1
+        tombstones = try Tombstones(sql, key: context.keys.tombstone)
+        totals = try context.load("totals") ?? UserTotals()
+        savedTotals = totals
+    }
+
+    /// Writes the totals if they have changed.
+    func flush() throws {
+        guard totals != savedTotals else { return }
+        try context.store("totals", totals)
+        savedTotals = totals
     }
 
     /// Adds a user under ``nextUID``.

@@ -1,0 +1,103 @@
+/// Chooses the bucket for a grant. It forms or splits one if no ready bucket fits.
+final class BucketChoice {
+    private let context: ShardContext
+    private let buckets: BucketStore
+    private let observations: ObservationsTable
+    private let forming: BucketForming
+
+    init(context: ShardContext, buckets: BucketStore, observations: ObservationsTable, forming: BucketForming) {
+        self.context = context
+        self.buckets = buckets
+        self.observations = observations
+        self.forming = forming
+    }
+
+    /// Picks a random bucket from the oldest epoch that has one for this client, or else forms a new bucket. Users that
+    /// were set apart come first for proven clients and last for others. The `skipped` buckets are left out.
+    func choose(_ order: GrantOrder, from queue: Int, skipping skipped: Set<TaskKey> = []) throws -> Bucket? {
+        if order.isProven, let bucket = try chooseApart(order, from: queue, skipped) { return bucket }
+        let allowance = max(1, order.allowance)
+        if let bucket = try chooseReady(order, from: queue, allowance, skipped) { return bucket }
+        if let bucket = try chooseFormed(order, from: queue, allowance) { return bucket }
+        return order.isProven ? nil : try chooseApart(order, from: queue, skipped)
+    }
+
+    private func chooseFormed(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {
+        let size = min(context.settings(order.service).bucketSize, allowance)
+        for _ in 0..<Limits.formingAttempts {
+            guard let bucket = try forming.form(queue, size: size, for: order.client) else { return nil }
+            if !buckets.exclusions.excludes(order.client, bucket.first, bucket.count, at: context.now) { return bucket }
+        }
+        return nil
+    }
+
+    private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int, _ skipped: Set<TaskKey>) throws
+        -> Bucket?
+    {
+        // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
+        // gets the bucket that an accomplice has made small (N12).
+        let preferredSize = context.hasVersion3 ? Int.max : allowance
+        let hasNoExclusions = context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil
+        let entry =
+            hasNoExclusions
+            ? buckets.ready[queue]?.choose(seed: context.choice)
+            : buckets.ready[queue]?.choose(allowance: preferredSize, seed: context.choice) {
+                skipped.contains($0.first)
+                    || buckets.exclusions.excludes(order.client, $0.first, $0.count, at: context.now)
+            }
+        guard let entry, let bucket = try buckets.table.bucket(at: entry.first) else { return nil }
+        return entry.waiting <= allowance ? bucket : try split(bucket, keeping: allowance)
+    }
+
+    /// Picks a single user that was set apart.
+    private func chooseApart(_ order: GrantOrder, from queue: Int, _ skipped: Set<TaskKey>) throws -> Bucket? {
+        let leaseSeconds = context.settings(order.service).leaseSeconds
+        guard
+            let entry = buckets.isolated[queue]?.choose(
+                allowance: 1, seed: context.choice,
+                excluded: {
+                    !order.isProven && isReserved($0, leaseSeconds: leaseSeconds)
+                        || skipped.contains($0.first)
+                        || buckets.exclusions.excludes(order.client, $0.first, $0.count, at: context.now)
+                }),
+            let bucket = try buckets.table.bucket(at: entry.first)
+        else { return nil }
+        return entry.waiting <= 1 ? bucket : try split(bucket, keeping: 1)
+    }
+
+    /// Whether users that were set apart are still reserved for proven clients. The reservation lasts one lease
+    /// duration and doubles each time an unproven client fails to report. So unproven clients cannot hold a user until
+    /// it fails.
+    private func isReserved(_ entry: ReadyBuckets.Entry, leaseSeconds: Int) -> Bool {
+        guard let since = entry.isolatedSince else { return false }
+        return context.now < since.adding(seconds: leaseSeconds << min(entry.unproven, 16))
+    }
+
+    /// Splits a bucket after its `count`-th waiting position and returns the front. The rest stays ready in its epoch.
+    private func split(_ bucket: Bucket, keeping count: Int) throws -> Bucket {
+        var cut = 0
+        var seen = 0
+        while seen < count {
+            if bucket[cut].isWaiting { seen += 1 }
+            cut += 1
+        }
+        var front = bucket
+        front.outcomes = Array(bucket.outcomes[..<cut])
+        var rest = bucket
+        rest.first = bucket.first.advanced(by: cut)
+        rest.outcomes = Array(bucket.outcomes[cut...])
+        rest.uid = bucket.uid == 0 ? 0 : bucket.uid + Int64(cut)
+        buckets.forgetNames(in: bucket.first)
+        try buckets.table.saveShortened(front)
+        try buckets.table.add(rest)
+        if bucket.observed || bucket.waiting < bucket.count { try observations.split(bucket.first, at: cut) }
+        if bucket.observed {
+            for (client, until) in buckets.exclusions.excluded(from: rest.first, rest.count, at: context.now)
+            where until == Exclusions.forEver {
+                try buckets.exclusions.add(client, rest.first, rest.count, until: until)
+            }
+        }
+        buckets.offer(rest)
+        return front
+    }
+}

@@ -1,0 +1,158 @@
+/// The buckets of a shard, with an index of those that can be granted and a cache of their users.
+///
+/// Both can be rebuilt from the tables, and always lead to the same decisions as they do.
+final class BucketStore {
+    let exclusions: Exclusions
+    /// The grantable buckets of each queue.
+    private(set) var ready: [Int: ReadyBuckets] = [:]
+    /// The buckets of each queue that were set apart. Their users are granted one by one.
+    private(set) var isolated: [Int: ReadyBuckets] = [:]
+    private var cache: BucketCache = BucketCache()
+
+    let table: BucketsTable
+    let context: ShardContext
+    let users: UsersTable
+    let tasks: TaskStore
+    let trust: TrustStore
+    private let datasets: Datasets
+
+    init(
+        table: BucketsTable, context: ShardContext, users: UsersTable, tasks: TaskStore, trust: TrustStore,
+        datasets: Datasets
+    ) throws {
+        self.table = table
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.trust = trust
+        self.datasets = datasets
+        exclusions = try Exclusions(context.sql)
+        for bucket in try table.ready() { offer(bucket) }
+    }
+
+    // MARK: Buckets that can be granted
+
+    /// Adds a bucket to the index of grantable buckets, or updates its entry.
+    func offer(_ bucket: Bucket) {
+        if bucket.isolatedSince == nil {
+            ready[tasks.queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
+        } else {
+            isolated[tasks.queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
+        }
+    }
+
+    /// Removes a bucket from the index of grantable buckets.
+    func withdraw(_ bucket: Bucket) {
+        let queue = tasks.queues.index(of: bucket.queue)
+        if bucket.isolatedSince == nil { ready[queue]?.remove(bucket) } else { isolated[queue]?.remove(bucket) }
+    }
+
+    /// Saves a ready bucket that lost a position, and closes it when it has none left.
+    func readyChanged(_ bucket: inout Bucket) throws {
+        if bucket.waiting == 0 {
+            bucket.state = .closed
+            withdraw(bucket)
+            try exclusions.bucketClosed(bucket)
+            try trust.confirmations.bucketClosed(bucket.first)
+        } else {
+            offer(bucket)
+        }
+        try table.save(bucket)
+    }
+
+    /// The services and lanes that have work to grant, sorted.
+    var readiness: [ShardSummary.Readiness] {
+        var all: [ShardSummary.Readiness] = []
+        for queue in tasks.queues.all where queue.role == .main {
+            let held = tasks.queues.find(queue.marking, role: .held).flatMap { ready[$0]?.count } ?? 0
+            let buckets =
+                (ready[queue.id]?.count ?? 0) + (isolated[queue.id]?.count ?? 0) + (queue.waiting > 0 ? 1 : 0) + held
+            guard buckets > 0, context.service(queue.service)?.state == .active else { continue }
+            all.append(ShardSummary.Readiness(service: queue.service, lane: queue.lane, buckets: buckets))
+        }
+        return all.sorted { ($0.service, $0.lane) < ($1.service, $1.lane) }
+    }
+
+    // MARK: The users of a bucket
+
+    /// The users of a bucket by position, from the cache if possible.
+    func bucketUsers(_ bucket: Bucket) throws -> BucketUsers {
+        if let known = cache.find(bucket.first), known.entries.count == bucket.count { return known }
+        let users = try readUsers(from: bucket.first, count: bucket.count, neighboursFrom: bucket.uid)
+        cache.keep(bucket.first, users)
+        return users
+    }
+
+    func readUsers(from first: TaskKey, count: Int, neighboursFrom uid: Int64) throws -> BucketUsers {
+        if uid > 0 { return BucketUsers(try users.references(uid...uid + Int64(count) - 1)) }
+        return BucketUsers(
+            try tasks.table.tasks(from: first, count: count).map { task in
+                let user =
+                    try task.uid < 0
+                    ? trust.known.find(uid: task.uid)?.answer.user : users.find(uid: task.uid)?.reference
+                return BucketUsers.Entry(uid: task.uid, user: user)
+            })
+    }
+
+    /// Evicts every bucket that contains the user from the cache.
+    func forgetNames(of user: UserRow) throws {
+        for task in try tasks.chain(from: user.last) {
+            if let bucket = try tasks.status(of: task.key).bucket?.bucket { cache.forget(bucket.first) }
+        }
+    }
+
+    /// Evicts one bucket from the cache.
+    func forgetNames(in bucket: TaskKey) { cache.forget(bucket) }
+
+    func forgetAllNames() { cache = BucketCache() }
+
+    /// Caches the users of a bucket that is about to be granted.
+    func keepNames(_ users: BucketUsers, in bucket: TaskKey) { cache.keep(bucket, users) }
+
+    // MARK: Failing
+
+    /// Fails all waiting positions, or those in `positions`. They stay failed until they are rechecked.
+    func fail(_ bucket: inout Bucket, _ failure: TaskFailure, positions: Range<Int>? = nil) {
+        var waiting = 0
+        for position in positions ?? bucket.outcomes.indices where bucket[position].isWaiting {
+            bucket[position] = .failed(bucket[position].isMismatched ? .accountMismatch : failure)
+            datasets.noteChange(ofTask: bucket.first.advanced(by: position))
+            waiting += 1
+        }
+        tasks.queues.count(tasks.service(of: bucket.first)) {
+            $0.bucketed -= waiting
+            $0.failed += waiting
+        }
+    }
+
+    /// When the next bucket that was set apart or held reaches `maxWaitSeconds`. O(buckets set apart).
+    var nextGivingUp: Timestamp? {
+        tasks.queues.all.compactMap { queue in
+            guard let service = context.service(queue.service), service.state == .active else { return nil }
+            let since =
+                queue.role == .held
+                ? ready[queue.id]?.entries.first.map { Timestamp(milliseconds: $0.epoch) }
+                : isolated[queue.id]?.firstIsolated
+            return since?.adding(seconds: service.settings.maxWaitSeconds)
+        }.min()
+    }
+
+    /// Fails a bounded number of users that were set apart or held and got no verdict within `maxWaitSeconds`. Skips
+    /// services that are not active.
+    func giveUpApart() throws {
+        for queue in tasks.queues.all {
+            guard let service = context.service(queue.service), service.state == .active else { continue }
+            let due = context.now.adding(seconds: -service.settings.maxWaitSeconds)
+            let entries =
+                queue.role == .held
+                ? (ready[queue.id]?.entries ?? []).filter { $0.epoch <= due.milliseconds }
+                : (isolated[queue.id]?.entries ?? []).filter { $0.isolatedSince.map { $0 <= due } ?? false }
+            for entry in entries.prefix(Limits.purgeRows) {
+                guard var bucket = try table.bucket(at: entry.first) else { continue }
+                fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)
+                try readyChanged(&bucket)
+                cache.forget(bucket.first)
+            }
+        }
+    }
+}

@@ -1,0 +1,31 @@
+/// What the configuration says about a service.
+extension ShardContext {
+    /// The settings of a service, or the defaults if it is unknown.
+    func settings(_ service: ServiceName) -> ServiceSettings { self.service(service)?.settings ?? ServiceSettings() }
+
+    func schema(of service: ServiceName) -> Service.Schema { self.service(service)?.schema ?? .verdict }
+
+    func largestBucket(of service: ServiceName) -> Int {
+        platform(of: service) == .bluesky ? Limits.handlesPerBucket : Limits.bucketPositions
+    }
+
+    func platform(of service: ServiceName) -> Platform { self.service(service)?.platform ?? .x }
+
+    /// Refuses marking for an unknown or revoked service.
+    func refusal(for marking: Marking) -> CheckRefusal? {
+        guard let service = self.service(marking.service) else { return .unknownService }
+        return service.state == .revoked ? .revokedService : nil
+    }
+
+    /// When the service's current epoch began.
+    func currentEpoch(of service: ServiceName) -> Timestamp {
+        let length = Int64(max(1, settings(service).epochSeconds)) * 1000
+        return Timestamp(milliseconds: now.milliseconds - now.milliseconds % length)
+    }
+
+    func service(answering question: Question, on platform: Platform) -> Service? {
+        self.service(question.service(on: platform)).flatMap {
+            $0.platform == platform && question.isAnswered(by: $0) ? $0 : nil
+        }
+    }
+}

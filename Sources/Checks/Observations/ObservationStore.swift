@@ -1,0 +1,165 @@
+/// The observations of the buckets that were read last. Without it, reading a bucket's users one by one would read the
+/// whole bucket for each.
+///
+/// A bucket is unpacked only when it is asked for again. So a reader that needs more buckets than fit here never
+/// unpacks one that it reads only once.
+private struct ObservationCache {
+    enum Entry {
+        case askedOnce
+        case unpacked([Int: [Observation]])
+    }
+
+    /// The sum of the versions of the tables that it was read from.
+    var version = 0
+    var buckets: [TaskKey: Entry] = [:]
+}
+
+/// What clients have reported, and the verdicts that follow from it. Their history is derived, not stored.
+final class ObservationStore {
+    let table: ObservationsTable
+    let revertMarks: RevertMarks
+    let streaks: Streaks
+    private var cache: ObservationCache = ObservationCache()
+
+    private let context: ShardContext
+    let tasks: TaskStore
+    private let leases: LeasesTable
+
+    init(context: ShardContext, tasks: TaskStore, leases: LeasesTable) throws {
+        self.context = context
+        self.tasks = tasks
+        self.leases = leases
+        table = ObservationsTable(context.sql)
+        revertMarks = try RevertMarks(context.sql)
+        streaks = Streaks(sql: context.sql, queues: tasks.queues)
+    }
+
+    /// The rows reported under a lease, by position. Works even if its bucket was split since.
+    func rows(of lease: Lease) throws -> [Int: ObservationRow] {
+        var rows: [Int: ObservationRow] = [:]
+        for record in try table.records(of: lease.first, count: lease.count) where record.lease == lease.number {
+            let start = Int(record.bucket.rawValue - lease.first.rawValue)
+            for row in record.rows { rows[start + row.position] = row }
+        }
+        return rows
+    }
+
+    /// All observations of one position of a bucket, oldest first, including the reverted ones.
+    func allObservations(of bucket: TaskKey, at position: Int) throws -> [Observation] {
+        let version = table.version + revertMarks.version
+        if cache.version != version || cache.buckets.count > Limits.cachedObservationBuckets {
+            cache = ObservationCache(version: version)
+        }
+        switch cache.buckets[bucket] {
+        case .unpacked(let said): return said[position] ?? []
+        case .askedOnce:
+            let said: [Int: [Observation]] = try readObservations(of: bucket) { _ in true }
+            cache.buckets[bucket] = .unpacked(said)
+            return said[position] ?? []
+        case nil:
+            cache.buckets[bucket] = .askedOnce
+            return try readObservations(of: bucket) { $0 == position }[position] ?? []
+        }
+    }
+
+    /// The same for some positions, without the cache.
+    func readObservations(of bucket: TaskKey, where isWanted: (Int) -> Bool) throws -> [Int: [Observation]] {
+        var said: [Int: [Observation]] = [:]
+        for record in try table.records(of: bucket, where: isWanted) {
+            let lease: Lease = try leases.lease(numbered: record.lease)
+            let marks = try revertMarks.all(of: lease)
+            let start = bucket.number - lease.first.number
+            for row in record.rows {
+                var observation = Observation(
+                    client: lease.client, lease: lease.id, home: lease.home, at: record.at, row: row)
+                observation.leaseNumber = lease.number
+                observation.reverts = marks.compactMap { $0.covers(start + row.position) ? $0.period : nil }
+                said[row.position, default: []].append(observation)
+            }
+        }
+        return said
+    }
+
+    // MARK: Verdicts
+
+    /// The user's latest verdict for a service, searching backward from `last`, a task of that service.
+    func verdict(from last: TaskKey?, service: ServiceName) throws -> Verdict? {
+        // A revert leaves the outcomes of earlier tasks as they are, so only the observations can tell.
+        guard revertMarks.isEmpty else { return try currentVerdict(upTo: last, service: service).verdict }
+        var next: TaskKey? = last
+        while let key = next {
+            if let verdict = try tasks.status(of: key).outcome.verdict { return verdict }
+            next = try tasks.task(before: tasks.table.task(key))
+        }
+        return nil
+    }
+
+    /// A user's verdicts for one service or all, oldest first. They are derived from the observations, so a recheck
+    /// or a revert adds to the history and overwrites nothing (I7).
+    ///
+    /// - Parameter only: ignores every other verdict, which then closes nothing.
+    func history(of user: UserRow, service: ServiceName? = nil, only: Verdict? = nil) throws -> [VerdictRecord] {
+        let tasks = try observedTasks(upTo: user.last, service: service)
+        var seen: Set<ServiceName> = []
+        let records = tasks.filter { seen.insert($0.service).inserted }
+            .flatMap { VerdictHistory(tasks, service: $0.service, only: only).records }
+        return records.enumerated()
+            .sorted { ($0.element.validFrom, $0.offset) < ($1.element.validFrom, $1.offset) }.map(\.element)
+    }
+
+    /// The last record of ``history(of:service:only:)`` that is still valid. `last` is the service's latest task.
+    ///
+    /// A verdict that no revert has touched closes all before it, so older checks are not read.
+    func currentRecord(upTo last: TaskKey?, service: ServiceName) throws -> VerdictRecord? {
+        var checks = CheckReader(upTo: last, in: self)
+        var tasks: [ObservedTask] = []
+        while let check = try checks.next() {
+            tasks.insert(contentsOf: check.tasks, at: 0)
+            if !check.wasEverReverted, !check.decisions().isEmpty { break }
+        }
+        return VerdictHistory(tasks, service: service, only: nil).records.last { $0.validTo == nil }
+    }
+
+    /// The verdict that the service's task `last` and those before it make. It reads back to the last check that decided.
+    func currentVerdict(upTo last: TaskKey?, service: ServiceName) throws -> CurrentVerdict {
+        var checks = CheckReader(upTo: last, in: self)
+        var tasks: [ObservedTask] = []
+        while let check = try checks.next() {
+            tasks.insert(contentsOf: check.tasks, at: 0)
+            if !check.decisions(counting: { !$0.isReverted }).isEmpty { break }
+        }
+        return CurrentVerdict(tasks, service: service)
+    }
+
+    /// The task `last` and the user's earlier tasks, of one service or all, oldest first.
+    func observedTasks(upTo last: TaskKey?, service: ServiceName? = nil) throws -> [ObservedTask] {
+        try tasks.chain(from: last).reversed().compactMap { task in
+            guard service == nil || service == tasks.service(of: task.key) else { return nil }
+            return try observed(tasks.status(of: task.key))
+        }
+    }
+
+    func observed(_ status: TaskStatus) throws -> ObservedTask {
+        let bucket = status.bucket?.bucket
+        return try reloaded(
+            ObservedTask(
+                key: status.key, service: tasks.service(of: status.key), bucket: bucket?.first,
+                redundancy: bucket?.redundancy ?? 1, isMoved: status.outcome == .moved))
+    }
+
+    /// The task with its observations as they are stored now.
+    func reloaded(_ task: ObservedTask) throws -> ObservedTask {
+        guard let bucket = task.bucket else { return task }
+        var task = task
+        task.observations = try allObservations(of: bucket, at: task.key.number - bucket.number)
+        return task
+    }
+
+    /// The findings of the built-in service that answers a question on the user's platform.
+    func findings(of user: UserRow, on question: Question, asOf: Timestamp? = nil) throws -> Findings {
+        guard let service = user.name.flatMap({ context.service(answering: question, on: $0.platform) }) else {
+            return Findings()
+        }
+        return try Findings(of: user, for: service.name, asOf: asOf, in: self)
+    }
+}

@@ -1,0 +1,226 @@
+/// Decides what each row of a report means. ``Reporting`` stores the result.
+final class ReportJudge {
+    private let context: ShardContext
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let observations: ObservationStore
+    private let trust: TrustStore
+    private let tombstones: Tombstones
+    private let graph: Graph
+    private let leaseReader: LeaseReader
+    private let mismatches: MismatchRules
+
+    init(
+        context: ShardContext, tasks: TaskStore, buckets: BucketStore, observations: ObservationStore,
+        trust: TrustStore, tombstones: Tombstones, graph: Graph, leaseReader: LeaseReader, mismatches: MismatchRules
+    ) {
+        self.context = context
+        self.tasks = tasks
+        self.buckets = buckets
+        self.observations = observations
+        self.trust = trust
+        self.tombstones = tombstones
+        self.graph = graph
+        self.leaseReader = leaseReader
+        self.mismatches = mismatches
+    }
+
+    /// Whether the report has rows, and all are of another schema than the lease's service.
+    func isOfOtherSchema(_ rows: [ReportedResult], _ lease: Lease) -> Bool {
+        let kind = context.schema(of: tasks.service(of: lease.first)).kind
+        return !rows.isEmpty && rows.allSatisfy { !kind.accepts($0) }
+    }
+
+    /// The receipt for a repeated report on a lease that its holder's results ended. Rows accepted earlier count as
+    /// `replayed`. Returns `nil`, meaning `leaseGone`, if the report has a new row or the lease ended in another way.
+    func repeated(_ rows: [ReportedResult], under lease: Lease) throws -> ReportReceipt? {
+        guard lease.state == .done || lease.state == .releasedByReport,
+            let bucket = try buckets.table.bucket(at: lease.first)
+        else { return nil }
+        let users = try leaseReader.users(of: lease, bucket)
+        let taken = try observations.rows(of: lease)
+        var receipt = ReportReceipt()
+        receipt.state = lease.state == .done ? .done : .released
+        let service = tasks.service(of: lease.first)
+        let kind = context.schema(of: service).kind
+        let preview = kind.init(lease, for: service, context: context, graph: graph, isPreview: true)
+        for (row, result) in rows.enumerated() where result.countsInReceipt {
+            if !kind.accepts(result) {
+                receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .malformedRow))
+            } else if let position = users.position(of: result.screenName, hint: hint(row, in: lease)) {
+                if taken[position] == nil,
+                    try mismatches.isMismatch(result, under: lease, uid: users.entries[position].uid)
+                {
+                    receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .accountMismatch))
+                    continue
+                }
+                guard try preview.isRepeated(result, uid: users.entries[position].uid, taken: taken[position]) else {
+                    return nil
+                }
+                receipt.replayed += 1
+            } else if try wasDeleted(result.screenName, from: lease, users) {
+                receipt.discarded += 1
+            } else {
+                return nil
+            }
+        }
+        if lease.state == .releasedByReport {
+            receipt.remaining = users.entries.indices.count {
+                lease.holds($0) && taken[$0] == nil && users.entries[$0].user != nil
+            }
+        }
+        return receipt
+    }
+
+    /// Evaluates the rows one by one. Only the ``ResultKind`` writes, and not in a preview.
+    func evaluate(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket, isPreview: Bool) throws
+        -> ReportInProgress
+    {
+        let service = tasks.service(of: lease.first)
+        let kind = context.schema(of: service).kind
+        var report = ReportInProgress(
+            lease: lease, bucket: bucket, users: try buckets.bucketUsers(bucket), service: service,
+            kind: kind.init(lease, for: service, context: context, graph: graph, isPreview: isPreview))
+        report.rows.reserveCapacity(min(rows.count, bucket.count))
+        report.order = leaseReader.shownOrder(of: lease, count: bucket.count)
+        report.comparison = Comparison(lease, for: service, context: context, trust: trust)
+        if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
+        for row in rows.indices {
+            let result = rows[row]
+            let unchanged = result.countsInReceipt ? nil : report.receipt
+            if kind.accepts(result) {
+                try evaluate(result, row: row, &report)
+            } else {
+                report.reject(row, .malformedRow)
+            }
+            if let unchanged { report.receipt = unchanged }
+        }
+        return report
+    }
+
+    private func evaluate(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
+        let hint = self.hint(row < report.order.count ? report.order[row] : row, in: report.lease)
+        guard let position = report.users.position(of: result.screenName, hint: hint),
+            report.lease.holds(position)
+        else {
+            if try wasDeleted(result.screenName, from: report.lease, report.users) {
+                report.receipt.discarded += 1
+            } else {
+                report.reject(row, .notInBucket)
+            }
+            return
+        }
+        // A client may correct which account it has seen.
+        let outcome = report.bucket[position]
+        let uid = report.users.entries[position].uid
+        guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated || outcome.isKnown else {
+            let taken = try report.taken(position, by: observations)
+            if try report.kind.isRepeated(result, uid: uid, taken: taken) {
+                report.receipt.replayed += 1
+            } else {
+                let isMismatch = try mismatches.isMismatch(result, under: report.lease, uid: uid)
+                report.reject(row, isMismatch ? .accountMismatch : .conflictsWithEarlier)
+            }
+            return
+        }
+        if result.details.size > Limits.noteLength {
+            report.reject(row, .malformedRow)
+            return
+        }
+        if let stated = result.accountID, let known = report.users.entries[position].user?.accountID, stated != known,
+            !stated.isRounded(from: known)
+        {
+            // A rounded stored id is an error of the imported list and still means this account.
+            guard known.isRounded(from: stated) else {
+                if try outcome.isOpen || !mismatches.isMismatch(result, under: report.lease, uid: uid) {
+                    report.changes[position] = row
+                    try mismatches.judgeMismatch(stated, position, &report)
+                }
+                return report.reject(row, .accountMismatch)
+            }
+            report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
+        }
+        var observation = ObservationRow(result, at: position)
+        if let found = result.accountID, report.users.entries[position].user?.accountID == nil, context.hasDatasets {
+            observation.account = found
+        }
+        switch try report.kind.take(result, uid: uid, observation: &observation) {
+        case .whole:
+            report.changes[position] = row
+            report.bucket[position].dismissMismatch()
+            try take(&observation, &report)
+            report.rows.append(consume observation)
+        case .partial:
+            report.partialRows.append(row)
+            report.bucket[position].dismissMismatch()
+            report.receipt.accepted += 1
+        case .replayed: report.receipt.replayed += 1
+        case .conflicting: report.reject(row, .conflictsWithEarlier)
+        }
+    }
+
+    /// Accepts one row. It completes a verdict, or the position waits for another client.
+    private func take(_ row: inout ObservationRow, _ report: inout ReportInProgress) throws {
+        let position = row.position
+        report.receipt.accepted += 1
+        report.accepted[Int(row.verdict.rawValue)] += 1
+        try report.comparison?.compareWithKnown(row, of: report.users.entries[position])
+        guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
+        let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
+        if ended != nil { report.rechecks.append(report.rows.count) }
+        guard decides(&row, after: votes, &report) else {
+            report.bucket[position].reported = true
+            if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
+            return
+        }
+        report.bucket[position] = .verdict(row.verdict)
+        report.verdicts[Int(row.verdict.rawValue)] += 1
+        // After an undo, a task can have a verdict of its own while it is leased.
+        if report.bucket.hasEarlier || report.bucket.observed && !observations.revertMarks.isEmpty {
+            let key = report.bucket.first.advanced(by: position)
+            if let old = try observations.verdict(
+                from: observations.revertMarks.isEmpty ? ended : key, service: report.service)
+            {
+                report.replaced[Int(old.rawValue)] += 1
+            }
+        }
+    }
+
+    /// Whether `row` completes a verdict: enough distinct clients agree. Sets the terms for that in the row.
+    private func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress)
+        -> Bool
+    {
+        let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
+        let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
+        report.comparison?.setTerms(of: &row, after: others)
+        guard !others.isEmpty else {
+            return redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional
+        }
+        var quorum = Quorum(others)
+        let own = Observation(
+            client: client, lease: report.lease.id, home: report.lease.home, at: context.now, row: row)
+        let isDecided = quorum.add(own, redundancy: redundancy) != nil
+        if let comparison = report.comparison, comparison.isSampled {
+            comparison.compare(own, with: others, decides: isDecided)
+            return isDecided
+        }
+        guard isDecided else { return false }
+        for vote in quorum.votes {
+            report.judged[vote.client, default: AgreementTally()].judged += 1
+            if vote.row.agrees(with: row) { report.judged[vote.client, default: AgreementTally()].agreeing += 1 }
+            report.homes[vote.client] = vote.home
+        }
+        return true
+    }
+
+    /// Where to look first for a row's user. A position that was not granted can hold an older, moved task of the same
+    /// user. Programs before state version 3 look there too.
+    private func hint(_ row: Int, in lease: Lease) -> Int { lease.holds(row) || !context.hasVersion3 ? row : .max }
+
+    /// Whether `name` belongs to a user of this lease that has been deleted.
+    private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
+        let gone = try tombstones.deleted(name)
+        guard !gone.isEmpty else { return false }
+        return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
+    }
+}

@@ -1,0 +1,112 @@
+import HashRing
+
+/// The steps of ``Discovery`` in the shard of the users that a list names: it asks for budget, then adds and marks them.
+final class DiscoveredUsers {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let graph: Graph
+    private let marker: TaskMarker
+    private let adding: AddingUsers
+    private let discovery: Discovery
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, graph: Graph, marker: TaskMarker,
+        adding: AddingUsers, discovery: Discovery
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.graph = graph
+        self.marker = marker
+        self.adding = adding
+        self.discovery = discovery
+    }
+
+    private var ledger: DiscoveryLedger { graph.ledger }
+
+    func receive(_ findings: [GraphEvent.Finding], from source: ShardID) throws {
+        var settlements: [GraphEvent.Settlement] = []
+        for service in Set(findings.map(\.service)).sorted() {
+            let targets = targets(of: service)
+            var claim = GraphEvent.BudgetClaim(service: service, first: try ledger.nextCandidateID(), count: 0)
+            for finding in findings where finding.service == service {
+                for user in finding.users {
+                    let stop = try reach(user.screenName, at: finding.depth, for: targets)
+                    if stop == nil, try ledger.addCandidate(user, of: finding, from: source) {
+                        claim.count += 1
+                    } else {
+                        settlements.add(stop ?? .alreadyMarked, of: finding.origin)
+                    }
+                }
+            }
+            if claim.count > 0 { try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard) }
+        }
+        if !settlements.isEmpty { try graph.send(.settled(settlements), to: source) }
+    }
+
+    func admit(_ claim: GraphEvent.BudgetClaim, allowed: Int) throws {
+        let targets = targets(of: claim.service)
+        let candidates = try ledger.takeCandidates(claim)
+        var settlements: [GraphEvent.Settlement] = []
+        var allowed = allowed
+        for candidate in candidates {
+            guard let user = candidate.user else {
+                settlements.add(.deleted, of: candidate.origin)
+                continue
+            }
+            let stop =
+                try reach(user.screenName, at: candidate.depth, for: targets) ?? (allowed > 0 ? nil : .dailyBudget)
+            if stop == nil {
+                try add(user, at: candidate.depth, for: targets)
+                allowed -= 1
+            }
+            settlements.add(stop, of: candidate.origin)
+        }
+        // The candidates of one claim came in one event.
+        if let source = candidates.first?.source { try graph.send(.settled(settlements), to: source) }
+    }
+
+    /// The services that can take the users which `name` finds.
+    private func targets(of name: ServiceName) -> [ServiceName] {
+        guard let service = context.service(name) else { return [] }
+        return service.discoversFor.compactMap(context.service)
+            .filter { $0.state != .revoked && $0.platform == service.platform }.map(\.name)
+    }
+
+    /// Notes a path to a user. Returns why it leads to no new work, or `nil` if it does.
+    private func reach(_ name: ScreenName, at depth: Int, for targets: [ServiceName]) throws -> DiscoveryStop? {
+        guard let user = try users.find(name) else {
+            return try graph.deleted.hides(graph.key(name)) || users.tombstones.generation(of: name) > 0
+                ? .deleted : nil
+        }
+        let marked = try targets.filter { try tasks.latest(of: user, service: $0) != nil }
+        for service in marked { try discovery.lowerDepth(of: user.uid, in: service, to: depth) }
+        return marked.count == targets.count ? .alreadyMarked : nil
+    }
+
+    private func add(_ reference: UserReference, at depth: Int, for targets: [ServiceName]) throws {
+        // A list never changes the account id of an existing user.
+        if try users.find(reference.screenName) == nil {
+            _ = try adding.add([reference], mark: nil, replacingAccounts: false)
+        }
+        for service in targets {
+            let marking = Marking(service: service, lane: .normal)
+            guard let user = try users.find(reference.screenName),
+                try marker.mark(user, marking, tasks.queues.queue(marking))
+            else { continue }
+            try graph.lists.save(ListOwner(id: graph.ownerID(user.uid, service), depth: depth))
+        }
+    }
+}
+
+extension [GraphEvent.Settlement] {
+    /// Counts one name.
+    fileprivate mutating func add(_ stop: DiscoveryStop?, of origin: GraphEvent.Origin) {
+        if let last, last.origin == origin, last.stop == stop {
+            self[count - 1].count += 1
+        } else {
+            append(GraphEvent.Settlement(origin: origin, stop: stop, count: 1))
+        }
+    }
+}

@@ -1,0 +1,104 @@
+/// The tasks of a shard: it appends them, follows a user's chain of them, and says how far each one is.
+final class TaskStore {
+    let table: TasksTable
+
+    private let context: ShardContext
+    let queues: TaskQueues
+    private let buckets: BucketsTable
+    private let graph: Graph
+    private let datasets: Datasets
+
+    init(context: ShardContext, queues: TaskQueues, buckets: BucketsTable, graph: Graph, datasets: Datasets) {
+        self.context = context
+        self.queues = queues
+        self.buckets = buckets
+        self.graph = graph
+        self.datasets = datasets
+        table = TasksTable(sql: context.sql, queues: queues)
+    }
+
+    func service(of key: TaskKey) -> ServiceName { queues[key.queue].service }
+
+    func lane(of key: TaskKey) -> Lane { queues[key.queue].lane }
+
+    /// Appends a task to a queue. The caller updates the service's counters.
+    @discardableResult
+    func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
+        var queue = queues[id]
+        let key = TaskKey(queue: id, number: queue.next)
+        if queue.next == 0 { try graph.noteFirstTask(of: queue.service) }
+        if queue.next == 0 || queue.lastArrival != context.now {
+            try table.arrived(key, at: context.now)
+            queue.lastArrival = context.now
+        }
+        try table.append(key, uid: uid, previous: previous)
+        datasets.noteChange(ofUser: uid)
+        queue.next += 1
+        queue.waiting += 1
+        queues[id] = queue
+        return key
+    }
+
+    func status(of key: TaskKey) throws -> TaskStatus {
+        if key.number < queues[key.queue].formed, let bucket = try buckets.bucket(containing: key),
+            let position = bucket.position(of: key)
+        {
+            return TaskStatus(key: key, bucket: (bucket, position), outcome: bucket[position])
+        }
+        let outcome: PositionOutcome =
+            switch try table.task(key)?.mark {
+            case .moved: .moved
+            case .deleted: .deleted
+            case .waiting, nil: .waiting
+            }
+        return TaskStatus(key: key, bucket: nil, outcome: outcome)
+    }
+
+    /// The user's latest task of a service.
+    func latest(of user: UserRow, service: ServiceName) throws -> TaskKey? {
+        try latest(from: user.last, of: user.uid, service: service, before: nil)
+    }
+
+    /// The task of the same user and service before this one.
+    func task(before task: Task?) throws -> TaskKey? {
+        guard let task else { return nil }
+        return try latest(from: task.previous, of: task.uid, service: service(of: task.key), before: task.key)
+    }
+
+    /// Walks back a few tasks, and then asks the index of turns, so that the checks of other services cost no time.
+    private func latest(from start: TaskKey?, of uid: Int64, service: ServiceName, before later: TaskKey?) throws
+        -> TaskKey?
+    {
+        var next: TaskKey? = start
+        for _ in 0..<Limits.tasksWalked {
+            guard let key = next else { return nil }
+            if self.service(of: key) == service { return key }
+            next = try table.task(key)?.previous
+        }
+        var ends: [(key: TaskKey, arrival: Timestamp)] = []
+        var isInDoubt: Bool = false
+        for queue in queues.all where queue.service == service {
+            guard let turn = try table.lastTurn(of: uid, from: queue.id, before: later) else { continue }
+            let arrival: Timestamp = try table.arrival(of: turn.from)
+            if let later, later.queue != queue.id, try arrival >= table.arrival(of: later) { isInDoubt = true }
+            if self.service(of: turn.to) != service { ends.append((turn.from, arrival)) }
+        }
+        let newest: Timestamp? = ends.map(\.arrival).max()
+        ends.removeAll { $0.arrival != newest }
+        guard isInDoubt || ends.count > 1 else { return ends.first?.key }
+        // Only the chain tells the order of tasks from the same millisecond, or what came before a later turn.
+        while let key = next, self.service(of: key) != service { next = try table.task(key)?.previous }
+        return next
+    }
+
+    /// All tasks of a user, newest first.
+    func chain(from key: TaskKey?) throws -> [Task] {
+        var chain: [Task] = []
+        var next = key
+        while let key = next, let task = try table.task(key) {
+            chain.append(task)
+            next = task.previous
+        }
+        return chain
+    }
+}

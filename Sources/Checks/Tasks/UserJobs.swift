@@ -1,0 +1,66 @@
+/// Marks or rechecks all users of a shard, in steps of one log entry.
+final class UserJobs {
+    let reports: JobReports
+    private let table: JobsTable
+
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let observations: ObservationStore
+    private let marker: TaskMarker
+
+    init(context: ShardContext, users: UsersTable, tasks: TaskStore, observations: ObservationStore, marker: TaskMarker)
+        throws
+    {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.observations = observations
+        self.marker = marker
+        table = try JobsTable(context.sql)
+        reports = JobReports(sql: context.sql)
+    }
+
+    var hasWork: Bool { table.count > 0 }
+
+    /// Starts a durable job over all current users. With an id, it starts once, and its progress can be asked for.
+    func start(_ work: Job.Work, _ marking: Marking, as id: JobID? = nil) throws -> Outcome {
+        if let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        if let id, try reports.hasBegun(id, for: marking.service) { return .done }
+        let job: Job = try table.add(work, marking, lastUID: users.nextUID - 1)
+        if let id { try reports.begin(job, as: id) }
+        return .jobStarted(UInt64(job.number))
+    }
+
+    /// One bounded step of the oldest job.
+    func step() throws {
+        guard var job = try table.oldest() else { return }
+        let goesOn: Bool = job.cursor < job.lastUID && context.refusal(for: job.marking) == nil
+        let batch = goesOn ? try users.users(job.cursor + 1...job.lastUID, limit: Limits.rowsPerEntry) : []
+        let queued: Int = try visit(batch, for: &job)
+        try reports.noteStep(of: job, queued: queued)
+        if job.cursor >= job.lastUID { try table.finish(job) } else { try table.move(job) }
+    }
+
+    /// Does the job's work for these users and moves its cursor, to the end if there are none. Returns the new tasks.
+    private func visit(_ batch: [UserRow], for job: inout Job) throws -> Int {
+        job.cursor = batch.last?.uid ?? job.lastUID
+        guard !batch.isEmpty else { return 0 }
+        let marking: Marking = job.marking
+        let queue = try tasks.queues.queue(marking)
+        let platform = context.platform(of: marking.service)
+        return try batch.count { [work = job.work] user in
+            guard user.name?.platform == platform else { return false }
+            switch work {
+            case .markUnmarked: return try marker.mark(user, marking, queue)
+            case .recheck(let moment):
+                guard let key = try tasks.latest(of: user, service: marking.service),
+                    try !tasks.status(of: key).outcome.isWaiting,
+                    let deciding = try observations.currentVerdict(upTo: key, service: marking.service).sources.last,
+                    deciding.at < moment
+                else { return false }
+                return try marker.recheck(user, marking, queue)
+            }
+        }
+    }
+}

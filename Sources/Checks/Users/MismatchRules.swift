@@ -1,0 +1,149 @@
+/// What happens when a client or an import names another account id than the one that is stored for a user.
+final class MismatchRules {
+    let table: AccountMismatches
+
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let leases: LeasesTable
+    private let revertMarks: RevertMarks
+    private let marker: TaskMarker
+    private let datasets: Datasets
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
+        revertMarks: RevertMarks, marker: TaskMarker, datasets: Datasets
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.buckets = buckets
+        self.leases = leases
+        self.revertMarks = revertMarks
+        self.marker = marker
+        self.datasets = datasets
+        table = AccountMismatches(sql: context.sql)
+    }
+
+    /// Notes that a client found another account under a user's name (N14).
+    func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
+        if found.flagsUser, let user = try users.find(uid: found.uid), !user.possiblyRenamed {
+            try users.flagRenamed(user.uid)
+            users.totals.possiblyRenamed += 1
+        }
+        datasets.noteChange(ofUser: found.uid)
+        try table.add(
+            AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: context.now),
+            to: found.uid)
+    }
+
+    /// Evaluates a row with a differing account id. The position counts as reported and waits for another client. When
+    /// enough proven clients report the same id, the task fails until an operator corrects the id.
+    ///
+    /// If the id was corrected after the lease was granted, the client compared against the old id. Its mismatch then
+    /// does not count, and the user keeps waiting.
+    func judgeMismatch(_ account: AccountID, _ position: Int, _ report: inout ReportInProgress) throws {
+        let uid = report.users.entries[position].uid
+        let lease = report.lease
+        let isCurrent = Self.isCurrent(lease, since: try table.correction(of: uid)?.at)
+        report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: account, flagsUser: isCurrent))
+        // The client may correct a known user like any other. Otherwise the refusal would reveal it.
+        guard !report.bucket[position].isKnown else { return report.bucket[position].reported = true }
+        guard isCurrent else { return report.bucket[position].makeOutdated() }
+        let others = try current(of: uid).count { mismatch in
+            try mismatch.client != lease.client && mismatch.account == account
+                && leases.find(mismatch.lease)?.isProven == true
+        }
+        if others + (lease.isProven ? 1 : 0) >= Limits.agreeingMismatches {
+            report.bucket[position] = .failed(.accountMismatch)
+            report.failed += 1
+        } else {
+            report.bucket[position].makeMismatched()
+        }
+    }
+
+    /// Whether the lease was granted after the last correction of the account id.
+    private static func isCurrent(_ lease: Lease, since corrected: Timestamp?) -> Bool {
+        corrected.map { lease.granted > $0 } ?? true
+    }
+
+    /// The mismatches from leases that were granted after the last correction, unless they are reverted.
+    func current(of uid: Int64) throws -> [AccountMismatch] {
+        let corrected = try table.correction(of: uid)?.at
+        return try table.all(of: uid).filter { mismatch in
+            guard let lease = try leases.find(mismatch.lease) else { return false }
+            return try Self.isCurrent(lease, since: corrected) && !revertMarks.isReverted(mismatch, of: lease)
+        }
+    }
+
+    /// Whether `result` repeats a mismatch that was already reported under this lease.
+    func isMismatch(_ result: ReportedResult, under lease: Lease, uid: Int64) throws -> Bool {
+        try table.all(of: uid).contains { $0.lease == lease.id && $0.account == result.accountID }
+    }
+
+    /// Merges an imported account id into a user. It fills a missing id or completes a rounded one. It replaces a
+    /// different id only if `replacing` is set. A rounded id never replaces the exact one.
+    ///
+    /// - Returns: the updated user, or `nil` if the ids conflict.
+    func joined(_ user: UserRow, _ account: AccountID, replacing: Bool) throws -> UserRow? {
+        if let known = user.account {
+            if account.isRounded(from: known) { return user }
+            if account == known {
+                guard replacing, user.possiblyRenamed else { return user }
+            } else {
+                guard replacing || known.isRounded(from: account) else { return nil }
+            }
+        }
+        try users.setAccount(user.uid, account)
+        try buckets.forgetNames(of: user)
+        datasets.noteChange(ofUser: user.uid)
+        if user.possiblyRenamed { users.totals.possiblyRenamed -= 1 }
+        if user.account != nil {
+            try table.correct(user.uid, to: account, at: context.now)
+            try checkAgain(user)
+        }
+        return try users.find(uid: user.uid)
+    }
+
+    /// Clears a waiting task's mismatch and returns its bucket to normal leasing, even while it is leased.
+    private func putBack(_ key: TaskKey) throws {
+        guard case (var bucket, let position)? = try tasks.status(of: key).bucket, bucket[position].isMismatched else {
+            return
+        }
+        switch bucket.state {
+        case .ready:
+            buckets.withdraw(bucket)
+            bucket[position].dismissMismatch()
+            bucket.isolatedSince = nil
+            buckets.offer(bucket)
+        case .leased:
+            if bucket[position].reported {
+                bucket[position].makeOutdated()
+            } else {
+                bucket[position].dismissMismatch()
+            }
+            bucket.isolatedSince = nil
+        case .closed: return
+        }
+        try buckets.table.save(bucket)
+    }
+
+    /// Retries a user whose account id was corrected. Failed tasks are requeued, and the clients that reported a
+    /// mismatch may lease the user again.
+    private func checkAgain(_ user: UserRow) throws {
+        let reporters = Set(try table.all(of: user.uid).map(\.client)).sorted()
+        var seen: Set<ServiceName> = []
+        for task in try tasks.chain(from: user.last) {
+            let service = tasks.service(of: task.key)
+            guard seen.insert(service).inserted else { continue }
+            for client in reporters { try buckets.exclusions.lift(client, from: task.key) }
+            try putBack(task.key)
+            let marking = Marking(service: service, lane: tasks.lane(of: task.key))
+            guard try tasks.status(of: task.key).state == .failed, context.refusal(for: marking) == nil,
+                let current = try users.find(uid: user.uid)
+            else { continue }
+            _ = try marker.recheck(current, marking, try tasks.queues.queue(marking))
+        }
+    }
+}
