@@ -5,8 +5,8 @@
 /// try sql.first("SELECT uid, mark FROM tasks WHERE key = ?", key) { try (uid: $0[0], mark: $0[1]) }
 /// ```
 ///
-/// Whatever a `read` closure throws becomes ``StoreError/corrupt(file:detail:)``, unless it is a ``StoreError`` already.
-/// So a row that cannot be decoded is the same error in every table.
+/// Whatever a `read` closure throws becomes ``StoreError/corrupt(file:detail:)``, unless it is a ``StoreError``
+/// already. So a row that cannot be decoded is the same error in every table.
 ///
 /// The generic methods are inlinable, because other modules could not specialize them otherwise.
 @usableFromInline
@@ -20,7 +20,7 @@ package final class StatementCache {
     private static let chainCount: Int = 256
 
     private let connection: Connection
-    /// By the address of the text. A `Dictionary` would spend more on its hash function than a short statement on binding.
+    /// By the address of the text. The hash function of a `Dictionary` would cost more than binding the values.
     private var chains: [[Entry]] = Array(repeating: [], count: chainCount)
 
     package init(_ connection: Connection) { self.connection = connection }

@@ -89,7 +89,8 @@ extension ClientStore {
         }
     }
 
-    /// After a quarantine, distrusts the work of the client and its allies where mostly quarantined clients confirmed it.
+    /// After a quarantine, distrusts the work of the client and its allies, if mostly quarantined clients have
+    /// confirmed it.
     func distrustAllies(of client: ClientID, _ status: TrustStatus) throws {
         for id in [client] + status.allies where status.isQuarantined {
             if let start = try reputations.startOfCollusion(of: id) { try requeueUnconfirmed(of: id, since: start) }

@@ -53,10 +53,10 @@ extension LeaseID: ColumnProxy {
     package init?(columnValue: [UInt8]) { self.init(bytes: columnValue) }
 }
 
-extension SecretHash: ColumnProxy {
-    package var columnValue: [UInt8] { bytes }
+extension SecretHash: ColumnValue {
+    package func bind(to parameters: inout StatementParameters) { bytes.bind(to: &parameters) }
 
-    package init?(columnValue: [UInt8]) { self.init(columnValue) }
+    package static func read(_ column: StoredColumn) -> SecretHash? { SecretHash(Array(column.bytes)) }
 }
 
 extension ScreenName: ColumnValue {

@@ -1,6 +1,7 @@
 import HashRing
 
-/// The steps of ``Discovery`` in the shard of the users that a list names: it asks for budget, then adds and marks them.
+/// The steps of ``Discovery`` in the shard of the users that a list names. It asks for budget, then adds and marks
+/// them.
 final class DiscoveredUsers {
     private let context: ShardContext
     private let users: UsersTable
