@@ -53,7 +53,8 @@ let package = Package(
         .systemLibrary(name: "CZip", providers: [.apt(["libzip-dev"])]),
         .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "CXlsxWriter", providers: [.apt(["libxlsxwriter-dev"])]),
-        .target(name: "API", swiftSettings: strict),
+        .target(name: "Values", dependencies: ["Coding", "HashRing"], swiftSettings: strict),
+        .target(name: "API", dependencies: ["Coding", "HashRing", "Values"], swiftSettings: strict),
         .target(name: "Cryptography", dependencies: ["COpenSSL"], swiftSettings: strict),
         .target(
             name: "Membership",
@@ -80,11 +81,12 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Checks", dependencies: ["Coding", "Cryptography", "HashRing", "ShardStore"],
+            name: "Checks", dependencies: ["Coding", "Cryptography", "HashRing", "ShardStore", "Values"],
             swiftSettings: strict
         ),
         .target(
-            name: "Tables", dependencies: ["CExpat", "Checks", "CXlsxWriter", "CZip", "CZlib"], swiftSettings: strict),
+            name: "Tables", dependencies: ["CExpat", "Checks", "CXlsxWriter", "CZip", "CZlib", "Values"],
+            swiftSettings: strict),
         .target(
             name: "Coordinator",
             dependencies: [
@@ -97,8 +99,7 @@ let package = Package(
             name: "Node",
             dependencies: [
                 "API", "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership",
-                "ShardStore", "Tables",
-                "Wire",
+                "ShardStore", "Tables", "Values", "Wire",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -119,7 +120,7 @@ let package = Package(
         .target(
             name: "CheckClient",
             dependencies: [
-                "API", "Cryptography",
+                "API", "Cryptography", "Values",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -141,7 +142,7 @@ let package = Package(
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "Checks", "Cryptography", "LocalCluster", "Node", "Tables",
+                "CheckClient", "Checks", "Cryptography", "LocalCluster", "Node", "Tables", "Values",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),
@@ -260,7 +261,7 @@ let package = Package(
         .testTarget(
             name: "CheckClientTests",
             dependencies: [
-                "CheckClient",
+                "CheckClient", "Values",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),

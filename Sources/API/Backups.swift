@@ -1,3 +1,6 @@
+import HashRing
+import Values
+
 package struct BeginBackup: APIOperation {
     package static let endpoint = Endpoint<Backup>(
         Self(), .GET, "/v1/backup", "A backup's manifest, including the registry", access: .operator,
@@ -8,7 +11,7 @@ package struct TakeSnapshot: APIOperation {
     package static let endpoint = Endpoint<ShardSnapshot>(
         Self(), .POST, "/v1/backup/shards/{id}", "Take a snapshot of a shard, to be read within a minute",
         access: .operator, answers: .json(201, "The snapshot"), problems: [.notFound, .conflict])
-    @Path package var id = ""
+    @Path package var id: ShardID = .blank
 }
 
 package struct DownloadShard: APIOperation {
@@ -16,7 +19,7 @@ package struct DownloadShard: APIOperation {
         Self(), .GET, "/v1/backup/shards/{id}", "A whole snapshot of a shard that this node leads", access: .operator,
         answers: .text(ReadSnapshot.contentType, "The shard's file; Content-Length and X-Dmcheck-SHA256 describe it"),
         problems: [.notFound, .conflict])
-    @Path package var id: String = ""
+    @Path package var id: ShardID = .blank
 }
 
 package struct ReadSnapshot: APIOperation {
@@ -25,9 +28,9 @@ package struct ReadSnapshot: APIOperation {
         Self(), .GET, "/v1/backup/shards/{id}/{snapshot}",
         "A piece of a snapshot; the snapshot is deleted after its last piece or a change of leader", access: .operator,
         answers: .text(contentType, "Some bytes of the shard's file"), problems: [.notFound])
-    @Path package var id = ""
+    @Path package var id: ShardID = .blank
     @Path package var snapshot = ""
-    @Query(.range(0...Int.max), note: "where the piece begins, 0 if not given") package var offset: Int? = nil
+    @QueryItem(.range(0...Int.max), note: "where the piece begins, 0 if not given") package var offset: Int? = nil
 }
 
 extension Call {
@@ -36,12 +39,12 @@ extension Call {
 
     /// Takes a snapshot of a shard. The answer comes once the shard is copied, which may take an hour.
     package static func takeSnapshot(ofShard shard: Int) -> Self where Answer == ShardSnapshot {
-        Self(TakeSnapshot(id: String(shard)), waitSeconds: 3600)
+        Self(TakeSnapshot(), waitSeconds: 3600) { $0.$id = String(shard) }
     }
 
     /// The piece of a snapshot at `offset`. The node chooses its size.
     package static func piece(of snapshot: ShardSnapshot, ofShard shard: Int, at offset: Int) -> Self
-    where Answer == Done { Self(ReadSnapshot(id: String(shard), snapshot: snapshot.snapshot, offset: offset)) }
+    where Answer == Done { Self(ReadSnapshot(snapshot: snapshot.snapshot, offset: offset)) { $0.$id = String(shard) } }
 }
 
 /// The first part of a backup, which describes the rest.

@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 package struct RegisterClient: APIOperation {
     package static let endpoint = Endpoint<Client>(
@@ -13,21 +14,21 @@ package struct ShowClient: APIOperation {
     package static let endpoint = Endpoint<Client>(
         Self(), .GET, "/v1/clients/{id}", "A client's record and statistics; a client may read only its own",
         access: .clientOrOperator, answers: .json(200, "The client"), problems: [.forbidden, .notFound])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
 }
 
 package struct ListOfferedServices: APIOperation {
     package static let endpoint = Endpoint<Page<OfferedService>>(
         Self(), .GET, "/v1/clients/{id}/services", "The services that a client may take leases of",
         access: .clientOrOperator, answers: .json(200, "A page of services"), problems: [.forbidden, .notFound])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
 }
 
 package struct UnregisterClient: APIOperation {
     package static let endpoint = Endpoint<Done>(
         Self(), .DELETE, "/v1/clients/{id}", "Unregister a client and release its leases", access: .clientOrOperator,
         answers: .empty("Unregistered"), problems: [.forbidden, .notFound])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
 }
 
 package struct ListClients: APIOperation {
@@ -39,16 +40,16 @@ package struct ListClientActivity: APIOperation {
     package static let endpoint = Endpoint<Page<Event>>(
         Self(), .GET, "/v1/clients/{id}/activity", "The append-only log of a client", access: .operator,
         answers: .json(200, "A page of events"), problems: [.notFound])
-    @Path package var id = ""
-    @Query(.valid(.time), note: "inclusive") package var from: String? = nil
-    @Query(.valid(.time), note: "exclusive") package var to: String? = nil
+    @Path package var id: ClientID = .blank
+    @QueryItem(note: "inclusive") package var from: Timestamp? = nil
+    @QueryItem(note: "exclusive") package var to: Timestamp? = nil
 }
 
 package struct QuarantineClient: APIOperation {
     package static let endpoint = Endpoint<Client>(
         Self(), .POST, "/v1/clients/{id}/quarantine", "Give a client no new leases", access: .operator,
         answers: .json(200, "The client"), problems: [.notFound])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
     @Field(.length(1...500)) package var reason = ""
 }
 
@@ -56,14 +57,14 @@ package struct ReinstateClient: APIOperation {
     package static let endpoint = Endpoint<Client>(
         Self(), .POST, "/v1/clients/{id}/reinstate", "End quarantine or throttling", access: .operator,
         answers: .json(200, "The client"), problems: [.notFound])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
 }
 
 package struct ResetClient: APIOperation {
     package static let endpoint = Endpoint<Client>(
         Self(), .POST, "/v1/clients/{id}/reset", "End its leases and let the id register again", access: .operator,
         answers: .json(200, "The client"), problems: [.notFound])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
 }
 
 extension Call {
@@ -73,33 +74,37 @@ extension Call {
     }
 
     /// A client and its statistics.
-    public static func client(_ id: String) -> Self where Answer == Client { Self(ShowClient(id: id)) }
+    public static func client(_ id: String) -> Self where Answer == Client { Self(ShowClient()) { $0.$id = id } }
 
     /// The services that a client may take leases of. A client may ask only for itself.
     public static func services(offeredTo client: String) -> Self where Answer == Page<OfferedService> {
-        Self(ListOfferedServices(id: client))
+        Self(ListOfferedServices()) { $0.$id = client }
     }
 
     /// Unregisters a client; its leases end as if given back.
-    public static func unregister(_ id: String) -> Self where Answer == Done { Self(UnregisterClient(id: id)) }
+    public static func unregister(_ id: String) -> Self where Answer == Done {
+        Self(UnregisterClient()) { $0.$id = id }
+    }
 
     /// All clients.
     public static var clients: Call<Page<Client>> { .init(ListClients()) }
 
     /// A client's activity log between two times (RFC 3339).
     public static func clientActivity(_ id: String, from: String? = nil, to: String? = nil) -> Self
-    where Answer == Page<Event> { Self(ListClientActivity(id: id, from: from, to: to)) }
+    where Answer == Page<Event> { Self(ListClientActivity()) { ($0.$id, $0.$from, $0.$to) = (id, from, to) } }
 
     /// Stops a client from taking new leases.
     public static func quarantine(_ id: String, reason: String) -> Self where Answer == Client {
-        Self(QuarantineClient(id: id, reason: reason))
+        Self(QuarantineClient(reason: reason)) { $0.$id = id }
     }
 
     /// Lets a client take leases again.
-    public static func reinstate(_ id: String) -> Self where Answer == Client { Self(ReinstateClient(id: id)) }
+    public static func reinstate(_ id: String) -> Self where Answer == Client {
+        Self(ReinstateClient()) { $0.$id = id }
+    }
 
     /// Ends a client's leases and lets its id register with a new secret and screen name.
-    public static func reset(_ id: String) -> Self where Answer == Client { Self(ResetClient(id: id)) }
+    public static func reset(_ id: String) -> Self where Answer == Client { Self(ResetClient()) { $0.$id = id } }
 }
 
 /// The body of a registration.
@@ -128,9 +133,11 @@ public struct Registration: Model {
 /// The capacity that a client declares when it registers. Omitted values use the node's defaults.
 public struct Capability: Model {
     /// Users that it can check in a window.
-    @Always(.range(1...1_000_000), note: "180 if not given") public var usersPerWindow: Int? = nil
+    @Always(.range(1...1_000_000), note: "\(CommonLimits.lookupsPerWindow) if not given") public var usersPerWindow:
+        Int? = nil
     /// The window's length in seconds.
-    @Always(.range(1...31_536_000), note: "900 if not given") public var windowSeconds: Int? = nil
+    @Always(.range(1...31_536_000), note: "\(CommonLimits.lookupWindowSeconds) if not given") public var windowSeconds:
+        Int? = nil
     /// Leases that it wants to hold at once.
     @Field(.range(1...1_000_000), note: "the service's maxOutstanding if not given") public var maxBuckets: Int? = nil
     /// The services it works for.

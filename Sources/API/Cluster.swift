@@ -1,7 +1,10 @@
+import HashRing
+import Values
+
 package struct ShowCluster: APIOperation {
     package static let endpoint = Endpoint<Cluster>(
         Self(), .GET, "/v1/cluster", "Members and shards", access: .operator, answers: .json(200, "The cluster"))
-    @Query(note: "ask every replica for the digest of its contents") package var digest = false
+    @QueryItem(note: "ask every replica for the digest of its contents") package var digest = false
 }
 
 package struct DrainNode: APIOperation {
@@ -24,7 +27,7 @@ package struct RemoveNode: APIOperation {
         Self(), .DELETE, "/v1/nodes/{name}", "Drain a node and remove it from the cluster", access: .operator,
         answers: .json(202, "Accepted; /v1/cluster shows the progress"), problems: [.notFound, .conflict])
     @Path package var name = ""
-    @Query(note: "the node's keys may be stolen: clients stop trusting the current authority at once")
+    @QueryItem(note: "the node's keys may be stolen: clients stop trusting the current authority at once")
     package var compromised = false
 }
 
@@ -33,7 +36,7 @@ package struct MoveShard: APIOperation {
         Self(), .POST, "/v1/shards/{id}/move",
         "Make a node the leader of a shard; it first gets a replica if it has none", access: .operator,
         answers: .json(202, "Accepted; /v1/cluster shows the progress"), problems: [.notFound, .conflict])
-    @Path package var id = ""
+    @Path package var id: ShardID = .blank
     @Field(.valid(.nodeName), note: "a node's name") package var to = ""
 }
 
@@ -41,8 +44,8 @@ package struct CreateJoinToken: APIOperation {
     package static let endpoint = Endpoint<JoinToken>(
         Self(), .POST, "/v1/join-tokens", "Create a join token for new nodes", access: .operator,
         answers: .json(201, "The token, which is not shown again"), problems: [.conflict])
-    @Field(.range(1...1000), note: "nodes that may use it") package var uses = 0
-    @Field(.range(1...31_536_000)) package var expiresInSeconds = 0
+    @Field(.range(1...CommonLimits.usesPerJoinToken), note: "nodes that may use it") package var uses = 0
+    @Field(.range(1...CommonLimits.tokenSeconds)) package var expiresInSeconds = 0
 }
 
 extension Call {
@@ -71,7 +74,7 @@ extension Call {
 
     /// Moves a shard's leadership to a node, first adding a replica there if needed.
     public static func moveShard(_ id: String, to node: String) -> Self where Answer == Done {
-        Call<ShardOrder>(MoveShard(id: id, to: node)).answering(Done.self)
+        Call<ShardOrder>(MoveShard(to: node)) { $0.$id = id }.answering(Done.self)
     }
 
     /// Creates a join token for `uses` nodes.

@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 package struct AddDataset: APIOperation {
     package static let endpoint: Endpoint<Dataset> = Endpoint(
@@ -6,14 +7,14 @@ package struct AddDataset: APIOperation {
         access: .operator, body: .file, answers: .json(201, "The new dataset"), .json(200, "It replaced another"),
         problems: [.conflict])
     @Path package var name: String = ""
-    @Query(note: "of dm, followings, followers, with commas; dm if not given") package var ask: String? = nil
-    @Query(.length(1...1000), note: "the heading of the accounts, or its number from 1")
+    @QueryItem(note: "of dm, followings, followers, with commas; dm if not given") package var ask: String? = nil
+    @QueryItem(.length(1...1000), note: "the heading of the accounts, or its number from 1")
     package var column: String? = nil
-    @Query(.length(1...200), note: "the first if not given") package var sheet: String? = nil
-    @Query(.valid(.priority), note: "normal if not given") package var priority: String? = nil
-    @Query(.length(0...200), note: "the name if not given") package var title: String? = nil
-    @Query(.length(0...2000)) package var about: String? = nil
-    @Query(note: "a dataset of this name is replaced") package var replace: Bool = false
+    @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
+    @QueryItem(note: "normal if not given") package var priority: Lane? = nil
+    @QueryItem(.length(0...200), note: "the name if not given") package var title: String? = nil
+    @QueryItem(.length(0...2000)) package var about: String? = nil
+    @QueryItem(note: "a dataset of this name is replaced") package var replace: Bool = false
 
     package init(name: String = "") { self.name = name }
 }
@@ -28,7 +29,7 @@ package struct ShowDataset: APIOperation {
     package static let endpoint: Endpoint<Dataset> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}", "One dataset with its progress", access: .operator,
         answers: .json(200, "The dataset"), problems: [.notFound, .conflict])
-    @Path package var name: String = ""
+    @Path package var name: DatasetName = .blank
 }
 
 package struct ExportDataset: APIOperation {
@@ -38,20 +39,20 @@ package struct ExportDataset: APIOperation {
         .text("text/tab-separated-values", "Quoted like CSV"), .text("application/x-ndjson", "An object for each row"),
         .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
         problems: [.notFound, .conflict])
-    @Path package var name: String = ""
-    @Query(.oneOf(["csv", "tsv", "ndjson", "xlsx"]), note: "csv if not given") package var format: String? = nil
-    @Query(note: "only the rows with these verdicts, with commas") package var only: String? = nil
-    @Query(.valid(.time), note: "only the rows whose verdict has changed since") package var changedSince: String? = nil
+    @Path package var name: DatasetName = .blank
+    @QueryItem(note: "csv if not given") package var format: TableFormat? = nil
+    @QueryItem(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
 }
 
 package struct ListDatasetRows: APIOperation {
     package static let endpoint: Endpoint<Page<DatasetItem>> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}/rows", "The rows of the answer table", access: .operator,
         answers: .json(200, "A page of rows, which can be short"), problems: [.notFound, .conflict])
-    @Path package var name: String = ""
-    @Query(note: "only the rows with these verdicts, with commas") package var only: String? = nil
-    @Query(.valid(.time), note: "only the rows whose verdict has changed since") package var changedSince: String? = nil
-    @Query(note: "only the rows with this text in an own cell, in any letter case") package var q: String? = nil
+    @Path package var name: DatasetName = .blank
+    @QueryItem(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
+    @QueryItem(note: "only the rows with this text in an own cell, in any letter case") package var q: String? = nil
 }
 
 package struct ExportDatasetGraph: APIOperation {
@@ -60,16 +61,16 @@ package struct ExportDatasetGraph: APIOperation {
         access: .operator, answers: .text("application/graphml+xml", "An edge goes from the follower to the followed"),
         .text("text/csv", "The edges, under Source,Target"), .text("application/x-ndjson", "{source, target}"),
         problems: [.notFound, .conflict])
-    @Path package var name: String = ""
-    @Query(.oneOf(["graphml", "csv", "ndjson"]), note: "graphml if not given") package var format: String? = nil
-    @Query(.valid(.time), note: "now if not given") package var asOf: String? = nil
+    @Path package var name: DatasetName = .blank
+    @QueryItem(note: "graphml if not given") package var format: GraphFormat? = nil
+    @QueryItem(note: "now if not given") package var asOf: Timestamp? = nil
 }
 
 package struct RecheckDataset: APIOperation {
     package static let endpoint: Endpoint<RecheckOutcome> = Endpoint(
         Self(), .POST, "/v1/datasets/{name}/rechecks", "Check the dataset's accounts again", access: .operator,
         answers: .json(200, "How many accounts were queued again"), problems: [.notFound, .conflict])
-    @Path package var name: String = ""
+    @Path package var name: DatasetName = .blank
     @Field(.range(0...Int(Int32.max)), note: "keep the answers that are younger than this")
     package var olderThanSeconds: Int? = nil
 }
@@ -78,7 +79,7 @@ package struct DeleteDataset: APIOperation {
     package static let endpoint: Endpoint<Done> = Endpoint(
         Self(), .DELETE, "/v1/datasets/{name}", "Erase a dataset's rows; its accounts and their results stay",
         access: .operator, answers: .empty("Erased"), problems: [.notFound, .conflict])
-    @Path package var name: String = ""
+    @Path package var name: DatasetName = .blank
 }
 
 extension Call {
@@ -89,7 +90,9 @@ extension Call {
     public static var datasets: Call<Page<Dataset>> { .init(ListDatasets()) }
 
     /// A dataset with its progress.
-    public static func dataset(_ name: String) -> Self where Answer == Dataset { Self(ShowDataset(name: name)) }
+    public static func dataset(_ name: String) -> Self where Answer == Dataset {
+        Self(ShowDataset()) { $0.$name = name }
+    }
 
     /// The rows of a dataset's answer table.
     ///
@@ -100,20 +103,24 @@ extension Call {
     public static func datasetRows(
         _ name: String, only: [String]? = nil, changedSince: String? = nil, containing: String? = nil
     ) -> Self where Answer == Page<DatasetItem> {
-        Self(ListDatasetRows(name: name, only: only?.joined(separator: ","), changedSince: changedSince, q: containing))
+        Self(ListDatasetRows(only: only?.joined(separator: ","), q: containing)) {
+            ($0.$name, $0.$changedSince) = (name, changedSince)
+        }
     }
 
     /// Queues a dataset's accounts to be checked again: all, or those whose answers are older than an age.
     public static func recheckDataset(_ name: String, olderThanSeconds: Int? = nil) -> Self
     where Answer == RecheckOutcome {
-        var call = Self(RecheckDataset(name: name, olderThanSeconds: olderThanSeconds), waitSeconds: secondsForAllRows)
+        var call = Self(RecheckDataset(olderThanSeconds: olderThanSeconds), waitSeconds: secondsForAllRows) {
+            $0.$name = name
+        }
         call.body = call.body ?? [String: Int]()
         return call
     }
 
     /// Erases a dataset's rows. Its accounts and their results stay.
     public static func deleteDataset(_ name: String) -> Self where Answer == Done {
-        Self(DeleteDataset(name: name), waitSeconds: secondsForAllRows)
+        Self(DeleteDataset(), waitSeconds: secondsForAllRows) { $0.$name = name }
     }
 
     /// The head of an upload, whose body is a file.
@@ -121,10 +128,12 @@ extension Call {
 
     /// The head of an export, whose answer is a stream.
     package static func exportDataset(_ name: String, format: String, only: String?, changedSince: String?) -> Self
-    where Answer == Done { Self(ExportDataset(name: name, format: format, only: only, changedSince: changedSince)) }
+    where Answer == Done {
+        Self(ExportDataset(only: only)) { ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince) }
+    }
 
     package static func datasetGraph(_ name: String, format: String, asOf: String?) -> Self where Answer == Done {
-        Self(ExportDatasetGraph(name: name, format: format, asOf: asOf))
+        Self(ExportDatasetGraph()) { ($0.$name, $0.$format, $0.$asOf) = (name, format, asOf) }
     }
 }
 

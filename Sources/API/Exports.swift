@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 package struct Export: APIOperation {
     package static let endpoint = Endpoint<Done>(
@@ -9,19 +10,17 @@ package struct Export: APIOperation {
                 + "relation",
             lines: Detailed<ExportedUser>.shape), .text("text/csv", "With a header"),
         .text("application/graphml+xml", "Follows or relations as a directed graph"), problems: [.notFound, .conflict])
-    @Query(.valid(.serviceName), note: "if not given: dm on each platform for users, else all")
-    package var service: String? = nil
-    @Query(.oneOf(ExportFormat.allCases.map(\.rawValue)), note: "ndjson if not given") package var format: String? = nil
-    @Query(.oneOf(ExportSubject.allCases.map(\.rawValue)), note: "if not given: follows for graphml, else users")
-    package var what: String? = nil
-    @Query(.valid(.time), note: "if not given: the follows of now, and all relations, also closed ones")
-    package var asOf: String? = nil
+    @QueryItem(note: "if not given: dm on each platform for users, else all") package var service: ServiceName? = nil
+    @QueryItem(note: "ndjson if not given") package var format: ExportFormat? = nil
+    @QueryItem(note: "if not given: follows for graphml, else users") package var what: ExportSubject? = nil
+    @QueryItem(note: "if not given: the follows of now, and all relations, also closed ones") package var asOf:
+        Timestamp? = nil
 }
 
 extension Call {
     /// The head of an export, whose answer is a stream.
     package static func export(_ what: ExportSubject?, service: String?, format: ExportFormat, asOf: String?) -> Self
-    where Answer == Done { Self(Export(service: service, format: format.rawValue, what: what?.rawValue, asOf: asOf)) }
+    where Answer == Done { Self(Export(format: format, what: what)) { ($0.$service, $0.$asOf) = (service, asOf) } }
 }
 
 /// The format of an export.

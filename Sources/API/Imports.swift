@@ -1,27 +1,29 @@
+import Values
+
 package struct AddUsers: APIOperation {
     package static let endpoint = Endpoint<ImportOutcome>(
         Self(), .POST, "/v1/users", "Add users, and mark them if asked", access: .operator, body: .usersOrStream,
         answers: .json(200, "Counts, and the first rows that were not stored"), problems: [.notFound, .conflict])
-    @Query(.valid(.serviceName), note: "for a stream: mark its users for this") package var service: String? = nil
-    @Query(.length(1...100), note: "for a stream, instead of service: dm, followings or followers, with commas")
+    @QueryItem(note: "for a stream: mark its users for this") package var service: ServiceName? = nil
+    @QueryItem(.length(1...100), note: "for a stream, instead of service: dm, followings or followers, with commas")
     package var ask: String? = nil
-    @Query(.valid(.priority), note: "for a stream: mark its users with this") package var priority: String? = nil
-    @Query(.length(1...1000), note: "for a stream: the heading of the column of accounts, or its number from 1")
+    @QueryItem(note: "for a stream: mark its users with this") package var priority: Lane? = nil
+    @QueryItem(.length(1...1000), note: "for a stream: the heading of the column of accounts, or its number from 1")
     package var column: String? = nil
-    @Query(.length(1...100), note: "for a workbook: the name of the sheet; the first if not given")
+    @QueryItem(.length(1...100), note: "for a workbook: the name of the sheet; the first if not given")
     package var sheet: String? = nil
-    @Query(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false
-    @Field(.rows, note: "at most 18000; a row that is wrong is an invalid row")
+    @QueryItem(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false
+    @Field(.rows, note: "at most \(CommonLimits.usersPerRequest); a row that is wrong is an invalid row")
     package var users: [UserReference] = []
     package var mark: ImportMark?
 }
 
 /// What added users are marked for: a service, or questions on each user's own platform. With neither, it is `dm`.
 package struct ImportMark: Model {
-    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @BodyText(note: "dm on each platform if not given") package var service: ServiceName? = nil
     @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
     package var ask: String? = nil
-    @Field(.valid(.priority)) package var priority: String? = nil
+    @BodyText package var priority: Lane? = nil
 
     package static let schemaName: String = "Mark"
     package init() {}
@@ -29,7 +31,12 @@ package struct ImportMark: Model {
     /// `nil` if nothing is given, since a stream is then not marked.
     package init?(service: String?, ask: String? = nil, priority: String?) {
         guard service != nil || ask != nil || priority != nil else { return nil }
-        (self.service, self.ask, self.priority) = (service, ask, priority)
+        ($service, self.ask, $priority) = (service, ask, priority)
+    }
+
+    package init?(service: ServiceName?, ask: String?, lane: Lane?) {
+        guard service != nil || ask != nil || lane != nil else { return nil }
+        (self.service, self.ask, priority) = (service, ask, lane)
     }
 
     package init?(_ mark: Mark?) { self.init(service: mark?.service, priority: mark?.priority) }
@@ -49,8 +56,8 @@ extension Call {
     /// The head of an import, whose body is a stream.
     package static func importUsers(mark: ImportMark?, replaceAccountIDs: Bool) -> Self where Answer == ImportOutcome {
         Self(
-            AddUsers(
-                service: mark?.service, ask: mark?.ask, priority: mark?.priority, replaceAccountIDs: replaceAccountIDs))
+            AddUsers(ask: mark?.ask, replaceAccountIDs: replaceAccountIDs)
+        ) { ($0.$service, $0.$priority) = (mark?.$service, mark?.$priority) }
     }
 }
 

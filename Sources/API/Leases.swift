@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 package struct RequestLeases: APIOperation {
     package static let endpoint = Endpoint<Grant>(
@@ -61,7 +62,7 @@ public struct LeaseRequest: Model {
     /// Leases wanted.
     @Field(.range(1...Int(Int32.max)), note: "1 if not given; limited by the cap") public var count: Int? = nil
     /// How long the node may wait for work, 0-30.
-    @Field(.range(0...30), note: "how long to wait for the first bucket, 0 if not given")
+    @Field(.range(0...CommonLimits.longestWaitSeconds), note: "how long to wait for the first bucket, 0 if not given")
     public var waitSeconds: Int? = nil
 
     package init() { self.init(count: 1) }

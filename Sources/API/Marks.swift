@@ -1,58 +1,64 @@
+import Values
+
 package struct MarkUsers: APIOperation {
     package static let endpoint = Endpoint<MarkOutcome>(
         Self(), .POST, "/v1/marks", "Mark users for a service", access: .operator, body: .users,
         answers: .json(200, "How many were marked"), problems: [.notFound, .conflict])
-    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @BodyText(note: "dm on each platform if not given") package var service: ServiceName? = nil
     @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
     package var ask: String? = nil
-    @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
+    @BodyText(note: "normal if not given") package var priority: Lane? = nil
     package var users = UserSelection.unmarked
-    @Query(.length(1...16), note: JobStatus.idNote) package var job: String? = nil
+    @QueryItem(.length(1...16), note: JobStatus.idNote) package var job: String? = nil
 }
 
 package struct RecheckUsers: APIOperation {
     package static let endpoint = Endpoint<RecheckOutcome>(
         Self(), .POST, "/v1/rechecks", "Check users again", access: .operator, body: .users,
         answers: .json(200, "How many were queued again"), problems: [.notFound, .conflict])
-    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @BodyText(note: "dm on each platform if not given") package var service: ServiceName? = nil
     @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
     package var ask: String? = nil
-    @Field(.valid(.priority), note: "normal if not given") package var priority: String? = nil
+    @BodyText(note: "normal if not given") package var priority: Lane? = nil
     @Field(UserSelection.typedNames, note: "these, or") package var users: [String]? = nil
     @Field(.range(0...Int(Int32.max)), note: "recheck users whose verdict is older than this")
     package var olderThanSeconds: Int? = nil
-    @Query(.length(1...16), note: JobStatus.idNote) package var job: String? = nil
+    @QueryItem(.length(1...16), note: JobStatus.idNote) package var job: String? = nil
 }
 
 package struct ShowJob: APIOperation {
     package static let endpoint = Endpoint<JobStatus>(
         Self(), .GET, "/v1/jobs/{id}", "The progress of marking or rechecking all users", access: .operator,
         answers: .json(200, "The job"), problems: [.notFound, .conflict])
-    @Path package var id: String = ""
+    @Path package var id: JobID = .blank
 }
 
 package struct CountTasks: APIOperation {
     package static let endpoint = Endpoint<Counts>(
         Self(), .GET, "/v1/counts", "Tasks of a service by state", access: .operator, answers: .json(200, "Counts"),
         problems: [.notFound])
-    @Query(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
+    @QueryItem(note: "dm on each platform if not given") package var service: ServiceName? = nil
 }
 
 extension Call {
     /// Marks users to be checked.
     public static func mark(_ users: UserSelection, service: String? = nil, priority: String? = nil) -> Self
-    where Answer == MarkOutcome { Self(MarkUsers(service: service, priority: priority, users: users)) }
+    where Answer == MarkOutcome { Self(MarkUsers(users: users)) { ($0.$service, $0.$priority) = (service, priority) } }
 
     /// Marks users for questions such as `dm,followings`, each on its own platform. Give either them or a service.
     public static func mark(_ users: UserSelection, service: String? = nil, ask: String?, priority: String? = nil)
         -> Self
-    where Answer == MarkOutcome { Self(MarkUsers(service: service, ask: ask, priority: priority, users: users)) }
+    where Answer == MarkOutcome {
+        Self(MarkUsers(ask: ask, users: users)) { ($0.$service, $0.$priority) = (service, priority) }
+    }
 
     /// Queues users to be checked again: either those named, or all whose verdict is older than an age.
     public static func recheck(
         _ users: [String]? = nil, olderThanSeconds: Int? = nil, service: String? = nil, priority: String? = nil
     ) -> Self where Answer == RecheckOutcome {
-        Self(RecheckUsers(service: service, priority: priority, users: users, olderThanSeconds: olderThanSeconds))
+        Self(RecheckUsers(users: users, olderThanSeconds: olderThanSeconds)) {
+            ($0.$service, $0.$priority) = (service, priority)
+        }
     }
 
     /// The same for questions such as `dm,followings`. Give either them or a service.
@@ -61,16 +67,16 @@ extension Call {
         priority: String? = nil
     ) -> Self where Answer == RecheckOutcome {
         Self(
-            RecheckUsers(
-                service: service, ask: ask, priority: priority, users: users, olderThanSeconds: olderThanSeconds))
+            RecheckUsers(ask: ask, users: users, olderThanSeconds: olderThanSeconds)
+        ) { ($0.$service, $0.$priority) = (service, priority) }
     }
 
     /// The progress of a job that ``MarkOutcome/job`` or ``RecheckOutcome/job`` has named.
-    public static func job(_ id: String) -> Self where Answer == JobStatus { Self(ShowJob(id: id)) }
+    public static func job(_ id: String) -> Self where Answer == JobStatus { Self(ShowJob()) { $0.$id = id } }
 
     /// A service's task counts by state; without a service, those of the question `dm` on all platforms.
     public static func counts(service: String? = nil) -> Self where Answer == Counts {
-        Self(CountTasks(service: service))
+        Self(CountTasks()) { $0.$service = service }
     }
 }
 

@@ -1,13 +1,14 @@
 import Foundation
+import Values
 
 package struct RevertClient: APIOperation {
     package static let endpoint = Endpoint<Revert>(
         Self(), .POST, "/v1/clients/{id}/revert", "Take a client's work back", access: .operator,
         answers: .json(202, "The revert"), .json(200, "What a revert would take back", RevertDryRun.shape),
         problems: [.notFound, .conflict])
-    @Path package var id = ""
-    @Field(.valid(.time), note: "inclusive; from the beginning if not given") package var from: String? = nil
-    @Field(.valid(.time), note: "exclusive; until now if not given or in the future") package var to: String? = nil
+    @Path package var id: ClientID = .blank
+    @BodyText(note: "inclusive; from the beginning if not given") package var from: Timestamp? = nil
+    @BodyText(note: "exclusive; until now if not given or in the future") package var to: Timestamp? = nil
     @Field(note: "only count") package var dryRun = false
 }
 
@@ -15,75 +16,85 @@ package struct ListReverts: APIOperation {
     package static let endpoint = Endpoint<Page<Revert>>(
         Self(), .GET, "/v1/clients/{id}/reverts", "The reverts of a client, oldest first", access: .operator,
         answers: .json(200, "A page of reverts"), problems: [.notFound, .conflict])
-    @Path package var id = ""
+    @Path package var id: ClientID = .blank
 }
 
 package struct ShowRevert: APIOperation {
     package static let endpoint = Endpoint<Revert>(
         Self(), .GET, "/v1/reverts/{revert}", "A revert and its progress", access: .operator,
         answers: .json(200, "The revert"), problems: [.notFound, .conflict])
-    @Path package var revert = ""
+    @Path package var revert: RevertID = .blank
 }
 
 package struct UndoRevert: APIOperation {
     package static let endpoint = Endpoint<Revert>(
         Self(), .POST, "/v1/reverts/{revert}/undo", "Let reverted work count again", access: .operator,
         answers: .json(202, "The revert, running until it is undone"), problems: [.notFound, .conflict])
-    @Path package var revert = ""
+    @Path package var revert: RevertID = .blank
 }
 
 package struct ShowOrigin: APIOperation {
     package static let endpoint = Endpoint<VerdictOrigin>(
         Self(), .GET, "/v1/users/{screenName}/origin", "Who made a verdict, and how many others they made",
         access: .operator, answers: .json(200, "The verdict and its sources"), problems: [.notFound, .conflict])
-    @Path package var screenName = ""
-    @Query(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
-    @Query(.valid(.time), note: "the verdict valid then") package var asOf: String? = nil
+    @Path package var screenName: ScreenName = .blank
+    @QueryItem(note: "dm on each platform if not given") package var service: ServiceName? = nil
+    @QueryItem(note: "the verdict valid then") package var asOf: Timestamp? = nil
 }
 
 package struct ListObservations: APIOperation {
     package static let endpoint = Endpoint<Page<Detailed<ClientObservation>>>(
         Self(), .GET, "/v1/clients/{id}/observations", "Everything that a client said, shard by shard",
         access: .operator, answers: .json(200, "A page of observations"), problems: [.notFound, .conflict])
-    @Path package var id = ""
-    @Query(.valid(.time), note: "inclusive") package var from: String? = nil
-    @Query(.valid(.time), note: "exclusive") package var to: String? = nil
-    @Query(.valid(.leaseID)) package var lease: String? = nil
+    @Path package var id: ClientID = .blank
+    @QueryItem(note: "inclusive") package var from: Timestamp? = nil
+    @QueryItem(note: "exclusive") package var to: Timestamp? = nil
+    @QueryItem package var lease: LeaseID? = nil
 }
 
 extension Call {
     /// Starts to take back what a client reported from `from` until before `to` (RFC 3339); by default everything.
     public static func revert(client: String, from: String? = nil, to: String? = nil) -> Self where Answer == Revert {
-        Self(RevertClient(id: client, from: from, to: to))
+        Self(RevertClient()) { ($0.$id, $0.$from, $0.$to) = (client, from, to) }
     }
 
     /// The reverts of a client, oldest first.
-    public static func reverts(of client: String) -> Self where Answer == Page<Revert> { Self(ListReverts(id: client)) }
+    public static func reverts(of client: String) -> Self where Answer == Page<Revert> {
+        Self(ListReverts()) { $0.$id = client }
+    }
 
     /// A revert and its progress.
-    public static func revertStatus(_ id: String) -> Self where Answer == Revert { Self(ShowRevert(revert: id)) }
+    public static func revertStatus(_ id: String) -> Self where Answer == Revert {
+        Self(ShowRevert()) { $0.$revert = id }
+    }
 
     /// Starts to undo a revert.
-    public static func undoRevert(_ id: String) -> Self where Answer == Revert { Self(UndoRevert(revert: id)) }
+    public static func undoRevert(_ id: String) -> Self where Answer == Revert {
+        Self(UndoRevert()) { $0.$revert = id }
+    }
 
     /// The origin of a user's verdict, now or at the time `asOf` (RFC 3339).
     public static func origin(of screenName: String, service: String? = nil, asOf: String? = nil) -> Self
     where Answer == VerdictOrigin {
-        Self(ShowOrigin(screenName: screenName, service: service, asOf: asOf), waitSeconds: countingSeconds)
+        Self(ShowOrigin(), waitSeconds: countingSeconds) {
+            ($0.$screenName, $0.$service, $0.$asOf) = (screenName, service, asOf)
+        }
     }
 
     /// What a client reported, optionally within a period (RFC 3339) or under one lease.
     public static func observations(
         of client: String, from: String? = nil, to: String? = nil, lease: String? = nil
     ) -> Self where Answer == Page<Detailed<ClientObservation>> {
-        Self(ListObservations(id: client, from: from, to: to, lease: lease))
+        Self(ListObservations()) { ($0.$id, $0.$from, $0.$to, $0.$lease) = (client, from, to, lease) }
     }
 
     /// Counts what a revert would take back, and changes nothing.
     public static func revertDryRun(client: String, from: String? = nil, to: String? = nil) -> Self
     where Answer == WorkCounts {
-        Call<Revert>(RevertClient(id: client, from: from, to: to, dryRun: true), waitSeconds: countingSeconds)
-            .answering(WorkCounts.self)
+        Call<Revert>(RevertClient(dryRun: true), waitSeconds: countingSeconds) {
+            ($0.$id, $0.$from, $0.$to) = (client, from, to)
+        }
+        .answering(WorkCounts.self)
     }
 
     /// Extra time for a call that counts a client's work in all shards; the node's own limit.

@@ -1,3 +1,5 @@
+import Values
+
 package struct ListServices: APIOperation {
     package static let endpoint = Endpoint<Page<Service>>(
         Self(), .GET, "/v1/services", "All services", access: .operator, answers: .json(200, "A page of services"))
@@ -7,14 +9,14 @@ package struct ShowService: APIOperation {
     package static let endpoint = Endpoint<Service>(
         Self(), .GET, "/v1/services/{name}", "One service", access: .operator, answers: .json(200, "The service"),
         problems: [.notFound])
-    @Path package var name = ""
+    @Path package var name: ServiceName = .blank
 }
 
 package struct SetService: APIOperation {
     package static let endpoint = Endpoint<Service>(
         Self(), .PUT, "/v1/services/{name}", "Create a service, or change the settings named", access: .operator,
         answers: .json(201, "Created"), .json(200, "Changed"), problems: [.notFound, .conflict])
-    @Path package var name = ""
+    @Path package var name: ServiceName = .blank
     @Body package var change = ServiceChange()
 }
 
@@ -22,21 +24,21 @@ package struct PauseService: APIOperation {
     package static let endpoint = Endpoint<Service>(
         Self(), .POST, "/v1/services/{name}/pause", "Pause a service: it grants no leases", access: .operator,
         answers: .json(200, "The service"), problems: [.notFound, .conflict])
-    @Path package var name = ""
+    @Path package var name: ServiceName = .blank
 }
 
 package struct ResumeService: APIOperation {
     package static let endpoint = Endpoint<Service>(
         Self(), .POST, "/v1/services/{name}/resume", "Go on", access: .operator, answers: .json(200, "The service"),
         problems: [.notFound, .conflict])
-    @Path package var name = ""
+    @Path package var name: ServiceName = .blank
 }
 
 package struct RevokeService: APIOperation {
     package static let endpoint = Endpoint<Service>(
         Self(), .POST, "/v1/services/{name}/revoke", "Revoke a service; its history is kept", access: .operator,
         answers: .json(200, "The service"), problems: [.notFound, .conflict])
-    @Path package var name = ""
+    @Path package var name: ServiceName = .blank
 }
 
 package struct DiscoverUsers: APIOperation {
@@ -44,7 +46,7 @@ package struct DiscoverUsers: APIOperation {
         Self(), .POST, "/v1/services/{name}/discover", "Follow the lists that maxDepth or dailyBudget has stopped",
         access: .operator, answers: .empty("Discovery is under way; the counts show its progress"),
         problems: [.notFound, .conflict])
-    @Path package var name = ""
+    @Path package var name: ServiceName = .blank
 }
 
 extension Call {
@@ -52,25 +54,33 @@ extension Call {
     public static var services: Call<Page<Service>> { .init(ListServices()) }
 
     /// A service.
-    public static func service(_ name: String) -> Self where Answer == Service { Self(ShowService(name: name)) }
+    public static func service(_ name: String) -> Self where Answer == Service {
+        Self(ShowService()) { $0.$name = name }
+    }
 
     /// Creates or changes a service.
     public static func setService(_ name: String, _ change: ServiceChange) -> Self where Answer == Service {
-        Self(SetService(name: name, change: change))
+        Self(SetService(change: change)) { $0.$name = name }
     }
 
     /// No leases of the service are granted until it is resumed.
-    public static func pauseService(_ name: String) -> Self where Answer == Service { Self(PauseService(name: name)) }
+    public static func pauseService(_ name: String) -> Self where Answer == Service {
+        Self(PauseService()) { $0.$name = name }
+    }
 
     /// Leases of the service are granted again.
-    public static func resumeService(_ name: String) -> Self where Answer == Service { Self(ResumeService(name: name)) }
+    public static func resumeService(_ name: String) -> Self where Answer == Service {
+        Self(ResumeService()) { $0.$name = name }
+    }
 
     /// Ends a service. Live leases may finish, and its history is kept.
-    public static func revokeService(_ name: String) -> Self where Answer == Service { Self(RevokeService(name: name)) }
+    public static func revokeService(_ name: String) -> Self where Answer == Service {
+        Self(RevokeService()) { $0.$name = name }
+    }
 
     /// Follows the stored lists of a service that `maxDepth` or `dailyBudget` has stopped, within the present limits.
     public static func discoverUsers(service: String) -> Self where Answer == Done {
-        Self(DiscoverUsers(name: service))
+        Self(DiscoverUsers()) { $0.$name = service }
     }
 }
 

@@ -1,10 +1,13 @@
+import Values
+
 package struct AddKnownUsers: APIOperation {
     package static let endpoint = Endpoint<KnownOutcome>(
         Self(), .POST, "/v1/known", "Add users whose verdict is known, to measure clients", access: .operator,
         body: .users, answers: .json(200, "Counts, and the first rows that were not stored"),
         problems: [.notFound, .conflict])
-    @Field(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
-    @Field(.rows, note: "at most 18000; a row that is wrong is an invalid row") package var users: [KnownUser] = []
+    @BodyText(note: "dm on each platform if not given") package var service: ServiceName? = nil
+    @Field(.rows, note: "at most \(CommonLimits.usersPerRequest); a row that is wrong is an invalid row") package
+        var users: [KnownUser] = []
 }
 
 package struct ShowTrust: APIOperation {
@@ -22,8 +25,11 @@ package struct ListClientGroups: APIOperation {
 extension Call {
     /// Adds up to 18,000 known users. They are mixed into buckets to measure clients.
     public static func addKnown(_ users: [KnownUser], service: String? = nil) -> Self where Answer == KnownOutcome {
-        Self(AddKnownUsers(service: service, users: users))
+        Self(AddKnownUsers(users: users)) { $0.$service = service }
     }
+
+    /// What sampling has found in the whole cluster.
+    package static var trust: Call<TrustTotals> { .init(ShowTrust()) }
 
     /// The groups of clients that may collude.
     public static var clientGroups: Call<Page<ClientGroup>> { .init(ListClientGroups()) }
@@ -102,27 +108,21 @@ public struct Reliability: Model {
     package init() {}
 }
 
-/// What sampling has found in the whole cluster.
-package struct TrustTotals: Model {
-    package var compared = 0
-    package var agreed = 0
-    package var services: [ServiceTrust] = []
-    package var leastReliable: [Reliability.Partner] = []
-
-    package init() {}
+extension TrustTotals: Shaped {
+    package static var shape: Shape { .object(name: "TrustTotals", FieldDescription.all(of: Self())) }
 }
 
-/// The state of sampling in one service.
-package struct ServiceTrust: Model {
-    package var service = ""
-    package var trustedClients = 0
-    package var knownUsers = 0
-    package var awaitingSecond = 0
-    package var awaitingThird = 0
+extension ServiceTrust: Shaped {
+    package static var shape: Shape {
+        .object(
+            name: "ServiceTrust",
+            note: "awaitingSecond: users that wait for a confirmation; awaitingThird: clients disagree",
+            FieldDescription.all(of: Self(service: .blank)))
+    }
+}
 
-    package static let schemaNote =
-        "awaitingSecond: users that wait for a confirmation; awaitingThird: clients disagree"
-    package init() {}
+extension ClientAgreement: Shaped {
+    package static var shape: Shape { Reliability.Partner.shape }
 }
 
 /// Clients that agree with each other and not with others.

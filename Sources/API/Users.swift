@@ -1,41 +1,42 @@
 import Foundation
+import Values
 
 package struct ListUsers: APIOperation {
     package static let endpoint = Endpoint<Page<UserRow>>(
         Self(), .GET, "/v1/users", "Users by state", access: .operator, answers: .json(200, "A page of users"),
         problems: [.notFound])
-    @Query(.valid(.serviceName), note: "dm on each platform if not given") package var service: String? = nil
-    @Query(.valid(.taskState)) package var state: String? = nil
-    @Query(.valid(.priority)) package var priority: String? = nil
-    @Query(.valid(.namePrefix)) package var prefix: String? = nil
-    @Query(note: "true: only users for whom a client reported another account id") package var possiblyRenamed = false
+    @QueryItem(note: "dm on each platform if not given") package var service: ServiceName? = nil
+    @QueryItem package var state: TaskState? = nil
+    @QueryItem package var priority: Lane? = nil
+    @QueryItem(.valid(.namePrefix)) package var prefix: String? = nil
+    @QueryItem(note: "true: only users for whom a client reported another account id") package var possiblyRenamed =
+        false
 }
 
 package struct ShowUser: APIOperation {
     package static let endpoint = Endpoint<UserRecord>(
         Self(), .GET, "/v1/users/{screenName}", "A user's record, now or at a given time", access: .operator,
         answers: .json(200, "The user"), problems: [.notFound])
-    @Path package var screenName = ""
-    @Query(.valid(.time), note: "verdicts and relations valid then") package var asOf: String? = nil
-    @Query(note: "true: answer even if other shards than the user's are down") package var partial: Bool = false
+    @Path package var screenName: ScreenName = .blank
+    @QueryItem(note: "verdicts and relations valid then") package var asOf: Timestamp? = nil
+    @QueryItem(note: "true: answer even if other shards than the user's are down") package var partial: Bool = false
 }
 
 package struct ListUserEvents: APIOperation {
     package static let endpoint = Endpoint<Page<Event>>(
         Self(), .GET, "/v1/users/{screenName}/events", "Everything that happened to a user, in order",
         access: .operator, answers: .json(200, "A page of events"), problems: [.notFound])
-    @Path package var screenName = ""
+    @Path package var screenName: ScreenName = .blank
 }
 
 package struct ListRelations: APIOperation {
     package static let endpoint = Endpoint<Page<Relation>>(
         Self(), .GET, "/v1/users/{screenName}/relations", "Who is in a user's lists, and whose lists contain the user",
         access: .operator, answers: .json(200, "A page of relations"), problems: [.notFound, .conflict])
-    @Path package var screenName = ""
-    @Query(.valid(.serviceName), note: "all if not given") package var service: String? = nil
-    @Query(.valid(.direction), note: "both if not given") package var direction: String? = nil
-    @Query(.valid(.time), note: "relations valid then; all, also closed ones, if not given")
-    package var asOf: String? = nil
+    @Path package var screenName: ScreenName = .blank
+    @QueryItem(note: "all if not given") package var service: ServiceName? = nil
+    @QueryItem(note: "both if not given") package var direction: RelationDirection? = nil
+    @QueryItem(note: "relations valid then; all, also closed ones, if not given") package var asOf: Timestamp? = nil
 }
 
 package struct DeleteUser: APIOperation {
@@ -43,15 +44,15 @@ package struct DeleteUser: APIOperation {
         Self(), .DELETE, "/v1/users/{screenName}", "Delete a user and all its data", access: .operator,
         answers: .empty("Deleted, also when it is being checked or only lists contain it"),
         problems: [.notFound, .conflict])
-    @Path package var screenName = ""
-    @Query(note: "true: imports refuse the name from now on, even if it is unknown") package var block = false
+    @Path package var screenName: ScreenName = .blank
+    @QueryItem(note: "true: imports refuse the name from now on, even if it is unknown") package var block = false
 }
 
 package struct UnblockUser: APIOperation {
     package static let endpoint = Endpoint<Done>(
         Self(), .DELETE, "/v1/blocks/{screenName}", "Let imports add a blocked name again", access: .operator,
         answers: .empty("The name is not blocked"), problems: [.notFound, .conflict])
-    @Path package var screenName = ""
+    @Path package var screenName: ScreenName = .blank
 }
 
 extension Call {
@@ -61,39 +62,41 @@ extension Call {
         possiblyRenamed: Bool = false
     ) -> Self where Answer == Page<UserRow> {
         Self(
-            ListUsers(
-                service: service, state: state, priority: priority, prefix: prefix, possiblyRenamed: possiblyRenamed))
+            ListUsers(prefix: prefix, possiblyRenamed: possiblyRenamed)
+        ) { ($0.$service, $0.$state, $0.$priority) = (service, state, priority) }
     }
 
     /// A user's record, now or at the time `asOf` (RFC 3339).
     public static func user(_ screenName: String, asOf: String? = nil) -> Self where Answer == UserRecord {
-        Self(ShowUser(screenName: screenName, asOf: asOf))
+        Self(ShowUser()) { ($0.$screenName, $0.$asOf) = (screenName, asOf) }
     }
 
     /// The same. With `partial`, it is answered even if other shards are down; see ``UserRecord/missingShards``.
     public static func user(_ screenName: String, asOf: String? = nil, partial: Bool) -> Self
-    where Answer == UserRecord { Self(ShowUser(screenName: screenName, asOf: asOf, partial: partial)) }
+    where Answer == UserRecord { Self(ShowUser(partial: partial)) { ($0.$screenName, $0.$asOf) = (screenName, asOf) } }
 
     /// Everything that happened to a user, in order.
     public static func userEvents(_ screenName: String) -> Self where Answer == Page<Event> {
-        Self(ListUserEvents(screenName: screenName))
+        Self(ListUserEvents()) { $0.$screenName = screenName }
     }
 
     /// A user's relations: those that were valid at `asOf` (RFC 3339), or else all, closed ones too.
     public static func relations(
         of screenName: String, service: String? = nil, direction: String? = nil, asOf: String? = nil
     ) -> Self where Answer == Page<Relation> {
-        Self(ListRelations(screenName: screenName, service: service, direction: direction, asOf: asOf))
+        Self(ListRelations()) {
+            ($0.$screenName, $0.$service, $0.$direction, $0.$asOf) = (screenName, service, direction, asOf)
+        }
     }
 
     /// Deletes a user and what is known of it. With `block`, later imports and discoveries leave the name out.
     public static func deleteUser(_ screenName: String, block: Bool = false) -> Self where Answer == Done {
-        Self(DeleteUser(screenName: screenName, block: block))
+        Self(DeleteUser(block: block)) { $0.$screenName = screenName }
     }
 
     /// Allows a blocked name to be imported again.
     public static func unblockUser(_ screenName: String) -> Self where Answer == Done {
-        Self(UnblockUser(screenName: screenName))
+        Self(UnblockUser()) { $0.$screenName = screenName }
     }
 }
 

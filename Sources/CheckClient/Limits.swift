@@ -1,3 +1,5 @@
+import Values
+
 /// The limits of this library, with the reasons for their values.
 package enum Limits {
     /// The longest answer that is read whole. A page of 1000 records with history stays below a tenth of it.
@@ -20,8 +22,6 @@ package enum Limits {
     static let longestRetryAfterSeconds = 86400.0
     /// The default time for which a call is retried before it fails.
     package static let patienceSeconds = 10.0
-    /// Page size; the API's maximum.
-    static let pageItems = 1000
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
     /// An invite link: five addresses with the longest host names need less than half of it.
@@ -29,10 +29,8 @@ package enum Limits {
     /// Bytes of one piece of a streamed body.
     package static let pieceBytes = 64 << 10
 
-    /// Look-ups in a window: the platform's limit.
-    static let lookupsPerWindow = 180
     /// The platform's window.
-    package static let windowSeconds = 900.0
+    package static let windowSeconds = Double(CommonLimits.lookupWindowSeconds)
     /// A run waits at most this fraction (1/15, a minute) of a window to include more users.
     static let shortWaitsPerWindow = 15.0
     /// Users in a checker's first run, and in the run after a failure. Three failed runs then use only a twelfth of the
@@ -113,8 +111,6 @@ package enum Limits {
     static let lastReportSeconds = 5.0
     /// How often a volunteer looks for new services.
     static let serviceListingSeconds = 60.0
-    /// The longest account id that the interface takes.
-    static let accountIDBytes = 128
     /// A token file: three tokens of some hundred bytes at most.
     static let tokenFileBytes = 16 << 10
     /// How long a login waits for the browser: enough to find a password and a second factor.

@@ -1,15 +1,9 @@
 /// The sizes that a shard accepts.
 package enum Limits {
-    /// The approximate number of rows that one entry may touch. Keeps an apply within a few milliseconds, so later
-    /// entries are not delayed.
-    package static let rowsPerEntry = 500
+    package static var rowsPerEntry: Int { CommonLimits.rowsPerEntry }
 
     /// Positions in one bucket, regardless of `bucketSize`. A grant reads one row per position.
     static let bucketPositions = 1000
-
-    /// Users in a bucket of a Bluesky service, whatever its `bucketSize` says. A result with the longest handle, DID and note
-    /// takes 600 bytes, and the report of a whole bucket must fit an entry's 256 KiB.
-    static let handlesPerBucket = 400
 
     /// Buckets that are formed after one entry, beyond those it filled itself: a row each, so resuming a paused service
     /// takes only milliseconds.
@@ -20,7 +14,7 @@ package enum Limits {
 
     /// Buckets whose users' names stay in memory, by shard: a report then reads no user row. 64 x 180 names are below 1 MiB,
     /// and below 6 MiB with the longest handles.
-    static let rememberedBuckets = 64
+    static let cachedBuckets = 64
 
     /// Buckets whose unpacked observations stay in memory until the next report, by shard.
     static let cachedObservationBuckets = 24
@@ -73,8 +67,6 @@ package enum Limits {
     static let knownShare = 250_000
     /// Known answers that a grant may pass over because they were shown before.
     static let knownSkipped = 64
-    /// Clients whose reliability is in the metrics.
-    static let leastReliableClients = 20
 
     /// How long ended leases and keys are remembered, in seconds: the interface promises 24 hours.
     static let memorySeconds = 86400

@@ -1,18 +1,11 @@
 /// The coordinator's limits and timeouts, with their reasons.
 package enum Limits {
-    /// Users that one request may add, mark or recheck: a hundred full buckets; a longer import comes as several
-    /// requests.
-    package static let usersPerRequest = 18_000
-    /// Users that one command touches (the Architecture page: no entry touches more than about 500 rows).
-    static let rowsPerCommand = 500
     /// Bytes of a dataset's rows in one command, unless one row is larger. A log entry may have 256 KiB.
     static let bytesPerCommand: Int = 128 * 1024
     /// Commands of one fan-out that are under way in one shard: keeps the log busy and the memory small.
     static let commandsPerShard = 2
     /// Pending requests on this node. Each has a few hundred bytes of state.
     static let requestsUnderWay = 8192
-    /// Concurrent long polls. Each costs a queue entry and an open connection.
-    static let longPolls = 4096
     /// Proposals in flight per group at which new requests are refused. Raft's own limit is 16,384, so running
     /// operations have room to finish.
     static let proposalsPerGroup = 4096
@@ -30,8 +23,6 @@ package enum Limits {
 
     /// How much longer the dry run of a revert may take. It reads every observation of the client.
     static let workCountPatience = Duration.seconds(50)
-    /// The additional time that a lease request may wait for work, as the interface allows.
-    package static let longestWaitSeconds = 30
     /// The retry delay after a refusal because of overload or a missing leader.
     static let busyRetrySeconds = 1
     /// The retry delay after an empty answer. New work is visible within a second.
@@ -116,10 +107,6 @@ package enum Limits {
 
     /// Invites that are neither expired nor used up.
     package static let invites = 1000
-    /// Uses of one invite. The registry stores the client of each use.
-    static let usesPerInvite = 10_000
-    /// How long an invite lasts at most: a year.
-    static let inviteSeconds = 366 * 86_400
     /// Operators of a cluster: people and programs that run it, each with a token of its own.
     package static let operators = 100
     /// Revoked operators that are remembered, so that an old request queued on a stopped node cannot restore them.
@@ -142,8 +129,6 @@ package enum Limits {
     static let removedNodes = 4096
     /// Join tokens that are neither expired nor used up.
     static let joinTokens = 1000
-    /// Uses of one join token.
-    static let usesPerJoinToken = 1000
     /// Gossip keys accepted for decryption: the previous, the current and the next.
     static let gossipKeys = 3
     /// Cross-certificates from the current authority to earlier ones. Each removal adds one, valid for a day. Every

@@ -19,26 +19,6 @@ extension UInt8 {
     var isLetter: Bool { (self | 0x20).isLowercase }
 }
 
-extension Unicode.Scalar {
-    /// Whether this is white space or invisible.
-    var isBlank: Bool {
-        guard !isASCII else { return value <= 0x20 || value == 0x7F }
-        return [.control, .format, .spaceSeparator, .lineSeparator, .paragraphSeparator]
-            .contains(properties.generalCategory)
-    }
-}
-
-extension StringProtocol where SubSequence == Substring {
-    /// The text without white space and invisible characters around it.
-    var withoutBlanks: Substring {
-        let scalars = self[...].unicodeScalars
-        guard let first = scalars.firstIndex(where: { !$0.isBlank }),
-            let last = scalars.lastIndex(where: { !$0.isBlank })
-        else { return "" }
-        return Substring(scalars[first...last])
-    }
-}
-
 extension String {
     /// The text of a cell: UTF-8 if it is valid, and otherwise Windows-1252, as Excel saves CSV in western countries.
     init(cell bytes: UnsafeBufferPointer<UInt8>) {

@@ -1,3 +1,5 @@
+import Values
+
 /// Why a file cannot be read or written. The description is one line with the cause and the remedy.
 package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String

@@ -128,7 +128,7 @@ private struct Recording: Codable {
     /// A log with both platforms, and random work without and with redundancy.
     private static func workload() throws -> [[UInt8]] {
         let shards = try Shards(seed: 5)
-        try shards.configure(.dmcheckBluesky) {
+        try shards.configure(Question.dm.service(on: .bluesky)) {
             $0 = Service(name: $0.name, schema: .verdict, platform: .bluesky, state: .active, settings: $0.settings)
         }
         for redundancy in [1, 2] {
@@ -138,10 +138,12 @@ private struct Recording: Codable {
             }
             try DeterminismTests().live(shards, steps: 80 * redundancy)
         }
-        try shards.add(["ada.example.org", "bob.example.org"], service: .dmcheckBluesky)
+        try shards.add(["ada.example.org", "bob.example.org"], service: Question.dm.service(on: .bluesky))
         let volunteer = Volunteer(1)
         try shards.register(volunteer)
-        for lease in try shards.lease(volunteer, service: .dmcheckBluesky) { try shards.report(volunteer, lease) }
+        for lease in try shards.lease(volunteer, service: Question.dm.service(on: .bluesky)) {
+            try shards.report(volunteer, lease)
+        }
         // Random work seldom completes a second opinion or a tie-break.
         for (number, verdict) in [(5, .dm), (6, .protected), (7, .dm)] as [(UInt64, Verdict)] {
             let volunteer = Volunteer(number)

@@ -56,7 +56,7 @@ struct ResultHistoryTests {
         try shards.add(["early"])
         let early = try #require(try shards.lease(volunteer).first)
         try shards.report(volunteer, early)
-        try shards.configure(.dmcheckBluesky) {
+        try shards.configure(Question.dm.service(on: .bluesky)) {
             $0 = Service(name: $0.name, schema: .verdict, platform: .bluesky, state: .active, settings: $0.settings)
         }
         var expected = ResultHistory()

@@ -58,8 +58,9 @@ extension ThreeNodes {
     /// Many users in small buckets, and a small budget for each network.
     fileprivate func prepareForBrowsers() throws {
         let node = try node("n1")
-        var change = SettingsChange()
-        change.unreportedUsersPerSource = Self.budget
+        var settings = ClusterSettings()
+        settings.unreportedUsersPerSource = Self.budget
+        let change = SettingsChange(settings) { $0.name == "unreportedUsersPerSource" }
         _ = try answer(to: RegistryCall(.patchSettings(change)).by(Self.caller), at: node)
         let small = ServiceChange(schema: nil, settings: [.init(name: .bucketSize, value: 5)])
         _ = try answer(to: RegistryCall(.putService(.dmcheck, small)).by(Self.caller), at: node)

@@ -51,7 +51,7 @@ struct RaisingTests {
         #expect(try node.answer(to: request)?.isDone == true)
         let configured = script.commands.filter { entry in
             guard case .configure(let domain) = entry.command else { return false }
-            return domain.services.contains { $0.name == .dmcheckBluesky && $0.platform == .bluesky }
+            return domain.services.contains { $0.name == Question.dm.service(on: .bluesky) && $0.platform == .bluesky }
         }
         #expect(Set(configured.map(\.shard)).count == 2)
     }

@@ -82,11 +82,13 @@ struct RecordedFramesTests {
         var secrets = ClusterSecrets()
         (secrets.authorityCertificate, secrets.authorityKey, secrets.crossCertificates) = ([1], [2], [[3], []])
         (secrets.placement, secrets.tombstone, secrets.gossip) = ([4], [5], [.init(number: 6, bytes: [7], since: 8)])
-        var patch = SettingsChange()
-        (patch.enrollment, patch.publicPage, patch.malfunctionEnabled) = (.invite, true, false)
-        (patch.registrationsPerMinutePerSource, patch.unreportedUsersPerSource) = (11, 1_000_000_000)
-        (patch.requestsPerSecondPerClient, patch.replaceAfterSeconds) = (12, 13)
-        (patch.deadShareThousandths, patch.minimumBuckets, patch.windowFactor) = (0, 14, 15)
+        var patched = ClusterSettings()
+        (patched.enrollment, patched.publicPage, patched.malfunction.enabled) = (.invite, true, false)
+        (patched.registrationsPerMinutePerSource, patched.unreportedUsersPerSource) = (11, 1_000_000_000)
+        (patched.requestsPerSecondPerClient, patched.replaceAfterSeconds) = (12, 13)
+        (patched.malfunction.deadShareThousandths, patched.malfunction.minimumBuckets) = (0, 14)
+        patched.malfunction.windowFactor = 15
+        let patch = SettingsChange(patched) { $0.number <= 10 }
         let change = ServiceChange(
             schema: .users, platform: .bluesky,
             settings: [.init(name: .trustAfter, value: 300), .init(name: .graceSeconds, value: 0)],

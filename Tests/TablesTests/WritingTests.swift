@@ -1,5 +1,6 @@
 import Tables
 import Testing
+import Values
 
 @Suite("Text stays text in every file that is written")
 struct WritingTests {

@@ -15,8 +15,14 @@ public struct Call<Answer: Decodable & Sendable>: Sendable {
     private init(_ method: Verb, _ path: String) { (self.method, self.path) = (method, path) }
 
     /// Puts each field of an operation into the path, the query or the body.
-    init<Operation: APIOperation>(_ operation: Operation, idempotencyKey: String? = nil, waitSeconds: Int = 0)
-    where Operation.Answer == Answer {
+    ///
+    /// - Parameter fill: sets the text of typed fields.
+    init<Operation: APIOperation>(
+        _ operation: Operation, idempotencyKey: String? = nil, waitSeconds: Int = 0,
+        fill: (inout Operation) -> Void = { _ in }
+    ) where Operation.Answer == Answer {
+        var operation: Operation = operation
+        fill(&operation)
         self.init(Operation.endpoint.method, Operation.endpoint.path)
         takesIdempotencyKey = Operation.endpoint.takesIdempotencyKey
         self.idempotencyKey = idempotencyKey
@@ -25,7 +31,7 @@ public struct Call<Answer: Decodable & Sendable>: Sendable {
         for property in StoredProperty.all(of: operation) {
             let value = property.givenValue
             if property.role == Roles.Path.self {
-                path.replace("{\(property.name)}", with: "\(property.value)".percentEncoded)
+                path.replace("{\(property.name)}", with: "\(value ?? "")".percentEncoded)
             } else if property.role == Roles.Query.self {
                 self = asking(property.name, value.map { "\($0)" })
             } else if property.role == Roles.Body.self {

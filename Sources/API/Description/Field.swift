@@ -52,10 +52,6 @@ public typealias Field<Value: Codable & Hashable & Sendable> = Annotated<Roles.F
 public typealias Nullable<Value: Codable & Hashable & Sendable> = Annotated<Roles.Nullable, Value>
 /// A member that every answer of this version has. It is optional because a request or an older node may leave it out.
 public typealias Always<Value: Codable & Hashable & Sendable> = Annotated<Roles.Always, Value>
-/// The parameter of this name in the operation's path.
-package typealias Path<Value: Codable & Hashable & Sendable> = Annotated<Roles.Path, Value>
-/// A query parameter. It is left out if it is `nil` or `false`.
-package typealias Query<Value: Codable & Hashable & Sendable> = Annotated<Roles.Query, Value>
 /// The operation's whole body, where that is a model of its own.
 package typealias Body<Value: Codable & Hashable & Sendable> = Annotated<Roles.Body, Value>
 

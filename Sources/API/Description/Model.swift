@@ -77,10 +77,10 @@ package struct FieldDescription: Sendable {
     /// Describes the stored properties of a blank value.
     static func all(of blank: Any, except omitted: String...) -> [FieldDescription] {
         StoredProperty.all(of: blank).filter { !omitted.contains($0.name) }.map { property in
-            guard let type = type(of: property.value) as? any Shaped.Type else {
+            guard let shape = property.shape ?? (type(of: property.value) as? any Shaped.Type)?.shape else {
                 preconditionFailure("\(Swift.type(of: blank)).\(property.name) needs a type that is a Model or Shaped")
             }
-            var field = FieldDescription(property.name, type.shape, property.rule, note: property.note)
+            var field = FieldDescription(property.name, shape, property.rule, note: property.note)
             field.role = property.role
             return field
         }
@@ -94,6 +94,8 @@ struct StoredProperty {
     var role: Any.Type = Roles.Field.self
     var rule: Rule?
     var note = ""
+    /// Set if it is not that of the value's type.
+    var shape: Shape?
 
     /// The value to send; `nil` for a value that is left out of a request.
     var givenValue: (any Shaped)? {
@@ -118,5 +120,12 @@ private protocol Wrapper {
 extension Annotated: Wrapper {
     fileprivate func property(named name: String) -> StoredProperty {
         StoredProperty(name: name, value: wrappedValue, role: Role.self, rule: rule, note: note)
+    }
+}
+
+extension TypedField: Wrapper {
+    fileprivate func property(named name: String) -> StoredProperty {
+        StoredProperty(
+            name: name, value: projectedValue as Any, role: Role.self, rule: rule, note: note, shape: Value.fieldShape)
     }
 }

@@ -1,4 +1,5 @@
 import Synchronization
+import Values
 
 /// Wraps a platform's checker for a job that has one volunteer and must end.
 ///

@@ -1,5 +1,7 @@
 import Foundation
 
+import enum Values.CommonLimits
+
 /// Looks accounts up at Bluesky's public API, which needs no account.
 ///
 /// One run is one `getProfiles` for up to 25 users, and one `getProfile` for each that the answer leaves out: only
@@ -134,7 +136,7 @@ private struct ActorProfile: Decodable {
     let followersCount: Int?
     let followsCount: Int?
 
-    private var accountID: String? { did.utf8.count <= Limits.accountIDBytes ? did : nil }
+    private var accountID: String? { did.utf8.count <= CommonLimits.accountIDBytes ? did : nil }
 
     /// The account as an entry of a list; `nil` if its handle is broken.
     var reference: UserReference? {

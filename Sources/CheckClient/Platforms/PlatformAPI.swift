@@ -4,27 +4,9 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import Values
 
-/// The published limits and the price of a platform's API (September 2026).
-package struct PlatformTerms: Hashable, Sendable {
-    /// The `platform` of the services that its checker can serve.
-    package let name: String
-    let builtInService: String
-    let usersPerRequest: Int
-    /// Users on one page of a list.
-    let usersPerPage: Int
-    let requestsPerWindow: Int
-    package let windowSeconds: Int
-    /// US cents for each user that is read, also in a list.
-    package let centsPerUser: Int
-
-    package static let x = PlatformTerms(
-        name: "x", builtInService: "dmcheck", usersPerRequest: 100, usersPerPage: 1000, requestsPerWindow: 900,
-        windowSeconds: 900, centsPerUser: 1)
-    package static let bluesky = PlatformTerms(
-        name: "bluesky", builtInService: "dmcheck-bluesky", usersPerRequest: 25, usersPerPage: 100,
-        requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0)
-
+extension PlatformTerms {
     /// What a volunteer on this platform registers with.
     package var capability: Capability {
         Capability(usersPerWindow: usersPerRequest * requestsPerWindow, windowSeconds: windowSeconds)
@@ -169,5 +151,17 @@ package struct PlatformConnection: PlatformAPI {
     package func close() async {
         // It fails only if it is closed already.
         try? await http.shutdown()
+    }
+}
+
+extension Platform {
+    /// The platform's checker. The caller must close it.
+    ///
+    /// - Parameter tokenFile: for a platform that needs a token.
+    package func checker(api: any PlatformAPI, tokenFile: String?) -> any Checker {
+        switch self {
+        case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""))
+        case .bluesky: BlueskyChecker(api: api)
+        }
     }
 }

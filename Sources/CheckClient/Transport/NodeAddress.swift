@@ -1,5 +1,5 @@
 import Foundation
-import NIOCore
+import Values
 
 /// The base URL of a node, `https://HOST:PORT`.
 public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
@@ -32,12 +32,10 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The host, unless it is an IP address.
-    var hostName: String? { (try? SocketAddress(ipAddress: bareHost, port: 0)) == nil ? bareHost : nil }
+    var hostName: String? { InternetAddress(bareHost) == nil ? bareHost : nil }
 
     /// Whether the node is on this machine.
-    package var isLoopback: Bool {
-        hostName.map { $0 == "localhost" } ?? (bareHost == "::1" || bareHost.hasPrefix("127."))
-    }
+    package var isLoopback: Bool { InternetAddress.isLoopback(host: bareHost) }
 
     /// Reads several, each of which may itself be a list separated by commas.
     ///

@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import Foundation
 import NIOCore
+import Values
 
 /// A proxy between this machine and a node.
 package struct ProxyServer: Hashable, Sendable, CustomStringConvertible {
@@ -64,17 +65,15 @@ package struct ProxySettings: Sendable {
         else { return nil }
         let host = name.lowercased().trimmingCharacters(in: CharacterSet(charactersIn: "[]"))
         let port = parts.port ?? (scheme == "https" ? 443 : 80)
-        guard !(exceptLoopback && Self.isLoopback(host)), !exceptions.contains(where: { $0.covers(host, port) }) else {
+        guard !(exceptLoopback && InternetAddress.isLoopback(host: host)),
+            !exceptions.contains(where: { $0.covers(host, port) })
+        else {
             return nil
         }
         for name in ["\(scheme)_proxy", "all_proxy"] {
             if let text = Self.value(name, environment) { return try Self.server(text, name) }
         }
         return nil
-    }
-
-    private static func isLoopback(_ host: String) -> Bool {
-        host == "localhost" || host == "::1" || host.hasPrefix("127.")
     }
 
     private static func server(_ text: String, _ name: String) throws(ClientError) -> ProxyServer {
@@ -100,7 +99,7 @@ package struct ProxySettings: Sendable {
 private struct ProxyException: Sendable {
     private let host: String
     private let port: Int?
-    private let network: (address: [UInt8], bits: Int)?
+    private let network: AddressRange?
 
     init(_ text: String) {
         var name = text[...]
@@ -113,35 +112,15 @@ private struct ProxyException: Sendable {
             name = name[..<colon]
         }
         self.port = port
-        if let slash = name.firstIndex(of: "/"), let bits = Int(name[name.index(after: slash)...]),
-            let address = Self.bytes(of: String(name[..<slash])), (0...8 * address.count).contains(bits)
-        {
-            network = (address, bits)
-        } else {
-            network = nil
-        }
+        network = name.contains("/") ? AddressRange(String(name)) : nil
         if name.hasPrefix("*.") { name = name.dropFirst() }
         host = name.trimmingCharacters(in: CharacterSet(charactersIn: "[]."))
     }
 
     func covers(_ host: String, _ port: Int) -> Bool {
         if let wanted = self.port, wanted != port { return false }
-        if let network {
-            guard let address = Self.bytes(of: host), address.count == network.address.count else { return false }
-            return (0..<network.bits).allSatisfy { bit in
-                (address[bit / 8] ^ network.address[bit / 8]) & (0x80 >> UInt8(bit % 8)) == 0
-            }
-        }
+        if let network { return InternetAddress(host).map(network.contains) ?? false }
         return self.host == "*" || host == self.host || (!self.host.isEmpty && host.hasSuffix("." + self.host))
-    }
-
-    /// An address as its bytes; `nil` for a name.
-    private static func bytes(of host: String) -> [UInt8]? {
-        for (family, count) in [(AF_INET, 4), (AF_INET6, 16)] {
-            var address = [UInt8](repeating: 0, count: count)
-            if inet_pton(family, host, &address) == 1 { return address }
-        }
-        return nil
     }
 }
 

@@ -4,6 +4,7 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 import Synchronization
+import Values
 
 /// An answer with the node's time.
 struct Reply<Answer: Sendable>: Sendable {
@@ -174,7 +175,7 @@ public struct Listing<Item: Decodable & Sendable>: AsyncSequence, Sendable {
 extension ClusterClient {
     /// All items of a listing.
     public func items<Item>(of call: Call<Page<Item>>) -> Listing<Item> {
-        Listing(client: self, call: call.asking("limit", Limits.pageItems))
+        Listing(client: self, call: call.asking("limit", CommonLimits.pageItems))
     }
 }
 

@@ -1,3 +1,5 @@
+import Values
+
 extension Volunteer {
     /// Starts checker runs as far as the workers and the platform's limit allow. A lease past its deadline is skipped
     /// until it is renewed, because its users may belong to another client by now.
@@ -183,7 +185,7 @@ struct CheckerHealth: Sendable {
     var largestRun: Int {
         switch results {
         case 0: Limits.usersOfFirstRun
-        case ..<Limits.lookupsPerWindow: Limits.usersOfEarlyRun
+        case ..<CommonLimits.lookupsPerWindow: Limits.usersOfEarlyRun
         default: .max
         }
     }

@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 /// How a volunteer registers, and how it takes, renews and reports leases.
 extension Volunteer {

@@ -1,3 +1,5 @@
+import Values
+
 /// A sliding-window limiter for the platform's rate limit.
 ///
 /// It stores the start times of the last `capacity` look-ups, so no window ever contains more. Time and memory are
@@ -12,7 +14,7 @@ package struct LookupWindow: Sendable {
     private var oldest = 0
 
     /// The platform's window, `speed` times as fast: 180 look-ups in 900 s divided by `speed`.
-    package init(speed: Double, capacity: Int = Limits.lookupsPerWindow) {
+    package init(speed: Double, capacity: Int = CommonLimits.lookupsPerWindow) {
         precondition(speed > 0 && capacity > 0, "speed and capacity must be positive")
         self.capacity = capacity
         seconds = Limits.windowSeconds / speed

@@ -1,3 +1,6 @@
+import enum Values.CommonLimits
+import struct Values.PlatformTerms
+
 /// How a volunteer runs the checker of a platform.
 ///
 /// One run is one batch of users, and only one runs at a time. So the rate limit in the last answer is exact, and a
@@ -177,7 +180,7 @@ extension Volunteer {
 
 extension ListProgress.Position {
     fileprivate func row(for user: UserReference, _ outcome: Verdict, _ list: ListPart = ListPart()) -> CheckResult {
-        let id = accountID.utf8.count <= Limits.accountIDBytes ? accountID : nil
+        let id = accountID.utf8.count <= CommonLimits.accountIDBytes ? accountID : nil
         return CheckResult(screenName: user.screenName, accountID: id, outcome: outcome, list: list)
     }
 }

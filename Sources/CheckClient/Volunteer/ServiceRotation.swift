@@ -1,3 +1,5 @@
+import Values
+
 /// The services that a volunteer works for. It asks them for leases in turn.
 struct ServiceRotation: Sendable {
     /// The first is asked next. Empty until the cluster has listed its services.

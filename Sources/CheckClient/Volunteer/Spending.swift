@@ -1,3 +1,5 @@
+import Values
+
 /// The volunteer's own limits on look-ups: `--limit` and `--limit-per-day`.
 ///
 /// Look-ups are counted before they begin, so a crash cannot exceed a limit. A day is any 24 hours.

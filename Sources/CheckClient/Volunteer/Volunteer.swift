@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 /// The settings of a volunteer.
 package struct VolunteerConfiguration: Sendable {
@@ -119,7 +120,7 @@ package struct Volunteer: Sendable {
         window = LookupWindow(speed: configuration.speed)
         budget = LookupBudget(perRun: configuration.limit, perDay: configuration.limitPerDay)
         services = ServiceRotation(
-            names: configuration.platform == nil ? [configuration.service ?? PlatformTerms.x.builtInService] : [])
+            names: configuration.platform == nil ? [configuration.service ?? ServiceName.dmcheck.text] : [])
         ownLeases = Set(configuration.saved.leases)
         jitter = SplitMix64(seed: configuration.seed)
     }

@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 /// Performs the I/O of a ``Volunteer``: calls, checker runs and timers.
 package struct VolunteerRun: Sendable {
@@ -85,7 +86,7 @@ package struct VolunteerRun: Sendable {
                 return .answer(id, .registered, nodeTime: reply.answer.lastRegisteredAt)
             case .listServices:
                 let page = try await client.send(
-                    .services(offeredTo: profile.id).asking("limit", "\(Limits.pageItems)"))
+                    .services(offeredTo: profile.id).asking("limit", "\(CommonLimits.pageItems)"))
                 return .answer(id, .services(page.items))
             case .listLeases:
                 var leases: [Lease] = []
@@ -119,7 +120,7 @@ extension Capability {
     /// The capability that a volunteer declares: the platform's limit times `speed`, with a window of whole seconds.
     package static func volunteer(speed: Double) -> Capability {
         let seconds = max(1, (Limits.windowSeconds / speed).rounded())
-        let users = (Double(Limits.lookupsPerWindow) * speed * seconds / Limits.windowSeconds).rounded(.up)
+        let users = (Double(CommonLimits.lookupsPerWindow) * speed * seconds / Limits.windowSeconds).rounded(.up)
         return Capability(usersPerWindow: max(1, Int(users)), windowSeconds: Int(seconds))
     }
 }

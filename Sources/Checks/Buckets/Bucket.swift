@@ -108,7 +108,7 @@ struct BucketCache {
     mutating func keep(_ first: TaskKey, _ found: BucketUsers) {
         clock += 1
         users[first] = (found, clock)
-        guard users.count > Limits.rememberedBuckets else { return }
+        guard users.count > Limits.cachedBuckets else { return }
         if let oldest = users.min(by: { $0.value.used < $1.value.used }) { users[oldest.key] = nil }
     }
 

@@ -81,7 +81,7 @@ package indirect enum Command: Hashable, Sendable {
     /// Stores the usage of the networks that belong to this shard, for the next leader.
     case keepSources([SourceRecord])
 
-    // Task store
+    // Users and their tasks
     /// Adds users and optionally marks them. Existing users are not duplicated. An account id that differs from the
     /// stored one is reported by row, or replaces it if `replacingAccounts` is set.
     case addUsers([UserReference], mark: Marking?, replacingAccounts: Bool = false)
@@ -116,15 +116,15 @@ package indirect enum Command: Hashable, Sendable {
 extension Command {
     package var needs: Needs {
         switch self {
-        case .register(_, let registration): .bluesky(if: ScreenName(registration.screenName)?.platform == .bluesky)
+        case .register(_, let registration): .users([registration.screenName].compactMap { ScreenName($0) })
         case .report(_, _, _, let rows, _): rows.needs
         case .addUsers(let users, let mark, _):
-            .bluesky(if: users.contains { $0.screenName.platform == .bluesky }, service: mark?.service)
+            .users(users.lazy.map(\.screenName), service: mark?.service)
         case .mark(let names, let marking), .recheck(let names, let marking):
-            .bluesky(if: names.contains { $0.platform == .bluesky }, service: marking.service)
+            .users(names, service: marking.service)
         case .markUnmarked(let marking), .recheckOlder(_, let marking): Needs(service: marking.service)
         case .reportedJob(_, let marking, _): Needs(version: StateVersion.longHistories, service: marking.service)
-        case .deleteUser(let name): .bluesky(if: name.platform == .bluesky)
+        case .deleteUser(let name): .users([name])
         // The home shard must know of the client's latest results to tell a new order from a repeated one.
         case .revert, .undoRevert: Needs(version: StateVersion.relationsAndTrust, pendingEvents: true)
         case .addKnown(_, let service), .graph(.discover(let service)):

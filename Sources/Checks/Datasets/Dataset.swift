@@ -2,20 +2,6 @@ import Coding
 import HashRing
 import ShardStore
 
-/// The name of a dataset. It follows the rule for a service's name.
-package struct DatasetName: Hashable, Sendable, CustomStringConvertible, CodedByProxy {
-    package let text: String
-
-    package init?(_ text: String) {
-        guard ServiceName(text) != nil else { return nil }
-        self.text = text
-    }
-
-    package var description: String { text }
-    package var proxy: String { text }
-    package init?(proxy: String) { self.init(proxy) }
-}
-
 /// One upload of a dataset. A replacement has a new id, and no id is used twice.
 package struct DatasetID: Hashable, Comparable, Sendable, CodedByProxy, ColumnProxy {
     /// The shard that keeps the names and descriptions of all datasets.

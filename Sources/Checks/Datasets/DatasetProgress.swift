@@ -6,10 +6,17 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     private enum Bit {
         /// The four lowest bits hold the verdict's raw value.
         static let verdict: Int = 0x0F
-        static let bluesky: Int = 0x10
         static let failed: Int = 0x20
         static let undecided: Int = 0x40
         static let otherAccount: Int = 0x80
+
+        /// The first platform has no bit.
+        static func of(_ platform: Platform) -> Int {
+            switch platform {
+            case .x: 0
+            case .bluesky: 0x10
+            }
+        }
 
         static func waits(for question: Question) -> Int {
             switch question {
@@ -28,7 +35,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     static let otherAccount: Standing = Standing(proxy: Bit.failed | Bit.otherAccount)
 
     init(of user: UserRow, questions: [Question], in store: ObservationStore) throws {
-        var bits: Int = user.name?.platform == .bluesky ? Bit.bluesky : 0
+        var bits: Int = Bit.of(user.name?.platform ?? .first)
         for question in questions {
             let findings: Findings = try store.findings(of: user, on: question)
             switch findings.state {
@@ -43,7 +50,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         proxy = bits
     }
 
-    package var platform: Platform { proxy & Bit.bluesky == 0 ? .x : .bluesky }
+    package var platform: Platform { Platform.allCases.first { proxy & Bit.of($0) != 0 } ?? .first }
     /// The verdict that counts.
     package var verdict: Verdict? { Verdict(rawValue: UInt8(proxy & Bit.verdict)) }
     package func waits(for question: Question) -> Bool { proxy & Bit.waits(for: question) != 0 }

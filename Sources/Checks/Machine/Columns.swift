@@ -62,14 +62,14 @@ extension SecretHash: ColumnValue {
 extension ScreenName: ColumnValue {
     package func bind(to parameters: inout StatementParameters) { folded.bind(to: &parameters) }
 
-    /// Checks only the characters. A grant reads every name, and the full rule for a handle allocates.
+    /// Checks only the characters of a usual name. A grant reads every name, and the full rule for a handle allocates.
     package static func read(_ column: StoredColumn) -> ScreenName? {
         let text: ShortText = ShortText(column.bytes)
         let others: Int =
             text.count - text.count(from: "a", through: "z") - text.count(from: "0", through: "9")
         guard text.count > 0,
             others == 0 || others == text.count(from: "_", through: "_") + text.count(from: "-", through: ".")
-        else { return nil }
+        else { return ScreenName(text).flatMap { $0.ascii == text ? $0 : nil } }
         return ScreenName(stored: text)
     }
 }

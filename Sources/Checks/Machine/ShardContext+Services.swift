@@ -6,10 +6,10 @@ extension ShardContext {
     func schema(of service: ServiceName) -> Service.Schema { self.service(service)?.schema ?? .verdict }
 
     func largestBucket(of service: ServiceName) -> Int {
-        platform(of: service) == .bluesky ? Limits.handlesPerBucket : Limits.bucketPositions
+        min(platform(of: service).definition.usersPerEntry, Limits.bucketPositions)
     }
 
-    func platform(of service: ServiceName) -> Platform { self.service(service)?.platform ?? .x }
+    func platform(of service: ServiceName) -> Platform { self.service(service)?.platform ?? .first }
 
     /// Refuses marking for an unknown or revoked service.
     func refusal(for marking: Marking) -> CheckRefusal? {

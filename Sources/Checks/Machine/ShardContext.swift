@@ -97,10 +97,10 @@ final class ShardContext {
 
     /// Programs of state version 1 keep no history. A service for Bluesky arrives with version 2, at the same log entry on
     /// every replica, so the replicas stay equal during an upgrade.
-    var keepsResultHistory: Bool { configuration.services.contains { $0.platform == .bluesky } }
+    var keepsResultHistory: Bool { configuration.services.contains { $0.platform != .first } }
 
     /// Whether state version 3 is in force. It arrives at the same log entry on every replica.
-    var hasVersion3: Bool { configuration.shardCount > 0 }
+    var hasVersion3: Bool { configuration.stateVersion >= StateVersion.relationsAndTrust }
 
     /// Whether state version 5 is in force.
     var hasDatasets: Bool { configuration.stateVersion >= StateVersion.datasets }

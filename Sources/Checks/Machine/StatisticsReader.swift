@@ -73,8 +73,8 @@ final class StatisticsReader {
         return statistics
     }
 
-    private func trustTotals(of service: Service) -> TrustTotals.OfService {
-        var totals = TrustTotals.OfService(service: service.name)
+    private func trustTotals(of service: Service) -> ServiceTrust {
+        var totals = ServiceTrust(service: service.name)
         totals.trustedClients = trust.statuses.trusted(for: service.name).count
         totals.knownUsers = trust.known.count(in: service.name)
         for lane in Lane.allCases { held.count(into: &totals, lane: lane) }

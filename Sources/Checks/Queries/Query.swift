@@ -22,7 +22,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     /// The unfinished work that a new leader resumes.
     case openWork
 
-    // Task store
+    // Users and their tasks
     /// A live lease as its holder sees it, checked against client and secret.
     case lease(LeaseID, ClientID, SecretHash)
     /// Whether a renewal would move the deadline.
@@ -248,7 +248,7 @@ extension Query {
         case .client, .activity: Needs(pendingEvents: true)
         case .users(let filter, _): Needs(service: filter.service)
         case .counts(let service), .export(let service, _): Needs(service: service)
-        case .user(let name, _), .events(let name, _): .bluesky(if: name.platform == .bluesky)
+        case .user(let name, _), .events(let name, _): .users([name])
         case .dataset(let query): Needs(version: StateVersion.datasets, service: query.service)
         case .job: Needs(version: StateVersion.longHistories)
         case .audit(.origin(_, let service, _)): Needs(version: StateVersion.relationsAndTrust, service: service)

@@ -155,7 +155,7 @@ extension ReportedResult {
 
     fileprivate var pieces: [ReportedResult] {
         guard let list else { return [self] }
-        let size = screenName.platform == .x ? Limits.relatedPerEntry : Limits.handlesPerBucket
+        let size = min(screenName.platform.definition.usersPerEntry, Limits.relatedPerEntry)
         return list.pieces(of: size).map { piece in
             var row = self
             row.list = piece

@@ -41,9 +41,6 @@ extension [Relation] {
     }
 }
 
-/// `out`: the names in a user's lists. `in`: the lists that name the user.
-package enum RelationDirection: String, Hashable, Sendable, CaseIterable { case out, `in` }
-
 package struct RelationFilter: Hashable, Sendable {
     /// `nil`: all services.
     package var service: ServiceName?

@@ -57,3 +57,15 @@ struct VerdictKind: SingleRowKind {
     static func accepts(_ row: ReportedResult) -> Bool { !row.hasList && row.verdict.schema == .verdict }
     static func agree(_ first: ObservationRow, _ second: ObservationRow) -> Bool { true }
 }
+
+extension Service.Schema {
+    var kind: any ResultKind.Type {
+        switch self {
+        case .verdict: VerdictKind.self
+        case .users: ListKind.self
+        }
+    }
+
+    package var stateVersion: UInt32 { kind.stateVersion }
+    package var verdicts: [Verdict] { kind.verdicts }
+}

@@ -63,40 +63,6 @@ package struct WorkCounts: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Identifies a revert: the client's home shard and 48 random bits. The text form is 16 hexadecimal digits.
-///
-/// A counter would repeat ids after a backup is restored.
-package struct RevertID: Hashable, Sendable, CustomStringConvertible, CodedByProxy {
-    package let home: ShardID
-    let rawValue: Int64
-
-    package init(home: ShardID, random: UInt64) {
-        self.home = home
-        rawValue = Int64(home.rawValue) << 48 | Int64(random & 0xFFFF_FFFF_FFFF)
-    }
-
-    init?(rawValue: Int64) {
-        guard let number = UInt16(exactly: rawValue >> 48), let home = ShardID(rawValue: number) else { return nil }
-        self.init(home: home, random: UInt64(rawValue))
-    }
-
-    /// `nil` for every text that is not exactly what ``description`` gives.
-    package init?(_ text: String) {
-        guard text.utf8.count == 16, let id = Int64(text, radix: 16).flatMap(RevertID.init(rawValue:)),
-            id.description == text
-        else { return nil }
-        self = id
-    }
-
-    package var description: String {
-        let digits = String(rawValue, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
-    }
-
-    package var proxy: Int64 { rawValue }
-    package init?(proxy: Int64) { self.init(rawValue: proxy) }
-}
-
 /// An operator's order to take a client's work back.
 package struct RevertOrder: Hashable, Sendable, PackedRecord {
     package var id: RevertID

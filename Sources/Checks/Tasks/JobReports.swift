@@ -1,20 +1,6 @@
 import Coding
 import ShardStore
 
-/// Names the jobs that one call starts, in all shards and for all its services.
-package struct JobID: Hashable, Sendable, CodedByProxy, CustomStringConvertible {
-    package let proxy: UInt64
-
-    package init(proxy: UInt64) { self.proxy = proxy }
-
-    package init?(_ text: String) {
-        guard text.allSatisfy(\.isHexDigit), let number = UInt64(text, radix: 16) else { return nil }
-        proxy = number
-    }
-
-    package var description: String { String(proxy, radix: 16) }
-}
-
 /// How far the jobs of one call are, in one shard or in all.
 package struct JobProgress: Hashable, Sendable, PackedRecord {
     /// The users that the jobs look at, and those of them that are left.

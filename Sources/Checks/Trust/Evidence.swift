@@ -1,48 +1,5 @@
 import Coding
 
-/// How many results were compared, and how many of them agreed.
-package struct Agreement: Hashable, Sendable, PackedRecord {
-    package var compared: Int
-    package var agreed: Int
-
-    package init(compared: Int = 0, agreed: Int = 0) {
-        self.compared = compared
-        self.agreed = agreed
-    }
-
-    /// The share that agreed, for display; 1 until a result was compared.
-    package var share: Double { compared == 0 ? 1 : Double(agreed) / Double(compared) }
-
-    var disagreed: Int { compared - agreed }
-
-    mutating func count(agrees: Bool) { self += Agreement(compared: 1, agreed: agrees ? 1 : 0) }
-
-    static func += (sum: inout Agreement, part: Agreement) {
-        sum.compared += part.compared
-        sum.agreed += part.agreed
-    }
-
-    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        let agreed = try coder.next(\.agreed)
-        return try Self(compared: agreed + coder.next(\.disagreed), agreed: agreed)
-    }
-}
-
-/// An agreement that belongs to one client.
-package struct ClientAgreement: Hashable, Sendable, PackedRecord {
-    package var client: ClientID
-    package var agreement: Agreement
-
-    package init(client: ClientID, agreement: Agreement) {
-        self.client = client
-        self.agreement = agreement
-    }
-
-    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(client: coder.next(\.client), agreement: coder.next(\.agreement))
-    }
-}
-
 extension [ClientAgreement] {
     /// Adds comparisons with a partner. A full list drops the partner with the fewest comparisons.
     mutating func add(_ agreement: Agreement, with partner: ClientID) {

@@ -142,7 +142,7 @@ final class HeldUsers {
             && !voters.all.contains { trust.statuses.quarantined.contains($0.client) }
     }
 
-    func count(into totals: inout TrustTotals.OfService, lane: Lane) {
+    func count(into totals: inout ServiceTrust, lane: Lane) {
         for entry in entries(of: totals.service, lane: lane) {
             if trust.confirmations.voters[entry.first]?.isDisputed == true {
                 totals.awaitingThird += entry.waiting

@@ -58,7 +58,7 @@ final class Reputations {
             """
             SELECT compared, agreed, client FROM reputations WHERE compared > 0
             ORDER BY 1.0 * agreed / compared, client LIMIT ?
-            """, Limits.leastReliableClients
+            """, TrustTotals.leastReliableClients
         ) { try ClientAgreement(client: $0[2], agreement: agreement($0)) }
         return totals
     }

@@ -27,7 +27,10 @@ struct UserTotals: Equatable, PackedRecord {
 
     mutating func addUsers(_ change: Int, of platform: Platform) {
         users += change
-        if platform == .bluesky { handles += change }
+        switch platform {
+        case .x: break
+        case .bluesky: handles += change
+        }
     }
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

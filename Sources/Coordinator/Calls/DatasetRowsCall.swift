@@ -52,7 +52,9 @@ package struct DatasetRowsCall: OperatorCall {
         var current: [DatasetRow] = []
         var bytes: Int = 0
         for row in rows {
-            if current.count == Limits.rowsPerCommand || !current.isEmpty && bytes + row.size > Limits.bytesPerCommand {
+            if current.count == CommonLimits.rowsPerEntry
+                || !current.isEmpty && bytes + row.size > Limits.bytesPerCommand
+            {
                 commands.append(current)
                 (current, bytes) = ([], 0)
             }

@@ -9,7 +9,7 @@ package struct PageRequest: Hashable, Sendable {
     /// 1 to 1000.
     package var limit: Int
 
-    package init(cursor: [UInt8]? = nil, limit: Int = 100) {
+    package init(cursor: [UInt8]? = nil, limit: Int = CommonLimits.usualPageItems) {
         self.cursor = cursor
         self.limit = limit
     }

@@ -133,8 +133,8 @@ extension RegistryCommand {
     var needs: Needs {
         switch self {
         case .putService(_, let change): Needs(version: change.stateVersion)
-        case .putSettings(let settings): .bluesky(if: settings.publicPage)
-        case .patchSettings(let change): .bluesky(if: change.publicPage == true)
+        case .putSettings(let settings): Needs(version: SettingsChange(settings).stateVersion)
+        case .patchSettings(let change): Needs(version: change.stateVersion)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
             .raiseStateVersion, .changeOperator, .noteOperatorUse:

@@ -2,7 +2,7 @@ import Checks
 import DequeModule
 import HashRing
 
-/// An operator's call with many users, at most ``Limits/usersPerRequest``. A ``RowFanOut`` executes it.
+/// An operator's call with many users, at most ``CommonLimits/usersPerRequest``. A ``RowFanOut`` executes it.
 protocol RowsCall: CoordinatorCall {
     /// The user of each row.
     var names: [ScreenName] { get }
@@ -23,10 +23,10 @@ extension RowsCall {
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Answer> {
         let rows: [Int] = Array(names.indices)
-        let tooMany: Refusal = .invalidFields(field: "users", detail: "at most \(Limits.usersPerRequest)")
+        let tooMany: Refusal = .invalidFields(field: "users", detail: "at most \(CommonLimits.usersPerRequest)")
         return Plan(
             RowFanOut(call: self, sum: emptySum), needs: command(for: rows).needs,
-            unless: rows.count > Limits.usersPerRequest ? tooMany : nil)
+            unless: rows.count > CommonLimits.usersPerRequest ? tooMany : nil)
     }
 }
 
@@ -67,9 +67,9 @@ private struct RowFanOut<Call: RowsCall>: Operation {
     private mutating func split(in node: inout NodeContext) {
         let names: [ScreenName] = call.names
         for (shard, rows) in Array(names.indices).grouped(by: { node.shard(of: names[$0]) }) {
-            for start in stride(from: 0, to: rows.count, by: Limits.rowsPerCommand) {
+            for start in stride(from: 0, to: rows.count, by: CommonLimits.rowsPerEntry) {
                 unsent[shard, default: []].append(
-                    Part(shard: shard, rows: Array(rows[start..<min(start + Limits.rowsPerCommand, rows.count)])))
+                    Part(shard: shard, rows: Array(rows[start..<min(start + CommonLimits.rowsPerEntry, rows.count)])))
             }
         }
         if call.reachesAllShards, !names.isEmpty {

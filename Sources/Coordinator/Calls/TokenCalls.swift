@@ -20,7 +20,7 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
 
     /// An invite to register. Its secret is 22 characters of base64url.
     package static func invite(uses: Int, expiresInSeconds: Int) -> Self where Secret == String {
-        Self(uses: uses, mostUses: Limits.usesPerInvite, expiresInSeconds: expiresInSeconds) { node, expiresAt in
+        Self(uses: uses, mostUses: CommonLimits.usesPerInvite, expiresInSeconds: expiresInSeconds) { node, expiresAt in
             let text: String = base64URL(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
             return (text, .createInvite(digest: node.identity.inviteDigest(text), uses: uses, expiresAt: expiresAt))
         }
@@ -28,7 +28,8 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
 
     /// A token with which nodes join.
     package static func joinToken(uses: Int, expiresInSeconds: Int) -> Self where Secret == [UInt8] {
-        Self(uses: uses, mostUses: Limits.usesPerJoinToken, expiresInSeconds: expiresInSeconds) { node, expiresAt in
+        Self(uses: uses, mostUses: CommonLimits.usesPerJoinToken, expiresInSeconds: expiresInSeconds) {
+            node, expiresAt in
             let secret: [UInt8] = node.random.key()
             let digest: [UInt8] = node.identity.digest(secret)
             return (secret, .createJoinToken(.init(digest: digest, uses: uses, expiresAt: expiresAt, nodes: [])))
@@ -37,7 +38,7 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
 
     func refusal(in cluster: some ClusterFacts) -> Refusal? {
         Refusal.ifOutside(1...mostUses, uses, "uses")
-            ?? Refusal.ifOutside(1...Limits.inviteSeconds, expiresInSeconds, "expiresInSeconds")
+            ?? Refusal.ifOutside(1...CommonLimits.tokenSeconds, expiresInSeconds, "expiresInSeconds")
     }
 
     var delivery: DeliveryOutcome { .unknown }

@@ -78,7 +78,7 @@ struct Readiness: Sendable {
     // MARK: Waiting
 
     mutating func wait(_ operation: OperationID, for service: ServiceName, triedIn round: UInt64) -> Bool {
-        guard waiters < Limits.longPolls else { return false }
+        guard waiters < CommonLimits.longPolls else { return false }
         waiters += 1
         waiting[service, default: Waiters()].insert(operation, triedIn: round)
         return true

@@ -144,18 +144,17 @@ package struct Registry: Hashable, Sendable {
     /// Puts a state version in force and adds its built-in services. An operator's own service of such a name stays as it is.
     mutating func adopt(stateVersion newer: UInt32) {
         func brings(_ version: UInt32) -> Bool { stateVersion < version && version <= newer }
-        if brings(StateVersion.bluesky) {
-            _ = put(.dmcheckBluesky, ServiceChange(schema: .verdict, platform: .bluesky, settings: []))
-        }
-        if brings(StateVersion.relationsAndTrust) {
-            let lists = ServiceChange(schema: .users, settings: [.init(name: .bucketSize, value: 4)])
-            for name in [ServiceName.followers, .followings] { _ = put(name, lists) }
-        }
-        if brings(StateVersion.datasets) {
-            let lists = ServiceChange(
-                schema: .users, platform: .bluesky, settings: [.init(name: .bucketSize, value: 4)])
-            for name in [Question.followers, .followings].map({ $0.service(on: .bluesky) }) where service(name) == nil {
-                _ = put(name, lists)
+        for platform in Platform.allCases {
+            for question in [Question.dm, .followers, .followings] {
+                let since: UInt32 =
+                    question == .dm ? platform.definition.stateVersion : platform.definition.listsVersion
+                let name: ServiceName = question.service(on: platform)
+                // Version 3 changed an operator's own service, and a replay of its log must do the same.
+                guard since > 1, brings(since), service(name) == nil || since == StateVersion.relationsAndTrust else {
+                    continue
+                }
+                let settings: [ServiceChange.Setting] = question == .dm ? [] : [.init(name: .bucketSize, value: 4)]
+                _ = put(name, ServiceChange(schema: question.schema, platform: platform, settings: settings))
             }
         }
         // From version 3 on, the shards learn of each version from their configuration.
@@ -177,7 +176,7 @@ package struct Registry: Hashable, Sendable {
         var service =
             old
             ?? Service(
-                name: name, schema: change.schema ?? .verdict, platform: change.platform ?? .x, state: .active,
+                name: name, schema: change.schema ?? .verdict, platform: change.platform ?? .first, state: .active,
                 settings: ServiceSettings())
         for setting in change.settings { service.settings[setting.name] = setting.value }
         if let names = change.discoverFor { service.settings.discoverFor = names }
@@ -253,7 +252,7 @@ extension Registry: NumberedRecord {
         registry.cluster = try coder.field(4, \.cluster)
         registry.members = try coder.repeated(5, \.members)
         registry.services = try coder.repeated(6) { $0.services.map(StoredService.init) }.map(\.service)
-        registry.settings = try coder.field(7) { StoredSettings(settings: $0.settings) }.settings
+        registry.settings = try coder.field(7) { ClusterSettings.Stored($0.settings) }.settings
         registry.operators = try coder.repeated(8, \.operators)
         registry.invites = try coder.repeated(9, \.invites)
         registry.time = try coder.time(10, \.time)

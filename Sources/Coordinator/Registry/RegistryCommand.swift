@@ -62,7 +62,7 @@ extension RegistryCommand: Numbered {
                 $0.put(change)
             }
         case .setServiceState(let name, let state): writer.message(Tag.setServiceState, name, state)
-        case .putSettings(let settings): writer.value(Tag.putSettings, StoredSettings(settings: settings))
+        case .putSettings(let settings): writer.value(Tag.putSettings, ClusterSettings.Stored(settings))
         case .createInvite(let digest, let uses, let expiry):
             writer.value(Tag.createInvite, Registry.Invite(digest: digest, uses: uses, expiresAt: expiry, clients: []))
         case .useInvite(let digest, let client): writer.message(Tag.useInvite, digest, client)
@@ -92,7 +92,7 @@ extension RegistryCommand: Numbered {
         case .found: self = try .found(payload.value())
         case .putService: self = try .putService(payload.field(1), payload.value())
         case .setServiceState: self = try .setServiceState(payload.field(1), payload.field(2))
-        case .putSettings: self = try .putSettings(payload.value(StoredSettings.self).settings)
+        case .putSettings: self = try .putSettings(payload.value(ClusterSettings.Stored.self).settings)
         case .createInvite:
             let invite = try payload.value(Registry.Invite.self)
             self = .createInvite(digest: invite.digest, uses: invite.uses, expiresAt: invite.expiresAt)

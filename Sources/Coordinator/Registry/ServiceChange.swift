@@ -53,7 +53,7 @@ extension ServiceChange {
         let ofSettings = settings.map(\.name.stateVersion).max() ?? 1
         return max(
             ofSettings, schema?.stateVersion ?? 1, discoverFor == nil ? 1 : StateVersion.relationsAndTrust,
-            platform == .bluesky ? StateVersion.bluesky : 1, direction == nil ? 1 : StateVersion.datasets)
+            platform?.definition.stateVersion ?? 1, direction == nil ? 1 : StateVersion.datasets)
     }
 
     /// Refuses a change with a setting that is out of range or contradicts another.
@@ -83,7 +83,7 @@ extension ServiceChange {
         guard (self.schema ?? existing?.schema) == .users else {
             return .invalidFields(field: "discoverFor", detail: "Only a service of schema users discovers users.")
         }
-        let platform = self.platform ?? existing?.platform ?? .x
+        let platform = self.platform ?? existing?.platform ?? .first
         return targets.compactMap(registry.service).first { $0.platform != platform }.map {
             .invalidFields(field: "discoverFor", detail: "The service \($0.name) is for another platform.")
         }

@@ -87,20 +87,14 @@ private struct Obstacles {
     }
 
     private static func accounts(_ count: Int, on platform: Platform?) -> String {
-        let place: String =
-            switch platform {
-            case .x: " on X"
-            case .bluesky: " on Bluesky"
-            case nil: ""
-            }
+        let place: String = platform.map { " on \($0.definition.title)" } ?? ""
         return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
     }
 
     private static func howToWork(on platform: Platform) -> String {
-        switch platform {
-        case .x: "Run \"dmcheck work --checker x --checker-token-file FILE\" (\"dmcheck login x\" writes the file)"
-        case .bluesky: "Run \"dmcheck work --checker bluesky\""
-        }
+        guard platform.definition.terms.needsToken else { return "Run \"dmcheck work --checker \(platform)\"" }
+        return "Run \"dmcheck work --checker \(platform) --checker-token-file FILE\" "
+            + "(\"dmcheck login \(platform)\" writes the file)"
     }
 }
 

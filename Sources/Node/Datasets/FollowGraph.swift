@@ -61,7 +61,8 @@ package struct FollowGraph: Sendable {
             }
         }
         if format == .graphml, lists.dataset == nil {
-            try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: HTTPLimits.exportPage) {
+            try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems)
+            {
                 for answer in $0 { try declare(answer, outside) }
                 try await flush()
             }

@@ -2,6 +2,7 @@ import API
 import Coding
 import Cryptography
 import Foundation
+import Values
 
 /// Reads a backup sequentially. Verifies each part's digest, the order of the parts and the end marker.
 package final class BackupReader {
@@ -41,7 +42,7 @@ package final class BackupReader {
         }
         guard version.format == Backup.currentFormat else { throw .tooNew(file: path, format: version.format) }
         guard let manifest = try? JSONDecoder().decode(Backup.self, from: Data(text)),
-            (1...1024).contains(manifest.shards)
+            CommonLimits.shardCounts.contains(manifest.shards)
         else { throw .damaged(file: path, detail: "its manifest is incomplete") }
         self.manifest = manifest
     }

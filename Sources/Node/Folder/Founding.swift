@@ -72,7 +72,7 @@ enum Founding {
     }
 
     private static func found(_ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog) throws {
-        guard (1...1024).contains(configuration.shards) else {
+        guard CommonLimits.shardCounts.contains(configuration.shards) else {
             throw StartError("--shards \(configuration.shards) is out of range", remedy: "choose 1 to 1024")
         }
         let keys = ClusterKeys.make()

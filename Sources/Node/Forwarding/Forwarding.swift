@@ -45,7 +45,7 @@ package enum RouteTimeout: Equatable, Sendable {
             switch self {
             case .usual: 0
             case .longer(let seconds): seconds
-            case .longPoll: Limits.longestWaitSeconds
+            case .longPoll: CommonLimits.longestWaitSeconds
             }
         return Limits.requestTimeout + Limits.requestTimeout / 2 + .seconds(extra)
     }

@@ -25,8 +25,6 @@ package struct HTTPLimits: Sendable {
     var connectionsPerClient: Int { max(1, connections / 16) }
     /// Extra allowance for connections that were evicted but are not closed yet.
     static let closingConnections = 64
-    /// Maximum number of long polls on this node, including forwarded ones; equal to the coordinator's queue size.
-    package static let longPolls = 4096
     /// Long polls per source and per client. Beyond the quota, the oldest poll ends with `granted: 0`.
     static let longPollsPerSource = 1024
     static let longPollsPerClient = 64
@@ -59,8 +57,6 @@ package struct HTTPLimits: Sendable {
     /// 18,000 users of at most 414 bytes (the longest handle and DID), and some white space.
     package static let usersBody = 8 * 1024 * 1024
 
-    /// Maximum rows of `POST /v1/users`, and names of `POST /v1/marks` and `/rechecks` (see `dmcheck limits`).
-    package static let usersPerRequest = 18_000
     /// Rows of one report: no bucket is larger in practice, and more would not fit the body.
     static let rowsPerReport = 18_000
     /// Maximum size of a text field that declares no rule, in characters.
@@ -68,8 +64,6 @@ package struct HTTPLimits: Sendable {
     /// Rows per stored batch of a stream. It is half the limit of a JSON body, so that reading one batch while storing
     /// another needs no more memory than such a body.
     package static let importBatch = 9_000
-    /// Rows of an export read at a time; the maximum page size of a listing.
-    package static let exportPage = 1000
     /// Nodes that a GraphML export remembers as declared: 32 MiB for names of X.
     static let exportedNodes = 1_500_000
     /// Maximum number of invalid rows listed in a response.

@@ -46,7 +46,7 @@ extension JoinRequest {
     package func newcomer(with key: [UInt8]) throws(JoinRefusal) -> JoiningNode {
         guard let node = NodeID(node), let secret = Base64URL.decode(secret),
             Registry.Member.isName(name), Self.isAddress(http), Self.isAddress(peer),
-            PeerLimits.weights.contains(weight), zone.isEmpty || Registry.Member.isName(zone),
+            CommonLimits.weights.contains(weight), zone.isEmpty || Registry.Member.isName(zone),
             hosts.count <= PeerLimits.certificateHosts, hosts.allSatisfy(Self.isHost)
         else { throw .malformed }
         return JoiningNode(

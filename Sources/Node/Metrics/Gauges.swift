@@ -42,7 +42,7 @@ struct StateGauges: Sendable {
     }
 
     private func show(_ trust: TrustTotals) {
-        func byService(_ label: String, _ value: (TrustTotals.OfService) -> Int) {
+        func byService(_ label: String, _ value: (ServiceTrust) -> Int) {
             registry.replaceGauges(label, by: "service", trust.services.map { ($0.service.text, Double(value($0))) })
         }
         func byClient(_ label: String, _ value: (Agreement) -> Double) {

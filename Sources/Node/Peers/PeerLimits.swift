@@ -36,8 +36,6 @@ package struct PeerLimits: Sendable {
     static let joinRequestBytes = 64 << 10
     /// Length of a host name. DNS and gossip have the same limit.
     static let hostBytes = 1...253
-    /// The member weights that the hash ring accepts.
-    static let weights = 1...1000
     /// Names and addresses in a certificate, besides the loopback's: a machine has few.
     static let certificateHosts = 8
     /// Maximum concurrent join requests. Each may need a registry commit.

@@ -25,7 +25,7 @@ extension Endpoints {
             },
             Route(TakeSnapshot.self, at: .shard, timeout: .longer(seconds: BackupProvider.longestCopySeconds)) {
                 operation, call in
-                let (snapshot, backups) = try await snapshot(ofShard: operation.id, call)
+                let (snapshot, backups) = try await snapshot(of: operation.id, call)
                 return .with {
                     $0.snapshot = backups.hold(snapshot)
                     $0.bytes = snapshot.bytes
@@ -33,7 +33,7 @@ extension Endpoints {
                 }
             },
             Route(custom: DownloadShard.self) { operation, call in
-                let snapshot: BackupSnapshot = try await snapshot(ofShard: operation.id, call).snapshot
+                let snapshot: BackupSnapshot = try await snapshot(of: operation.id, call).snapshot
                 return Answer.stream(ReadSnapshot.contentType) { write in
                     for offset in stride(from: 0, to: snapshot.bytes, by: BackupSnapshot.pieceBytes) {
                         try await write(Array(buffer: snapshot.read(at: offset)))
@@ -42,7 +42,7 @@ extension Endpoints {
                 .with(Answer.lengthField, String(snapshot.bytes)).with("X-Dmcheck-SHA256", snapshot.sha256)
             },
             Route(custom: ReadSnapshot.self, at: .shard) { operation, call in
-                _ = try await authorizedShard(operation.id, call)
+                try await authorize(call, for: operation.id)
                 let offset = operation.offset ?? 0
                 guard let piece = try await environment.backups?.piece(of: operation.snapshot, at: offset) else {
                     throw Refusal.notFound("no such snapshot: take another one")
@@ -52,10 +52,10 @@ extension Endpoints {
         ]
     }
 
-    private func snapshot(ofShard id: String, _ call: Call) async throws
+    private func snapshot(of shard: ShardID, _ call: Call) async throws
         -> (snapshot: BackupSnapshot, provider: BackupProvider)
     {
-        let shard = try await authorizedShard(id, call)
+        try await authorize(call, for: shard)
         do {
             guard let backups = environment.backups, let snapshot = try await backups.takeSnapshot(of: shard) else {
                 throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
@@ -69,11 +69,9 @@ extension Endpoints {
         }
     }
 
-    /// Returns the call's shard after checking the caller and that the shard exists.
-    private func authorizedShard(_ id: String, _ call: Call) async throws -> ShardID {
-        let shard = try ShardID(path: id)
+    /// Checks the caller, and that the shard exists.
+    private func authorize(_ call: Call, for shard: ShardID) async throws {
         try await environment.performer.run(ShardAccessCall(shard: shard), for: call.caller)
-        return shard
     }
 
 }

@@ -9,11 +9,11 @@ extension Endpoints {
             Route(custom: RegisterClient.self, at: .clientsHome, handler: register),
             Route(ShowClient.self, at: .callersHome) { operation, call in
                 let isOwn = if case .client = call.caller { true } else { false }
-                return Client(try await call.run(ClientCall(client: ClientID(path: operation.id))), isOwn: isOwn)
+                return Client(try await call.run(ClientCall(client: operation.id)), isOwn: isOwn)
             },
             Route(ListOfferedServices.self, at: .callersHome, handler: offeredServices),
             Route(UnregisterClient.self, at: .callersHome) { operation, call in
-                try await call.run(UnregisterCall(client: ClientID(path: operation.id)))
+                try await call.run(UnregisterCall(client: operation.id))
                 return Done()
             },
             Route(ListClients.self) { _, call in
@@ -21,9 +21,7 @@ extension Endpoints {
                 return Page(page) { Client($0, isOwn: false) }
             },
             Route(ListClientActivity.self) { operation, call in
-                let (from, to) = (Timestamp(field: operation.from), Timestamp(field: operation.to))
-                let id = try ClientID(path: operation.id)
-                let page = try await call.list(.activity(of: id, from: from, to: to))
+                let page = try await call.list(.activity(of: operation.id, from: operation.from, to: operation.to))
                 return Page(page, API.Event.init)
             },
             Route(QuarantineClient.self, at: .clientsHome) { operation, call in
@@ -60,7 +58,7 @@ extension Endpoints {
     private func offeredServices(_ operation: ListOfferedServices, _ call: Call) async throws
         -> API.Page<OfferedService>
     {
-        let client = try await call.run(ClientCall(client: ClientID(path: operation.id)))
+        let client = try await call.run(ClientCall(client: operation.id))
         let offered = (environment.registry()?.services ?? []).filter {
             $0.state != .revoked && client.capability.services?.contains($0.name) != false
         }
@@ -75,10 +73,10 @@ extension Endpoints {
     }
 
     /// Changes a client, and answers with the updated client.
-    private func administer(_ id: String, _ call: Call, _ change: (ClientID) -> some CoordinatorCall<Void>) async throws
+    private func administer(_ id: ClientID, _ call: Call, _ change: (ClientID) -> some CoordinatorCall<Void>)
+        async throws
         -> Client
     {
-        let id = try ClientID(path: id)
         try await call.run(change(id))
         return Client(try await call.run(ClientCall(client: id)), isOwn: false)
     }

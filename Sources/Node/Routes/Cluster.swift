@@ -27,9 +27,8 @@ extension Endpoints {
                 return departure(of: name, from: before)
             },
             Route(MoveShard.self) { operation, call in
-                let shard = try ShardID(path: operation.id)
-                try await call.run(MoveCall(shard: shard, to: operation.to))
-                return .with { ($0.id, $0.to) = ("\(shard)", operation.to) }
+                try await call.run(MoveCall(shard: operation.id, to: operation.to))
+                return .with { ($0.id, $0.to) = ("\(operation.id)", operation.to) }
             },
             Route(CreateJoinToken.self, handler: createJoinToken),
         ]

@@ -23,22 +23,22 @@ extension Endpoints {
                     items: try await access(call).summaries(of: records),
                     nextCursor: hasMore ? records.last.map { Base64URL.encode($0.name.text.utf8) } : nil)
             },
-            Route(ShowDataset.self) { try await summary(of: DatasetName(path: $0.name), $1, patiently: false) },
+            Route(ShowDataset.self) { try await summary(of: $0.name, $1, patiently: false) },
             Route(custom: ExportDataset.self, handler: export),
             Route(custom: ListDatasetRows.self, handler: listRows),
             Route(custom: ExportDatasetGraph.self) { operation, call in
-                let format: GraphFormat = operation.format.flatMap { GraphFormat(rawValue: $0) } ?? .graphml
+                let format: GraphFormat = operation.format ?? .graphml
                 let record: DatasetRecord = try await readable(operation.name, call).record
-                let graph = FollowGraph(of: record, asOf: Timestamp(field: operation.asOf), with: access(call))
+                let graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
                 return .stream(format.contentType) { try await graph.write(format, to: $0) }
             },
             Route(RecheckDataset.self) { operation, call in
-                let record: DatasetRecord = try await access(call).record(named: DatasetName(path: operation.name))
+                let record: DatasetRecord = try await access(call).record(named: operation.name)
                 let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
             }.withOptionalBody,
             Route(DeleteDataset.self) { operation, call in
-                try await access(call).remove(DatasetName(path: operation.name))
+                try await access(call).remove(operation.name)
                 return Done()
             },
         ]
@@ -49,7 +49,7 @@ extension Endpoints {
     private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
         guard let name = DatasetName(operation.name) else {
             throw MalformedCall(
-                .invalidFields("The name is invalid: \(DatasetName.pathFormat).", field: "name").closing())
+                .invalidFields("The name is invalid: \(DatasetName.fieldFormat).", field: "name").closing())
         }
         guard let questions = Question.list(operation.ask ?? Question.dm.rawValue) else {
             let words: String = Question.allCases.map(\.rawValue).joined(separator: ", ")
@@ -59,7 +59,7 @@ extension Endpoints {
         var upload = DatasetUpload(name: name, questions: questions)
         (upload.title, upload.about, upload.replaces) = (operation.title, operation.about, operation.replace)
         (upload.column, upload.sheet) = (operation.column, operation.sheet)
-        upload.lane = operation.priority.flatMap { Lane(name: $0) } ?? .normal
+        upload.lane = operation.priority ?? .normal
         let hasReplaced: Bool
         do {
             hasReplaced = try await upload.store(file.bytes, with: access(call))
@@ -84,8 +84,8 @@ extension Endpoints {
     }
 
     /// A dataset whose shards all answer. An error in the middle of a stream could not say what is wrong.
-    private func readable(_ name: String, _ call: Call) async throws -> (record: DatasetRecord, rows: Int) {
-        let record: DatasetRecord = try await access(call).record(named: DatasetName(path: name))
+    private func readable(_ name: DatasetName, _ call: Call) async throws -> (record: DatasetRecord, rows: Int) {
+        let record: DatasetRecord = try await access(call).record(named: name)
         guard case let progress?? = try await access(call).progress(of: [record]).first else {
             throw Self.replacedMeanwhile
         }
@@ -95,7 +95,7 @@ extension Endpoints {
     private static let replacedMeanwhile: Problem = .unavailable("The dataset has just been replaced or deleted.")
 
     private func export(_ operation: ExportDataset, _ call: Call) async throws -> Answer {
-        let format: TableFormat = operation.format.flatMap { TableFormat(rawValue: $0) } ?? .csv
+        let format: TableFormat = operation.format ?? .csv
         let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         let (record, count) = try await readable(operation.name, call)
         try filter.requireVerdicts(in: record)
@@ -109,7 +109,7 @@ extension Endpoints {
     private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.text = operation.q?.lowercased()
-        let record: DatasetRecord = try await access(call).record(named: DatasetName(path: operation.name))
+        let record: DatasetRecord = try await access(call).record(named: operation.name)
         try filter.requireVerdicts(in: record)
         let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
         let keys: [String] = TableWriter.keys(for: table.headings)
@@ -152,19 +152,15 @@ private struct RowCursor: PackedRecord {
     }
 }
 
-extension DatasetName: PathValue {
-    static let pathFormat: String = "a dataset's name is 1 to 32 of a-z 0-9 -, a letter first"
-}
-
 extension MalformedCall {
     fileprivate static let invalidCursor: MalformedCall = MalformedCall(
         .invalidRequest("cursor must be a nextCursor of this listing.", field: "cursor"))
 }
 
 extension RowFilter {
-    fileprivate init(only: String?, changedSince: String?) throws(MalformedCall) {
+    fileprivate init(only: String?, changedSince: Timestamp?) throws(MalformedCall) {
         self.init(only: only.flatMap(Self.verdicts(in:)))
-        self.changedSince = Timestamp(field: changedSince)
+        self.changedSince = changedSince
         guard (only == nil) == (self.only == nil) else {
             let words: String = Self.verdicts.map(\.name).joined(separator: ", ")
             throw MalformedCall(.invalidRequest("only takes some of \(words), with commas.", field: "only"))

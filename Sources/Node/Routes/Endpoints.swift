@@ -32,60 +32,9 @@ package struct Endpoints: Sendable {
 
 // MARK: Fields that several operations share
 
-/// A value that a path can name.
-protocol PathValue {
-    init?(_ text: String)
-    /// The expected format, for the error message.
-    static var pathFormat: String { get }
-}
-
-extension PathValue {
-    /// - Throws: `not-found` if the text is malformed.
-    init(path text: String) throws(MalformedCall) {
-        guard let value = Self(text) else { throw .invalidPath(Self.pathFormat) }
-        self = value
-    }
-}
-
-extension ClientID: PathValue { static let pathFormat = "a client's id is 1 to 19 digits without a leading zero" }
-extension ServiceName: PathValue { static let pathFormat = "a service's name is 1 to 32 of a-z 0-9 -, a letter first" }
-extension RevertID: PathValue { static let pathFormat = "a revert's id is 16 hexadecimal digits" }
-extension ShardID: PathValue { static let pathFormat = "a shard's id is a number" }
-
-extension ScreenName {
-    static let format: String = "1 to 15 of A-Z a-z 0-9 _, a Bluesky handle, or the address of a profile"
-
-    /// Takes every form that an import takes.
-    ///
-    /// - Throws: `not-found` if the text is no name.
-    init(path text: String) throws(MalformedCall) {
-        guard let name = ScreenName(typed: text) else { throw .invalidPath("a screen name is \(Self.format)") }
-        self = name
-    }
-}
-
 extension MalformedCall {
     static func invalidPath(_ format: String) -> Self { Self(.notFound("The name in the path is invalid: \(format).")) }
-    static let tooManyUsers = Self(.tooLarge("One request may carry \(HTTPLimits.usersPerRequest) users."))
-}
-
-extension ServiceName {
-    /// The service that a validated field names; `dmcheck` if there is none.
-    init(field: String?) { self = field.flatMap { ServiceName($0) } ?? .dmcheck }
-}
-
-extension Timestamp {
-    /// The time in a validated field.
-    init?(field: String?) {
-        guard let field else { return nil }
-        self.init(field)
-    }
-}
-
-extension Marking {
-    init(service: String?, priority: String?) {
-        self.init(service: ServiceName(field: service), lane: priority.flatMap { Lane(name: $0) } ?? .normal)
-    }
+    static let tooManyUsers = Self(.tooLarge("One request may carry \(CommonLimits.usersPerRequest) users."))
 }
 
 extension [VerdictCount] {
@@ -98,7 +47,8 @@ extension Call {
     /// The requested page of a listing.
     var page: PageRequest {
         PageRequest(
-            cursor: query["cursor"].flatMap { Base64URL.decode($0) }, limit: query["limit"].flatMap { Int($0) } ?? 100)
+            cursor: query["cursor"].flatMap { Base64URL.decode($0) },
+            limit: query["limit"].flatMap { Int($0) } ?? CommonLimits.usualPageItems)
     }
 }
 

@@ -8,8 +8,8 @@ extension Endpoints {
     var exports: [Route] { [Route(custom: Export.self, handler: export)] }
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
-        let format = operation.format.flatMap(ExportFormat.init) ?? .ndjson
-        let subject = operation.what.flatMap(ExportSubject.init) ?? (format == .graphml ? .follows : .users)
+        let format = operation.format ?? .ndjson
+        let subject = operation.what ?? (format == .graphml ? .follows : .users)
         switch (subject, format) {
         case (.users, .ndjson):
             return try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
@@ -33,7 +33,7 @@ extension Endpoints {
         guard operation.asOf == nil else {
             throw MalformedCall(.invalidRequest("asOf belongs to an export of follows or relations.", field: "asOf"))
         }
-        if let service = operation.service.flatMap({ ServiceName($0) }) {
+        if let service = operation.service {
             return try await stream(format, [{ try await call.run(ListingCall(.export(service), $0)) }])
         }
         let readers: [PageReader<ExportRow>] = try await platformsWithUsers(for: call).map { platform, service in
@@ -46,22 +46,28 @@ extension Endpoints {
         return try await stream(format, readers)
     }
 
-    /// The platforms that have users, each with its service for `dm`. X is left out only if it has none and Bluesky has.
+    /// The platforms that have users, each with its service for `dm`. There is at least one.
     private func platformsWithUsers(for call: Call) async throws -> [(Platform, ServiceName)] {
         func hasUsers(_ service: ServiceName) async throws -> Bool {
             let counts: ShardCounts = try await call.run(CountsCall(service: service))
             return counts.unmarked + counts.pending + counts.bucketed + counts.leased + counts.done + counts.failed > 0
         }
-        // An operator may have given the name to a service for X before Bluesky had one.
-        guard try await call.run(RegistryReadCall()).service(.dmcheckBluesky)?.platform == .bluesky else {
-            return Platform.allCases.map { ($0, .dmcheck) }
+        let registry: Registry = try await call.run(RegistryReadCall())
+        var found: [(Platform, ServiceName)] = []
+        for platform in Platform.allCases {
+            let name: ServiceName = Question.dm.service(on: platform)
+            // An operator may have given the name to another service before the platform had one.
+            if registry.service(name)?.platform != platform {
+                found.append((platform, .dmcheck))
+            } else if try await hasUsers(name) {
+                found.append((platform, name))
+            }
         }
-        guard try await hasUsers(.dmcheckBluesky) else { return [(.x, .dmcheck)] }
-        return (try await hasUsers(.dmcheck) ? [(.x, .dmcheck)] : []) + [(.bluesky, .dmcheckBluesky)]
+        return found.isEmpty ? [(.first, .dmcheck)] : found
     }
 
     private func exportFollows(_ operation: Export, _ call: Call, as format: GraphFormat) async throws -> Answer {
-        let named: ServiceName? = operation.service.flatMap { ServiceName($0) }
+        let named: ServiceName? = operation.service
         // This also finds out, before the stream begins, whether the service exists and the cluster can answer.
         _ = try await call.run(ListingCall(.follows(FollowFilter(service: named)), PageRequest(limit: 1)))
         for service in try await call.run(RegistryReadCall()).services where named == nil || named == service.name {
@@ -79,14 +85,14 @@ extension Endpoints {
                         + "set \(service.name) direction=followings\" (or followers), or export --what relations")
             }
         }
-        let graph = FollowGraph(service: named, asOf: Timestamp(field: operation.asOf), with: access(call))
+        let graph = FollowGraph(service: named, asOf: operation.asOf, with: access(call))
         return .stream(format.contentType) { try await graph.write(format, to: $0) }
     }
 
     private func exportRelations(_ operation: Export, _ call: Call, as format: some FileFormat<Checks.Relation>)
         async throws -> Answer
     {
-        let filter = RelationFilter(service: operation.service, time: operation.asOf)
+        let filter = RelationFilter(service: operation.service, asOf: operation.asOf)
         return try await stream(
             format, [{ try await call.run(RelationsCall(of: .everyone, filter: filter, page: $0)) }])
     }
@@ -98,7 +104,7 @@ extension Endpoints {
         -> Answer
     {
         // Later pages are read after the headers are sent. The first page's staleness bound applies to them too.
-        let first = try await listings[0](PageRequest(limit: HTTPLimits.exportPage))
+        let first = try await listings[0](PageRequest(limit: CommonLimits.pageItems))
         return .stream(format.contentType) { write in
             var (format, page, listings) = (format, first, listings[...])
             if let header = format.header { try await write(Array(header.utf8)) }
@@ -106,7 +112,7 @@ extension Endpoints {
                 try await write(format.encode(page.items))
                 if page.next == nil { listings.removeFirst() }
                 guard let read = listings.first else { break }
-                page = try await read(PageRequest(cursor: page.next, limit: HTTPLimits.exportPage))
+                page = try await read(PageRequest(cursor: page.next, limit: CommonLimits.pageItems))
             }
             if let footer = format.footer { try await write(Array(footer.utf8)) }
         }

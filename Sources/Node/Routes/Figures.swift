@@ -66,11 +66,14 @@ extension Endpoints {
             ("replicas", 7, "replicas of a shard", "a write waits for a majority"),
             ("bucketSize", service.bucketSize, "users", "platform: 180 look-ups in 15 minutes"),
             ("maxOutstanding", service.maxOutstanding, "leases", "service default: two and a half hours of windows"),
-            ("shards", 1024, "shards", "chosen at founding; more groups would add load to an idle node"),
-            ("screenName", ScreenName.maximumLength, "characters", "platform"),
-            ("handle", ScreenName.maximumHandleLength, "characters", "a domain name"),
-            ("did", AccountID.maximumDIDLength, "characters", "four times a did:plc"),
-            ("usersPerRequest", HTTPLimits.usersPerRequest, "rows", "100 buckets"),
+            (
+                "shards", CommonLimits.shardCounts.upperBound, "shards",
+                "chosen at founding; more groups would add load to an idle node"
+            ),
+            ("screenName", XPlatform.longestName, "characters", "platform"),
+            ("handle", BlueskyPlatform.longestName, "characters", "a domain name"),
+            ("did", BlueskyPlatform.longestID, "characters", "four times a did:plc"),
+            ("usersPerRequest", CommonLimits.usersPerRequest, "rows", "100 buckets"),
             ("rowsPerReport", HTTPLimits.rowsPerReport, "rows", "100 buckets"),
             ("usersBody", HTTPLimits.usersBody, "bytes", "rows per request with the longest handles and DIDs"),
             ("resultsBody", HTTPLimits.resultsBody, "bytes", "180 rows at 60 bytes, with notes"),
@@ -119,8 +122,8 @@ extension Endpoints {
                 "unreportedUsersPerSource", settings.unreportedUsersPerSource, "users/h",
                 "setting; besides, twice what the network reports"
             ),
-            ("longPoll", 30, "seconds", "half of what proxies commonly wait"),
-            ("pageItems", 1000, "items", "a page of users is some 100 KiB"),
+            ("longPoll", CommonLimits.longestWaitSeconds, "seconds", "half of what proxies commonly wait"),
+            ("pageItems", CommonLimits.pageItems, "items", "a page of users is some 100 KiB"),
         ]
     }
 }

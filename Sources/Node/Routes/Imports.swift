@@ -10,17 +10,17 @@ extension Endpoints {
     private func add(_ operation: AddUsers, _ call: Call) async throws -> ImportOutcome {
         if let stream = call.rows { return try await addStream(stream, operation, call) }
         let parameters = [
-            ("service", operation.service), ("priority", operation.priority), ("ask", operation.ask),
+            ("service", operation.$service), ("priority", operation.$priority), ("ask", operation.ask),
             ("column", operation.column), ("sheet", operation.sheet),
         ]
         if let name = parameters.first(where: { $0.1 != nil })?.0 {
             throw MalformedCall(
                 .invalidRequest("The parameter \(name) is for streams. To mark a JSON body, use mark.", field: name))
         }
-        guard let users = call.json?["users"], users.count <= HTTPLimits.usersPerRequest else {
+        guard let users = call.json?["users"], users.count <= CommonLimits.usersPerRequest else {
             throw MalformedCall(
                 .tooLarge(
-                    "One request may carry \(HTTPLimits.usersPerRequest) users; a stream may carry any number."))
+                    "One request may carry \(CommonLimits.usersPerRequest) users; a stream may carry any number."))
         }
         var batch = ImportBatch()
         for (index, row) in users.elements.enumerated() { batch.judge(row, line: index + 1) }
@@ -34,7 +34,7 @@ extension Endpoints {
         var options = ReadingOptions(
             purpose: .users, column: operation.column, sheet: operation.sheet, scratchFolder: environment.scratchFolder)
         options.isNDJSON = stream.isNDJSON
-        let mark = ImportMark(service: operation.service, ask: operation.ask, priority: operation.priority)
+        let mark = ImportMark(service: operation.service, ask: operation.ask, lane: operation.priority)
         var tally = ImportOutcome()
         var isPartlyStored = false
         /// The batch that is being stored.
@@ -83,7 +83,7 @@ extension Endpoints {
         -> UserTally
     {
         func send(_ users: [Checks.UserReference], _ service: ServiceName?) async throws -> UserTally {
-            let marking = service.map { Marking(service: $0.text, priority: mark?.priority) }
+            let marking = service.map { Marking(service: $0, lane: mark?.priority ?? .normal) }
             return try await call.run(
                 AddUsersCall(users, mark: marking, replacingAccounts: operation.replaceAccountIDs))
         }

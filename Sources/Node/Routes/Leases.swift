@@ -46,7 +46,7 @@ extension Endpoints {
 
     private func grant(_ request: LeaseRequest, _ call: Call) async throws -> Answer {
         let order = LeaseOrder(
-            service: ServiceName(field: request.service), count: request.count ?? 1,
+            service: request.service.flatMap { ServiceName($0) } ?? .dmcheck, count: request.count ?? 1,
             waitSeconds: request.waitSeconds ?? 0, key: try idempotencyKey(call),
             source: call.peer.source)
         let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)

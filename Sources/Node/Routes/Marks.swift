@@ -9,10 +9,7 @@ extension Endpoints {
         [
             Route(MarkUsers.self, handler: mark),
             Route(RecheckUsers.self, handler: recheck),
-            Route(ShowJob.self) { operation, call in
-                guard let id = JobID(operation.id) else { throw MalformedCall.invalidPath("no such job") }
-                return try await status(of: id, for: call)
-            },
+            Route(ShowJob.self) { try await status(of: $0.id, for: $1) },
             Route(CountTasks.self) { operation, call in
                 Counts(try await counts(of: meantServices(operation.service), for: call), now: environment.now())
             },
@@ -23,7 +20,7 @@ extension Endpoints {
         let users: [ScreenName]? = if case .names(let users) = operation.users { try names(users) } else { nil }
         let id: JobID? = users == nil ? try jobID(operation.job) : nil
         let parts = try parts(of: users, service: operation.service, ask: operation.ask)
-        let markings: [Marking] = parts.map { Marking(service: $0.service.text, priority: operation.priority) }
+        let markings: [Marking] = parts.map { Marking(service: $0.service, lane: operation.priority ?? .normal) }
         var sum = MarkTally()
         if users == nil {
             sum.marked = try await call.run(all: markings.map { JobCall($0, id: id) }).reduce(0, +)
@@ -49,7 +46,7 @@ extension Endpoints {
         let users = try operation.users.map(names)
         let id: JobID? = users == nil ? try jobID(operation.job) : nil
         let parts = try parts(of: users, service: operation.service, ask: operation.ask)
-        let markings: [Marking] = parts.map { Marking(service: $0.service.text, priority: operation.priority) }
+        let markings: [Marking] = parts.map { Marking(service: $0.service, lane: operation.priority ?? .normal) }
         var sum = RecheckTally()
         if let seconds = operation.olderThanSeconds {
             let jobs: [JobCall] = markings.map { JobCall($0, olderThanSeconds: seconds, id: id) }
@@ -90,7 +87,7 @@ extension Endpoints {
     }
 
     /// Divides users among the services that a call means. `nil` stands for all users, here and in the parts.
-    func parts(of users: [ScreenName]?, service: String?, ask: String?) throws(MalformedCall)
+    func parts(of users: [ScreenName]?, service: ServiceName?, ask: String?) throws(MalformedCall)
         -> [(service: ServiceName, users: [ScreenName]?)]
     {
         guard ask == nil || service == nil else {
@@ -130,11 +127,11 @@ extension Endpoints {
     }
 
     private func names(_ users: [String]) throws(MalformedCall) -> [ScreenName] {
-        guard users.count <= HTTPLimits.usersPerRequest else { throw .tooManyUsers }
+        guard users.count <= CommonLimits.usersPerRequest else { throw .tooManyUsers }
         return try users.indices.map { index throws(MalformedCall) in
             guard let name = ScreenName(typed: users[index]) else {
                 let field = "users[\(index)]"
-                throw MalformedCall(.invalidFields("\(field) must be \(ScreenName.format).", field: field))
+                throw MalformedCall(.invalidFields("\(field) must be \(ScreenName.writtenFormat).", field: field))
             }
             return name
         }

@@ -8,14 +8,14 @@ struct MeantServices: Sendable {
     private let byPlatform: [Platform: ServiceName]
 
     /// - Parameter takingWork: whether to leave out revoked services, which still have their results.
-    init(named name: String?, else question: Question = .dm, in registry: Registry?, takingWork: Bool = false) {
+    init(named name: ServiceName?, else question: Question = .dm, in registry: Registry?, takingWork: Bool = false) {
         let answering = Platform.allCases.compactMap { platform in
             registry?.service(question.service(on: platform)).flatMap {
                 name == nil && question.isAnswered(by: $0) && !(takingWork && $0.state == .revoked) ? $0 : nil
             }
         }
         byPlatform = answering.reduce(into: [:]) { $0[$1.platform] = $1.name }
-        all = answering.isEmpty ? [name.flatMap { ServiceName($0) } ?? question.service(on: .x)] : answering.map(\.name)
+        all = answering.isEmpty ? [name ?? question.service(on: .first)] : answering.map(\.name)
     }
 
     func service(on platform: Platform) -> ServiceName { byPlatform[platform] ?? all[0] }
@@ -26,7 +26,7 @@ struct MeantServices: Sendable {
 
 extension Endpoints {
     /// The named service, or else the question `dm` on each platform.
-    func meantServices(_ name: String?) -> MeantServices { MeantServices(named: name, in: environment.registry()) }
+    func meantServices(_ name: ServiceName?) -> MeantServices { MeantServices(named: name, in: environment.registry()) }
 
     /// The sum of the services' counts.
     func counts(of services: MeantServices, for call: Call) async throws -> ShardCounts {

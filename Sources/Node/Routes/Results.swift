@@ -3,6 +3,7 @@ import Checks
 import Coding
 import Coordinator
 import Tables
+import Values
 
 /// Reporting results.
 extension Endpoints {
@@ -61,7 +62,7 @@ private struct ReportRows {
     private var rejectedHere: [Rejected] = []
     private var count = 0
 
-    private static let outcomes = Checks.Service.Schema.users.verdicts
+    private static let outcomes = Values.Service.Schema.users.verdicts
 
     init(capacity: Int) {
         rows.reserveCapacity(capacity)
@@ -81,7 +82,7 @@ private struct ReportRows {
         }
         wellFormed += 1
         guard let name else { return reject(row.screenName.string, .invalidScreenName) }
-        guard let verdict = Checks.Verdict(name: row.verdict),
+        guard let verdict = Values.Verdict(name: row.verdict),
             row.list == nil ? verdict.schema != .users : Self.outcomes.contains(verdict)
         else {
             return reject(row.screenName.string, .invalidVerdict)
@@ -205,7 +206,7 @@ private struct ReportRow {
 
 /// The fields that only a row of schema `users` has.
 private struct ListFields {
-    private(set) var outcome = Checks.Verdict.listed.name
+    private(set) var outcome = Values.Verdict.listed.name
     /// `nil` stands for an invalid name.
     private var related: [Checks.UserReference?] = []
     private var number = 0
@@ -217,7 +218,7 @@ private struct ListFields {
 
     /// The field that announces names although the outcome says that there is no list.
     var contradiction: String? {
-        guard let verdict = Checks.Verdict(name: outcome), verdict != .listed else { return nil }
+        guard let verdict = Values.Verdict(name: outcome), verdict != .listed else { return nil }
         return !related.isEmpty ? "related" : isComplete ? nil : "complete"
     }
 

@@ -8,22 +8,20 @@ extension Endpoints {
         [
             Route(custom: RevertClient.self, handler: revertClient),
             Route(ListReverts.self) { operation, call in
-                let page = try await call.list(.reverts(of: ClientID(path: operation.id)))
+                let page = try await call.list(.reverts(of: operation.id))
                 return Page(page, Revert.init)
             },
             Route(ShowRevert.self) { operation, call in
-                let id = try RevertID(path: operation.revert)
-                return Revert(try await call.run(QueryCall.revert(id)))
+                Revert(try await call.run(QueryCall.revert(operation.revert)))
             },
             Route(UndoRevert.self) { operation, call in
-                let id = try RevertID(path: operation.revert)
-                return Revert(try await call.run(CommandCall.undoRevert(id)))
+                Revert(try await call.run(CommandCall.undoRevert(operation.revert)))
             },
             Route(ShowOrigin.self, handler: origin),
             Route(ListObservations.self) { operation, call in
                 let work = ClientWork(
-                    client: try ClientID(path: operation.id), from: Timestamp(field: operation.from),
-                    to: Timestamp(field: operation.to), lease: operation.lease.flatMap { LeaseID($0) })
+                    client: operation.id, from: operation.from,
+                    to: operation.to, lease: operation.lease)
                 let page = try await call.list(.observations(work))
                 return Page(page, Detailed.init)
             },
@@ -31,11 +29,11 @@ extension Endpoints {
     }
 
     private func revertClient(_ operation: RevertClient, _ call: Call) async throws -> Answer {
-        let (from, to) = (Timestamp(field: operation.from), Timestamp(field: operation.to))
+        let (from, to) = (operation.from, operation.to)
         if let from, let to, to < from {
             throw MalformedCall(.invalidFields("to must not be before from.", field: "to"))
         }
-        let work = ClientWork(client: try ClientID(path: operation.id), from: from, to: to)
+        let work = ClientWork(client: operation.id, from: from, to: to)
         guard operation.dryRun else {
             return Answer(202, Revert(try await call.run(CommandCall.revert(work))))
         }
@@ -62,10 +60,10 @@ extension Endpoints {
     }
 
     private func origin(_ operation: ShowOrigin, _ call: Call) async throws -> API.VerdictOrigin {
-        let name = try ScreenName(path: operation.screenName)
+        let name = operation.screenName
         let service = meantServices(operation.service).service(on: name.platform)
         let origin: Checks.VerdictOrigin = try await call.run(
-            QueryCall.origin(of: name, in: service, asOf: Timestamp(field: operation.asOf)))
+            QueryCall.origin(of: name, in: service, asOf: operation.asOf))
         var sources: [API.VerdictOrigin.Source] = []
         for said in origin.observations where origin.verdict?.leases.contains(said.lease) == true {
             var source = API.VerdictOrigin.Source()

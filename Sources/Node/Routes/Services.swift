@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import Values
 
 /// Services: kinds of checks, made and changed at run time.
 extension Endpoints {
@@ -10,8 +11,7 @@ extension Endpoints {
                 try Page(call.page, of: await call.run(RegistryReadCall()).services, API.Service.init)
             },
             Route(ShowService.self) { operation, call in
-                let name: ServiceName = try ServiceName(path: operation.name)
-                guard let service = try await call.run(RegistryReadCall()).service(name) else {
+                guard let service = try await call.run(RegistryReadCall()).service(operation.name) else {
                     throw Refusal(.unknownService)
                 }
                 return API.Service(service)
@@ -21,17 +21,16 @@ extension Endpoints {
             Route(ResumeService.self) { try await setState(of: $0.name, to: .active, $1) },
             Route(RevokeService.self) { try await setState(of: $0.name, to: .revoked, $1) },
             Route(DiscoverUsers.self) { operation, call in
-                try await call.run(BroadcastCall(.graph(.discover(ServiceName(path: operation.name)))))
+                try await call.run(BroadcastCall(.graph(.discover(operation.name))))
                 return Done()
             },
         ]
     }
 
     private func set(_ operation: SetService, _ call: Call) async throws -> Answer {
-        let name = try ServiceName(path: operation.name)
         let given = operation.change
         var change = ServiceChange(
-            schema: given.schema.flatMap { Checks.Service.Schema(rawValue: $0) },
+            schema: given.schema.flatMap { Values.Service.Schema(rawValue: $0) },
             platform: given.platform.flatMap { Platform(rawValue: $0) }, settings: [])
         if case .array(let names) = given.settings["discoverFor"] {
             change.discoverFor = names.compactMap { ServiceName($0.text) }
@@ -42,17 +41,19 @@ extension Endpoints {
             guard let value = given.settings[setting.rawValue].flatMap(setting.stored) else { continue }
             change.settings.append(.init(name: setting, value: value))
         }
-        let changed: Upserted<Checks.Service> = try await call.run(RegistryCall.putService(name, change))
+        let changed: Upserted<Values.Service> = try await call.run(RegistryCall.putService(operation.name, change))
         return Answer(changed.isNew ? 201 : 200, API.Service(changed.record))
     }
 
-    private func setState(of name: String, to state: Checks.Service.State, _ call: Call) async throws -> API.Service {
-        API.Service(try await call.run(RegistryCall.setState(of: ServiceName(path: name), to: state)))
+    private func setState(of name: ServiceName, to state: Values.Service.State, _ call: Call) async throws
+        -> API.Service
+    {
+        API.Service(try await call.run(RegistryCall.setState(of: name, to: state)))
     }
 }
 
 extension API.Service {
-    fileprivate init(_ service: Checks.Service) {
+    fileprivate init(_ service: Values.Service) {
         self.init()
         name = service.name.text
         schema = service.schema.rawValue
@@ -74,21 +75,18 @@ extension ServiceSettings {
             FieldDescription(
                 "direction", .optional(.text), .listDirection,
                 note: "which list a service of schema users reads; its name decides if not given"),
-        ] + ServiceSettingName.allCases.map(\.declaration)
+        ] + ServiceSettingName.allCases.map(\.declaration.always)
 }
 
 /// A setting in JSON.
 extension ServiceSettingName {
     fileprivate var declaration: FieldDescription {
-        var field =
-            switch form {
-            case .integer(let range): FieldDescription(rawValue, .optional(.integer), .range(range))
-            case .share: FieldDescription(rawValue, .optional(.number), .range(0...1))
-            case .flag: FieldDescription(rawValue, .optional(.flag))
-            case .word(let words): FieldDescription(rawValue, .optional(.text), .oneOf(words))
-            }
-        field.role = Roles.Always.self
-        return field
+        switch form {
+        case .integer(let range): FieldDescription(rawValue, .optional(.integer), .range(range))
+        case .share: FieldDescription(rawValue, .optional(.number), .range(0...1))
+        case .flag: FieldDescription(rawValue, .optional(.flag))
+        case .word(let words): FieldDescription(rawValue, .optional(.text), .oneOf(words))
+        }
     }
 
     fileprivate func stored(_ value: API.JSONValue) -> Int? {

@@ -8,10 +8,10 @@ import Synchronization
 extension Endpoints {
     var settings: [Route] {
         [
-            Route(ShowSettings.self) { _, call in Settings(try await call.run(RegistryReadCall()).settings) },
+            Route(ShowSettings.self) { _, call in SettingsChange(try await call.run(RegistryReadCall()).settings) },
             Route(ChangeSettings.self) { operation, call in
 
-                Settings(try await call.run(RegistryCall.changeSettings(SettingsChange(operation.changes))))
+                SettingsChange(try await call.run(RegistryCall.changeSettings(operation.changes)))
             },
             Route(CreateInvite.self, handler: createInvite),
         ]
@@ -29,41 +29,6 @@ extension Endpoints {
                 invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
             $0.expiresAt = issued.expiresAt.text
         }
-    }
-}
-
-extension Settings {
-    fileprivate init(_ settings: ClusterSettings) {
-        self.init()
-        enrollment = settings.enrollment.rawValue
-        registrationsPerMinutePerSource = settings.registrationsPerMinutePerSource
-        unreportedUsersPerSource = settings.unreportedUsersPerSource
-        publicPage = settings.publicPage
-        requestsPerSecondPerClient = settings.requestsPerSecondPerClient
-        replaceAfterSeconds = settings.replaceAfterSeconds
-        malfunction = .with {
-            $0.enabled = settings.malfunction.enabled
-            $0.deadShare = Double(settings.malfunction.deadShareThousandths) / 1000
-            $0.minimumBuckets = settings.malfunction.minimumBuckets
-            $0.windowFactor = settings.malfunction.windowFactor
-        }
-    }
-}
-
-extension SettingsChange {
-    /// Has only the given fields. The registry merges them, so concurrent changes do not overwrite each other.
-    fileprivate init(_ given: Settings) {
-        self.init()
-        enrollment = given.enrollment.flatMap { ClusterSettings.Enrollment(rawValue: $0) }
-        registrationsPerMinutePerSource = given.registrationsPerMinutePerSource
-        unreportedUsersPerSource = given.unreportedUsersPerSource
-        publicPage = given.publicPage
-        requestsPerSecondPerClient = given.requestsPerSecondPerClient
-        replaceAfterSeconds = given.replaceAfterSeconds
-        malfunctionEnabled = given.malfunction?.enabled
-        deadShareThousandths = given.malfunction?.deadShare.map { Int(($0 * 1000).rounded()) }
-        minimumBuckets = given.malfunction?.minimumBuckets
-        windowFactor = given.malfunction?.windowFactor
     }
 }
 

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import Tables
+import Values
 
 /// Known answers, and what sampling has found.
 extension Endpoints {
@@ -10,7 +11,7 @@ extension Endpoints {
             Route(AddKnownUsers.self, handler: addKnown),
             Route(ShowTrust.self) { _, call in
 
-                API.TrustTotals(try await call.run(QueryCall.statistics()).totals.trust)
+                try await call.run(QueryCall.statistics()).totals.trust
             },
             Route(ListClientGroups.self) { _, call in
                 try Page(call.page, of: await agreementGroups(for: call), ClientGroup.init)
@@ -32,7 +33,7 @@ extension Endpoints {
     }
 
     private func addKnown(_ operation: AddKnownUsers, _ call: Call) async throws -> KnownOutcome {
-        guard let users = call.json?["users"], users.count <= HTTPLimits.usersPerRequest else {
+        guard let users = call.json?["users"], users.count <= CommonLimits.usersPerRequest else {
             throw MalformedCall.tooManyUsers
         }
         let registry = try await call.run(RegistryReadCall())
@@ -63,7 +64,7 @@ extension Endpoints {
 
 /// Validates the rows of `POST /v1/known`.
 private struct KnownImport {
-    let schema: Checks.Service.Schema
+    let schema: Values.Service.Schema
     /// Those of the services that get the answers.
     let platforms: [Platform]
     var batch = ImportBatch()
@@ -75,7 +76,7 @@ private struct KnownImport {
         guard let name = row["screenName"]?.string, let word = row["verdict"]?.string,
             row.count == (account == nil ? 2 : 3)
         else { return batch.refuse(line, row.text, .malformedRow) }
-        guard let verdict = Checks.Verdict(name: word), verdict != .unknown, schema.verdicts.contains(verdict)
+        guard let verdict = Values.Verdict(name: word), verdict != .unknown, schema.verdicts.contains(verdict)
         else { return batch.refuse(line, word.utf8, .invalidVerdict) }
         if let platform = ScreenName(typed: name)?.platform, !platforms.contains(platform) {
             return batch.refuse(line, name.utf8, .unsuitable)
@@ -109,24 +110,6 @@ extension API.Reliability.Partner {
         client = entry.client.description
         compared = entry.agreement.compared
         agreed = entry.agreement.agreed
-    }
-}
-
-extension API.TrustTotals {
-    fileprivate init(_ totals: Checks.TrustTotals) {
-        self.init()
-        compared = totals.agreement.compared
-        agreed = totals.agreement.agreed
-        services = totals.services.map { part in
-            .with {
-                $0.service = part.service.text
-                $0.trustedClients = part.trustedClients
-                $0.knownUsers = part.knownUsers
-                $0.awaitingSecond = part.awaitingSecond
-                $0.awaitingThird = part.awaitingThird
-            }
-        }
-        leastReliable = totals.leastReliable.map(API.Reliability.Partner.init)
     }
 }
 

@@ -11,49 +11,42 @@ extension Endpoints {
                 let services = meantServices(operation.service)
                 let filter = UserFilter(
                     service: services.all[0],
-                    state: operation.state.flatMap { TaskState(rawValue: $0) },
-                    lane: operation.priority.flatMap { Lane(name: $0) }, prefix: operation.prefix?.lowercased(),
+                    state: operation.state,
+                    lane: operation.priority, prefix: operation.prefix?.lowercased(),
                     possiblyRenamed: operation.possiblyRenamed)
                 let listing = UserListing(call: call, services: services, filter: filter)
                 return Page(try await listing.page(call.page), UserRow.init)
             },
             Route(ShowUser.self) { operation, call in
-                let name = try ScreenName(path: operation.screenName)
+                let name = operation.screenName
 
                 return API.UserRecord(
                     try await call.run(
-                        UserCall(name: name, asOf: Timestamp(field: operation.asOf), allowsPartial: operation.partial)))
+                        UserCall(name: name, asOf: operation.asOf, allowsPartial: operation.partial)))
             },
             Route(ListUserEvents.self) { operation, call in
-                let name = try ScreenName(path: operation.screenName)
+                let name = operation.screenName
                 let page = try await call.list(.events(of: name))
                 return Page(page, API.Event.init)
             },
             Route(ListRelations.self) { operation, call in
-                let name = try ScreenName(path: operation.screenName)
-                let direction = operation.direction.flatMap { RelationDirection(rawValue: $0) }
-                let filter = RelationFilter(service: operation.service, time: operation.asOf)
+                let name = operation.screenName
+                let filter = RelationFilter(service: operation.service, asOf: operation.asOf)
                 let page = try await call.run(
-                    RelationsCall(of: .user(name, direction), filter: filter, page: call.page))
+                    RelationsCall(of: .user(name, operation.direction), filter: filter, page: call.page))
                 return Page(page) { API.Relation($0, of: name) }
             },
             Route(DeleteUser.self) { operation, call in
-                let name = try ScreenName(path: operation.screenName)
+                let name = operation.screenName
                 try await call.run(UserDeletionCall(name: name, blocks: operation.block))
                 return Done()
             },
             Route(UnblockUser.self) { operation, call in
-                let name = try ScreenName(path: operation.screenName)
+                let name = operation.screenName
                 try await call.run(CommandCall(.graph(.block(name, false)), to: .user(name)))
                 return Done()
             },
         ]
-    }
-}
-
-extension RelationFilter {
-    init(service: String?, time: String?) {
-        self.init(service: service.flatMap { ServiceName($0) }, asOf: Timestamp(field: time))
     }
 }
 

@@ -1,4 +1,5 @@
 import Logging
+import Values
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
@@ -42,5 +43,5 @@ package enum NodeProgram {
 
 extension HostPort {
     /// Whether only this machine can reach it.
-    var isLoopback: Bool { host == "localhost" || host == "::1" || host.hasPrefix("127.") }
+    var isLoopback: Bool { InternetAddress.isLoopback(host: host) }
 }

@@ -106,7 +106,8 @@ struct ColumnChoice {
         // Many people call a name their `Twitter ID`.
         case .accountID: return column.heading.platform != nil && shape.isMostlyNames
         case .mention:
-            return shape.isCertain || column.heading.platform == .bluesky && shape[.domain] * 2 > shape.filled
+            return shape.isCertain
+                || column.heading.platform?.definition.namesResemble == .domains && shape[.domain] * 2 > shape.filled
         case .address: return column.heading.platform != nil && shape.isMostlyNames && !shape.isProse
         case .name, .bareID, .none: return false
         }
@@ -217,9 +218,11 @@ struct ColumnChoice {
     /// the cells must agree with it.
     func platform(of names: Int) -> Platform? {
         guard let own = columns.first(where: { $0.index == names }) else { return nil }
-        guard own.heading.platform == .x else { return own.heading.platform }
+        guard let named = own.heading.platform, named.definition.namesResemble == .words else {
+            return own.heading.platform
+        }
         let found: [Platform] = rows.compactMap { ScreenName(typed: $0.account(at: names))?.platform }
-        return found.count { $0 == .x } * 2 >= found.count ? .x : nil
+        return found.count { $0 == named } * 2 >= found.count ? named : nil
     }
 
     /// Whether another column may hold other accounts of the same platform.
@@ -267,7 +270,7 @@ struct ColumnChoice {
     }
 
     private func fits(_ ids: Column, _ platforms: Set<Platform>) -> Bool {
-        platforms.contains(.bluesky) && ids.shape[.certainID] > 0 || platforms.contains(.x) && ids.shape[.digits] > 0
+        platforms.contains { ids.shape[$0.definition.idsAreNumbers ? .digits : .certainID] > 0 }
     }
 
     private func platforms(in column: Column) -> Set<Platform> {

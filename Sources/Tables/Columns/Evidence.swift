@@ -21,7 +21,7 @@ enum CellShape: Hashable {
     case other
 
     init(_ text: String) {
-        guard text.utf8.count <= Self.longest, let plain = AccountCell.trimmed(text) else {
+        guard text.utf8.count <= Self.longest, let plain = WrittenName.trimmed(text) else {
             self = .other
             return
         }
@@ -45,12 +45,12 @@ enum CellShape: Hashable {
 
     private static func bare(_ name: ScreenName, written: Substring) -> CellShape {
         let folded = name.folded
-        guard name.platform == .bluesky else {
+        guard name.platform.definition.namesResemble == .domains else {
             if answers.contains(folded) { return .other }
             let bytes = written.utf8
             return bytes.first?.isUppercase == true && bytes.dropFirst().allSatisfy(\.isLowercase) ? .word : .plain
         }
-        if folded.hasSuffix(".bsky.social") { return .marked }
+        if name.isUnmistakable { return .marked }
         return folded.hasPrefix("www.") || fileEndings.contains(folded.split(separator: ".").last ?? "")
             ? .other : .domain
     }
@@ -209,9 +209,9 @@ struct Heading {
     }
 
     private static let longest: Int = 256
-    private static let platforms: [Substring: Platform] = [
-        "twitter": .x, "x": .x, "bluesky": .bluesky, "bsky": .bluesky,
-    ]
+    private static let platforms: [Substring: Platform] = Platform.allCases.reduce(into: [:]) { words, platform in
+        for word in platform.definition.headingWords { words[word] = platform }
+    }
     private static let foreign: [String] = [
         "discord", "facebook", "github", "instagram", "linkedin", "mastodon", "telegram", "threads", "tiktok",
         "youtube",

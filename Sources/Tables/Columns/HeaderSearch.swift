@@ -1,3 +1,5 @@
+import Values
+
 /// Finds the header among the first rows of a text or a sheet. Titles may stand above it, and it may be missing.
 struct HeaderSearch {
     struct Finding {

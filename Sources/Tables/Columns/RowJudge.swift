@@ -169,7 +169,7 @@ struct RowJudge {
     /// Under `Bluesky`, `alice` is a handle without its domain, and not a stranger's account on X.
     private func isOfColumn(_ text: String, _ name: ScreenName) -> Bool {
         guard let platform = plan.platform, platform != name.platform else { return true }
-        return CellShape(text) == .address || name.folded.hasSuffix(".bsky.social")
+        return CellShape(text) == .address || name.isUnmistakable
     }
 
     private func isHeader(_ record: Record, _ name: ScreenName) -> Bool {

@@ -226,7 +226,11 @@ private struct CSVJoiner {
         // An answer table was written by a program.
         guard let plan, plan.added == nil, open.rows * 2 > open.inside else { return false }
         // Any word is a name on X, so without ids the lines of an address look like rows.
-        if purpose == .dataset, open.platform == .x, plan.ids == nil, open.rows <= Self.addressLines { return false }
+        if purpose == .dataset, open.platform?.definition.namesResemble == .words, plan.ids == nil,
+            open.rows <= Self.addressLines
+        {
+            return false
+        }
         // A line or two of a real cell can look like rows. Then the first line must be a whole row too.
         guard open.rows <= 2 else { return true }
         return fields.cells(of: open.lines[0].bytes).cells.count == plan.count && open.rows + plan.count > 3
@@ -239,7 +243,11 @@ private struct CSVJoiner {
         let id = plan.ids.map { cells[$0].text } ?? ""
         guard let name = ScreenName(typed: cells[plan.names].text) else { return false }
         // Any word is a name on X. Below a Bluesky handle it is only a word.
-        if open.platform == .bluesky, name.platform == .x, !CellShape(cells[plan.names].text).isCertain { return false }
+        if open.platform?.definition.namesResemble == .domains, name.platform.definition.namesResemble == .words,
+            !CellShape(cells[plan.names].text).isCertain
+        {
+            return false
+        }
         return AccountCell.Identifier(id) != .invalid(.invalidAccountID)
     }
 }

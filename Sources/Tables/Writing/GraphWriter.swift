@@ -1,7 +1,6 @@
-/// The formats in which a graph is written. Only GraphML has nodes; the others are lists of edges.
-package enum GraphFormat: String, CaseIterable, Sendable {
-    case graphml, csv, ndjson
+import Values
 
+extension GraphFormat {
     /// The format that a file's ending names.
     package init?(path: String) { self.init(rawValue: path.formatEnding) }
 

@@ -1,7 +1,6 @@
-/// The formats in which a table is written.
-package enum TableFormat: String, CaseIterable, Sendable {
-    case csv, tsv, ndjson, xlsx
+import Values
 
+extension TableFormat {
     /// The format that a file's ending names.
     package init?(path: String) { self.init(rawValue: path.formatEnding) }
 

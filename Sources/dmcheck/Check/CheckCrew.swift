@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import Foundation
+import Values
 
 import struct Checks.DatasetProgress
 import enum Checks.Platform
@@ -38,9 +39,9 @@ struct CheckCrew: Sendable {
         platforms = Platform.allCases.filter { platform in
             progress.accounts { $0.platform == platform && ($0.isWaiting || command.depth > 0 && !$0.isOtherAccount) }
                 > 0
-                && (platform != .x || command.checkerTokenFile != nil)
+                && (!platform.definition.terms.needsToken || command.checkerTokenFile != nil)
         }
-        if platforms.contains(.x), let path = command.checkerTokenFile {
+        if platforms.contains(where: { $0.definition.terms.needsToken }), let path = command.checkerTokenFile {
             _ = try XTokenFile(path: path).read()
             SecretOutput.warnIfExposed(path)
         }
@@ -52,16 +53,21 @@ struct CheckCrew: Sendable {
 
     // MARK: Cost
 
-    /// Without `--limit`, states the most that X can charge, and goes on only if the user agrees.
+    /// Without `--limit`, states the most that each platform can charge, and goes on only if the user agrees.
     func confirmCost() throws {
-        guard platforms.contains(.x), command.limit == nil else { return }
-        // For a list, X charges for the account, for each name, and for one more that shows a list to be too long.
+        guard command.limit == nil else { return }
+        for platform in platforms where platform.definition.terms.centsPerUser > 0 { try confirmCost(on: platform) }
+    }
+
+    private func confirmCost(on platform: Platform) throws {
+        let title: String = platform.definition.title
+        // For a list, a platform charges for the account, for each name, and for one more that shows a list to be too long.
         let reads: Int = questions.reduce(0) {
-            $0 + waiting(on: .x, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
+            $0 + waiting(on: platform, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
         }
-        let dollars = String(format: "%.2f USD", Double(reads * PlatformTerms.x.centsPerUser) / 100)
+        let dollars = String(format: "%.2f USD", Double(reads * platform.definition.terms.centsPerUser) / 100)
         let cost: String =
-            "checking \(waiting(on: .x)) accounts on X can cost up to \(dollars)"
+            "checking \(waiting(on: platform)) accounts on \(title) can cost up to \(dollars)"
             + (command.depth > 0 ? ", and with --depth many times that" : "")
         guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1, command.source.file != "-" else {
             throw ValidationError(
@@ -72,7 +78,7 @@ struct CheckCrew: Sendable {
             switch readLine()?.trimmingCharacters(in: .whitespaces).lowercased() {
             case "y", "yes": return
             case "n", "no", nil:
-                throw CommandFailure("nothing was checked; --limit N checks a part of the accounts on X")
+                throw CommandFailure("nothing was checked; --limit N checks a part of the accounts on \(title)")
             default: continue
             }
         }
@@ -92,10 +98,10 @@ struct CheckCrew: Sendable {
             let outcomes: [VolunteerOutcome] = try await run(volunteers, client)
             return try await self.ending(of: Array(zip(volunteers, outcomes)), client)
         }
-        if command.checkerTokenFile == nil, waiting(on: .x) > 0 {
+        for platform in Platform.allCases where !platforms.contains(platform) && waiting(on: platform) > 0 {
             ending.remarks.append(
-                "accounts on X need a token: \"dmcheck login x --client-id ID\" writes x.token; then add "
-                    + "--checker-token-file x.token")
+                "accounts on \(platform.definition.title) need a token: \"dmcheck login \(platform) --client-id ID\" writes "
+                    + "\(platform).token; then add --checker-token-file \(platform).token")
         }
         if progress.accounts(where: \.isOtherAccount) > 0 {
             ending.remarks.append("rows with one name have different ids; correct the ids, or empty them")
@@ -114,10 +120,13 @@ struct CheckCrew: Sendable {
                 ])))
         for platform in platforms {
             let lists: [JSONValue] = questions.filter { $0 != .dm }.map { .string($0.service(on: platform).text) }
+            // A bucket is a whole number of requests.
+            let perRequest: Int = platform.definition.terms.usersPerRequest
+            let bucketSize: Int = max(1, CommonLimits.lookupsPerWindow / perRequest) * perRequest
             for question in questions {
-                // A bucket is a whole number of requests. A list of millions can take days at X's rate limit.
+                // A list of millions can take days at X's rate limit.
                 var settings: [String: JSONValue] = [
-                    "bucketSize": .integer(question != .dm ? 25 : platform == .x ? 100 : 175),
+                    "bucketSize": .integer(question != .dm ? 25 : Int64(bucketSize)),
                     "maxLeaseSeconds": .integer(7 * 86_400), "coolDownSeconds": .integer(7 * 86_400),
                     "maxWaitSeconds": .integer(30 * 86_400), "maxAttempts": .integer(100),
                 ]

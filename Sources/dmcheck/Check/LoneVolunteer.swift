@@ -1,6 +1,7 @@
 import CheckClient
 import Foundation
 import Synchronization
+import Values
 
 import enum Checks.Platform
 
@@ -36,15 +37,11 @@ final class LoneVolunteer: Sendable {
         let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
         let api = WatchedPlatform(
             try PlatformConnection(
-                base: platform == .x ? addresses.x : addresses.bluesky, proxies: addresses.proxies,
+                base: addresses[platform], proxies: addresses.proxies,
                 seconds: Self.answerSeconds))
-        let base: any Checker
-        switch platform {
-        case .x:
-            (base, terms) = (XChecker(api: api, tokens: XTokenFile(path: command.checkerTokenFile ?? "")), .x)
-            limit = command.limit
-        case .bluesky: (base, terms, limit) = (BlueskyChecker(api: api), .bluesky, nil)
-        }
+        let base: any Checker = platform.checker(api: api, tokenFile: command.checkerTokenFile)
+        terms = platform.definition.terms
+        limit = terms.centsPerUser > 0 ? command.limit : nil
         checker = PersistentChecker(base, terms: terms) { api.hasAnswered }
         self.platform = platform
         self.socket = socket
@@ -52,7 +49,7 @@ final class LoneVolunteer: Sendable {
         isQuiet = command.json
     }
 
-    var title: String { platform == .x ? "X" : "Bluesky" }
+    var title: String { platform.definition.title }
     var isRunning: Bool { state.withLock { $0.isRunning } }
     /// Why it has left accounts without an answer.
     var remarks: [String] { state.withLock { $0.remarks } }

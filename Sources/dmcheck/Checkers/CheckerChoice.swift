@@ -1,19 +1,17 @@
 import ArgumentParser
 import CheckClient
+import Values
 
 /// The value of `--checker`.
 package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
-    case x
-    case bluesky
+    case platform(Platform)
     case demo
     case exec(String)
     case http(String)
 
     package init?(argument: String) {
-        if argument == "x" {
-            self = .x
-        } else if argument == "bluesky" {
-            self = .bluesky
+        if let platform = Platform(rawValue: argument) {
+            self = .platform(platform)
         } else if argument == "builtin:demo" {
             self = .demo
         } else if argument.hasPrefix("exec:"), argument.count > 5 {
@@ -32,8 +30,7 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
     /// The platform that it asks, if that is known.
     var platform: PlatformTerms? {
         switch self {
-        case .x: .x
-        case .bluesky: .bluesky
+        case .platform(let platform): platform.definition.terms
         case .demo, .exec, .http: nil
         }
     }
@@ -44,13 +41,11 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
     func checker(environment: [String: String], tokenFile: String?) throws -> any Checker {
         let addresses = PlatformAddresses(environment: environment)
         switch self {
-        case .x:
-            let tokens = XTokenFile(path: tokenFile ?? "")
+        case .platform(let platform):
             // A bad file should show before a lease is taken.
-            _ = try tokens.read()
-            return XChecker(api: try PlatformConnection(base: addresses.x, proxies: addresses.proxies), tokens: tokens)
-        case .bluesky:
-            return BlueskyChecker(api: try PlatformConnection(base: addresses.bluesky, proxies: addresses.proxies))
+            if let tokenFile { _ = try XTokenFile(path: tokenFile).read() }
+            let api: PlatformConnection = try PlatformConnection(base: addresses[platform], proxies: addresses.proxies)
+            return platform.checker(api: api, tokenFile: tokenFile)
         case .demo: return DemoChecker()
         case .exec(let command): return ExecChecker(command: command)
         case .http(let url): return try HTTPChecker(url: url, proxies: addresses.proxies)
@@ -62,14 +57,13 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
 struct PlatformAddresses {
     let environment: [String: String]
 
-    var x: String { address("DMCHECK_X_URL") ?? "https://api.x.com" }
+    subscript(platform: Platform) -> String { replacement(for: platform) ?? platform.definition.terms.address }
     /// Where a browser logs in.
-    var xSite: String { address("DMCHECK_X_URL") ?? "https://x.com" }
-    var bluesky: String { address("DMCHECK_BLUESKY_URL") ?? "https://public.api.bsky.app" }
+    var xSite: String { replacement(for: .x) ?? "https://x.com" }
     var proxies: ProxySettings { ProxySettings(environment: environment, exceptLoopback: true) }
 
-    private func address(_ name: String) -> String? {
-        guard let text = environment[name], !text.isEmpty else { return nil }
+    private func replacement(for platform: Platform) -> String? {
+        guard let text = environment["DMCHECK_\(platform.rawValue.uppercased())_URL"], !text.isEmpty else { return nil }
         return text.hasSuffix("/") ? String(text.dropLast()) : text
     }
 }

@@ -3,6 +3,7 @@ import CheckClient
 import Foundation
 import Node
 import Tables
+import Values
 
 import struct Checks.DatasetName
 
@@ -50,7 +51,7 @@ struct DatasetCommand: AsyncParsableCommand {
             var upload = AddDataset(name: chosenName?.text ?? "")
             (upload.ask, upload.column, upload.sheet) = (source.ask, source.column, source.sheet)
             (upload.title, upload.about, upload.replace) = (title, about, replace)
-            upload.priority = urgent ? "urgent" : nil
+            upload.priority = urgent ? .urgent : nil
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
                 try await $0.addDataset(upload, file: source.file)
             }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import Foundation
+import Values
 
 struct LoginCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -49,7 +50,7 @@ struct XLoginCommand: AsyncParsableCommand {
         }
         Terminal.printError("dmcheck: \(Self.policy)")
         let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
-        let api = try PlatformConnection(base: addresses.x, proxies: addresses.proxies)
+        let api = try PlatformConnection(base: addresses[.x], proxies: addresses.proxies)
         let login = XLogin(clientID: clientID, site: addresses.xSite)
         let token: XToken
         do {

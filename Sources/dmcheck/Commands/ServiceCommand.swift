@@ -2,6 +2,8 @@ import ArgumentParser
 import CheckClient
 import Node
 
+import enum Values.Platform
+
 struct ServiceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "service", abstract: "Manage services, the kinds of check.",
@@ -52,7 +54,9 @@ struct ServiceCommand: AsyncParsableCommand {
         @Option(help: "verdict or users; only for a new service.", completion: .list(["verdict", "users"]))
         var schema: String?
 
-        @Option(help: "x or bluesky; only for a new service.", completion: .list(["x", "bluesky"]))
+        @Option(
+            help: "\(Platform.allCases.map(\.rawValue).joined(separator: " or ")); only for a new service.",
+            completion: .list(Platform.allCases.map(\.rawValue)))
         var platform: String?
 
         @OptionGroup var cluster: ClusterOptions

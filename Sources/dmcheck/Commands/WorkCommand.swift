@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import Foundation
+import Values
 
 struct WorkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -52,7 +53,7 @@ struct WorkCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "The checker: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo with a --url on loopback).",
             valueName: "checker"),
-        completion: .list(["x", "bluesky", "builtin:demo", "exec:", "http:"]))
+        completion: .list(Platform.allCases.map(\.rawValue) + ["builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
 
     @Option(help: ArgumentHelp("The token for --checker x.", valueName: "file"), completion: .file())
@@ -79,11 +80,14 @@ struct WorkCommand: AsyncParsableCommand {
     func validate() throws {
         if direction != nil, service == nil { throw ValidationError("--direction needs --service.") }
         try volunteer.validate(with: node)
-        if checker == .x, checkerTokenFile == nil {
+        if let terms = checker?.platform, terms.needsToken, checkerTokenFile == nil {
             throw ValidationError(
-                "--checker x needs --checker-token-file; 'dmcheck login x --client-id ID' writes one.")
+                "--checker \(terms.name) needs --checker-token-file; 'dmcheck login \(terms.name) --client-id ID' writes one."
+            )
         }
-        if checker != .x, checkerTokenFile != nil { throw ValidationError("--checker-token-file is for --checker x.") }
+        if checker?.platform?.needsToken != true, checkerTokenFile != nil {
+            throw ValidationError("--checker-token-file is for --checker x.")
+        }
         guard limit ?? 1 > 0, limitPerDay ?? 1 > 0 else {
             throw ValidationError("--limit and --limit-per-day are at least 1.")
         }
@@ -100,7 +104,7 @@ struct WorkCommand: AsyncParsableCommand {
         let access = try await volunteer.open(node)
         // Scripts that name a node on loopback expect the demo. Everybody else has to ask for made-up verdicts.
         let isTrial = access.origin == .address && access.nodes.allSatisfy(\.isLoopback)
-        let choice = checker ?? (isTrial ? .demo : .bluesky)
+        let choice = checker ?? (isTrial ? .demo : .platform(.bluesky))
         if checker == nil, isTrial {
             Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
         }

@@ -87,7 +87,6 @@ package struct PointInTime: ExpressibleByArgument, Hashable, Sendable {
         } else if argument.last?.isLetter == true, let age = LengthOfTime(argument: argument) {
             text = JSONCoding.text(max(now - Double(age.seconds), Date(timeIntervalSince1970: 0)))
         } else {
-            // The text is passed on unchanged. The node rejects a day such as 31 February, which `Date` would move.
             text = argument.count == "2026-01-31".count ? argument + "T00:00:00Z" : argument
             guard JSONCoding.moment(text) != nil else { return nil }
         }

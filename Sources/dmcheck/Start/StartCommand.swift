@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import Logging
 import Node
+import Values
 
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -115,7 +116,7 @@ struct StartCommand: AsyncParsableCommand {
         if let name, !StartSettings.isLabel(name) { throw ValidationError("--name is \(StartSettings.labelRule).") }
         if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(StartSettings.labelRule).") }
         for (option, value, range) in [
-            ("--weight", weight, StartSettings.weights), ("--shards", shards, StartSettings.shardCounts),
+            ("--weight", weight, CommonLimits.weights), ("--shards", shards, CommonLimits.shardCounts),
             ("--replicas", replicas, StartSettings.replicaCounts),
         ] {
             if let value, !range.contains(value) {

@@ -3,6 +3,7 @@ import CheckClient
 import Configuration
 import Foundation
 import Node
+import Values
 
 /// The settings of `dmcheck start`. In order of precedence they come from flags, `DMCHECK_*` variables, the JSON file
 /// of `--config` and defaults.
@@ -28,8 +29,6 @@ package struct StartSettings: Hashable, Sendable {
     package var trustedProxies: [String]
     package var protectPages: Bool
 
-    static let weights = 1...1000
-    static let shardCounts = 1...1024
     static let replicaCounts = 1...7
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
@@ -63,8 +62,8 @@ package struct StartSettings: Hashable, Sendable {
         peer = try await reader.text("peer") ?? "127.0.0.1:7481"
         advertise = try await reader.text("advertise") ?? "127.0.0.1"
         zone = try await reader.text("zone") ?? ""
-        weight = try await reader.number("weight", in: Self.weights) ?? 1
-        shards = try await reader.number("shards", in: Self.shardCounts) ?? 16
+        weight = try await reader.number("weight", in: CommonLimits.weights) ?? 1
+        shards = try await reader.number("shards", in: CommonLimits.shardCounts) ?? 16
         replicas = try await reader.number("replicas", in: Self.replicaCounts) ?? 3
         blueskyURL = try await reader.text("blueskyURL")
         insecureHTTP = try await reader.flag("insecureHTTP") ?? false

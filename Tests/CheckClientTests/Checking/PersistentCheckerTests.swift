@@ -2,6 +2,8 @@ import CheckClient
 import Synchronization
 import Testing
 
+import struct Values.PlatformTerms
+
 @Suite("The checker of a job that must end")
 struct PersistentCheckerTests {
     /// A platform in virtual time. `failure` decides about each request.

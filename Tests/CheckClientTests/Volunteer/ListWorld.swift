@@ -2,6 +2,8 @@ import CheckClient
 import Foundation
 import Testing
 
+import struct Values.PlatformTerms
+
 /// A volunteer in virtual time that holds the lease `a` of a service with the schema `users`.
 struct ListWorld {
     var world = VolunteerWorld()

@@ -1,6 +1,8 @@
 import CheckClient
 import Testing
 
+import struct Values.PlatformTerms
+
 extension VolunteerWorld {
     /// A registered volunteer with a platform's checker. It has asked for its first lease, if it may.
     fileprivate static func on(

@@ -94,7 +94,7 @@ final class Campaign {
 
     func isQuarantined(_ volunteer: Volunteer) throws -> Bool { try record(volunteer)?.state == .quarantined }
 
-    func totals() throws -> TrustTotals.OfService? {
+    func totals() throws -> ServiceTrust? {
         var totals = TrustTotals()
         for id in shards.ids {
             if case .statistics(let part) = try shards.query(.statistics, of: id) { totals.add(part.trust) }

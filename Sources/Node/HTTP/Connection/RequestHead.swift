@@ -51,7 +51,7 @@ package struct RequestHead: Sendable {
     var isDirect: Bool {
         guard let host, !hasProxyField else { return false }
         let name = host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" }
-        return name.lowercased() == "localhost" || InternetAddress(name)?.isLoopback == true
+        return InternetAddress.isLoopback(host: name)
     }
 
     private static let missingOrRepeatedHost = Problem.invalidRequest("There must be exactly one Host.")

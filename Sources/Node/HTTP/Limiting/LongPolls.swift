@@ -8,8 +8,8 @@ final class LongPolls: Sendable {
     private struct State {
         var number: UInt64 = 0
         var ends: [UInt64: @Sendable () -> Void] = [:]
-        var sources = SlotPool<UInt64, Source>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerSource)
-        var clients = SlotPool<UInt64, Caller>(limit: HTTPLimits.longPolls, share: HTTPLimits.longPollsPerClient)
+        var sources = SlotPool<UInt64, Source>(limit: CommonLimits.longPolls, share: HTTPLimits.longPollsPerSource)
+        var clients = SlotPool<UInt64, Caller>(limit: CommonLimits.longPolls, share: HTTPLimits.longPollsPerClient)
 
         /// Frees a poll's slot. Returns its cancel function, or `nil` if it was already removed.
         mutating func remove(_ number: UInt64) -> (@Sendable () -> Void)? {

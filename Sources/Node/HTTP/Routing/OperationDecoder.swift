@@ -18,7 +18,11 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
     private var fields: [FieldDescription] = []
 
     static func decode<Operation: APIOperation>(_ call: Call, pathNames: [String]) throws -> Operation {
-        try Operation(from: Self(.call(call, pathNames: pathNames), Operation.endpoint.fields))
+        do {
+            return try Operation(from: Self(.call(call, pathNames: pathNames), Operation.endpoint.fields))
+        } catch let invalid as InvalidFieldText {
+            throw MalformedCall.invalidPath(invalid.format)
+        }
     }
 
     private init(_ source: Source?, _ fields: [FieldDescription] = []) {
@@ -60,7 +64,7 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
         case ObjectIdentifier(Int64.self): value = number?.integer.map { Int64($0) }
         case ObjectIdentifier(UInt32.self): value = number?.integer.flatMap { UInt32(exactly: $0) }
         case ObjectIdentifier(Double.self): value = number?.double
-        case ObjectIdentifier(Date.self): value = Timestamp(field: text ?? json?.string)?.date
+        case ObjectIdentifier(Date.self): value = (text ?? json?.string).flatMap { Timestamp($0) }?.date
         // A short cut: lists of names can be long.
         case ObjectIdentifier([String].self): value = json?.elements.compactMap { $0.string }
         default: return try Value(from: self)

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import Tables
+import Values
 
 // Turns the declared fields of an operation into the checks of its query and its body.
 
@@ -90,13 +91,13 @@ extension Rule.Term {
         case .taskState: .oneOf(TaskState.allCases.map(\.rawValue))
         case .taskFailure: .oneOf(TaskFailure.allCases.map(\.name))
         case .clientState: .oneOf(ClientState.allCases.map(\.rawValue))
-        case .serviceState: .oneOf(Checks.Service.State.allCases.map(\.rawValue))
-        case .schema: .oneOf(Checks.Service.Schema.allCases.map(\.rawValue))
+        case .serviceState: .oneOf(Values.Service.State.allCases.map(\.rawValue))
+        case .schema: .oneOf(Values.Service.Schema.allCases.map(\.rawValue))
         case .platform: .oneOf(Platform.allCases.map(\.rawValue))
         case .direction: .oneOf(RelationDirection.allCases.map(\.rawValue))
-        case .verdict: .oneOf(Checks.Verdict.allCases.map(\.name))
-        case .knownVerdict: .oneOf(Checks.Verdict.allCases.filter { $0 != .unknown }.map(\.name))
-        case .verdictOf(let schema): .oneOf(Checks.Service.Schema(rawValue: schema)?.verdicts.map(\.name) ?? [])
+        case .verdict: .oneOf(Values.Verdict.allCases.map(\.name))
+        case .knownVerdict: .oneOf(Values.Verdict.allCases.filter { $0 != .unknown }.map(\.name))
+        case .verdictOf(let schema): .oneOf(Values.Service.Schema(rawValue: schema)?.verdicts.map(\.name) ?? [])
         case .observationStatus: .oneOf(ObservationItem.Status.allCases.map(\.name))
         case .discoveryStop: .oneOf(DiscoveryStop.allCases.map(\.name))
         case .invalidRowReason: .oneOf(InvalidRow.Reason.allCases.map(\.rawValue))
@@ -108,21 +109,27 @@ extension JSONStringRule {
     static let serviceName = JSONStringRule("the name of a service", pattern: "^[a-z][a-z0-9-]{0,31}$") {
         ServiceName($0) != nil
     }
-    package static let screenName = JSONStringRule(
-        "1 to 15 of A-Z a-z 0-9 _, or a Bluesky handle (a domain name of at most 253 characters)",
-        pattern: "^([A-Za-z0-9_]{1,15}|[A-Za-z0-9-]{1,63}([.][A-Za-z0-9-]{1,63})+)$"
-    ) {
+    package static let screenName: JSONStringRule = anyOf(Platform.allCases.map { $0.definition.nameFormat }) {
         ScreenName($0) != nil
     }
-    static let namePrefix = JSONStringRule("1 to 253 of A-Z a-z 0-9 _ . -", pattern: "^[A-Za-z0-9_.-]{1,253}$") {
-        ScreenName.isPrefix($0)
-    }
-    package static let accountID = JSONStringRule(
-        "1 to 19 decimal digits, or for a handle a DID of at most 128 characters",
-        pattern: "^([0-9]{1,19}|did:[a-z]+:[A-Za-z0-9._:%-]*[A-Za-z0-9._-])$"
-    ) {
+    package static let accountID: JSONStringRule = anyOf(Platform.allCases.map { $0.definition.idFormat }) {
         AccountID($0) != nil
     }
+    static let namePrefix: JSONStringRule = {
+        // In a pattern, a hyphen must come last.
+        let signs: [String] = (Platform.nameSigns.filter { $0 != "-" } + "-").map { String($0) }
+        return JSONStringRule(
+            "1 to \(ScreenName.maximumLength) of A-Z a-z 0-9 \(signs.joined(separator: " "))",
+            pattern: "^[A-Za-z0-9\(signs.joined())]{1,\(ScreenName.maximumLength)}$", accepts: ScreenName.isPrefix)
+    }()
+
+    private static func anyOf(_ formats: [TextFormat], accepts: @escaping @Sendable (String) -> Bool) -> JSONStringRule
+    {
+        JSONStringRule(
+            formats.map(\.meaning).joined(separator: ", or "),
+            pattern: "^(\(formats.map(\.pattern).joined(separator: "|")))$", accepts: accepts)
+    }
+
     static let operatorName = JSONStringRule("1 to 32 of a-z 0-9 -, not - first", pattern: "^[a-z0-9][a-z0-9-]{0,31}$")
     { Registry.Operator.isName($0) }
     fileprivate static let secret = JSONStringRule("43 to 128 of A-Z a-z 0-9 - _", pattern: "^[A-Za-z0-9_-]{43,128}$") {

@@ -3,6 +3,13 @@ import Checks
 import Coordinator
 import NIOHTTP1
 
+extension Call {
+    fileprivate func path<Value: FieldText>() throws(MalformedCall) -> Value {
+        guard let value = Value(fieldText: parameters[0]) else { throw .invalidPath(Value.fieldFormat) }
+        return value
+    }
+}
+
 /// The dashboard's routes. Its pages are rendered on the node, only read, and use no scripts or external resources.
 extension Endpoints {
     var dashboard: [Route] {
@@ -16,7 +23,7 @@ extension Endpoints {
                 "/dashboard/users/{screenName}", "A user's verdicts, relations and events",
                 cursors: ["out", "in", "events"]
             ) {
-                try await UserPages(visit: $0).user(ScreenName(path: $0.call.parameters[0]))
+                try await UserPages(visit: $0).user($0.call.path())
             },
             page("/dashboard/clients", "Clients, their reliability and suspicious groups", cursors: ["clients"]) {
                 try await ClientPages(visit: $0).all()
@@ -25,7 +32,7 @@ extension Endpoints {
                 "/dashboard/clients/{id}", "A client's reliability and work",
                 cursors: ["reverts", "results", "activity"]
             ) {
-                try await ClientPages(visit: $0).client(ClientID(path: $0.call.parameters[0]))
+                try await ClientPages(visit: $0).client($0.call.path())
             },
         ]
     }

@@ -21,7 +21,7 @@ struct UserPages {
             let label = other ?? "dm on each platform"
             return other == service ? "<b>\(label)</b>" : "<a href=\"?\(query(other))\">\(label)</a>"
         }
-        let meant = visit.endpoints.meantServices(service)
+        let meant = visit.endpoints.meantServices(service.flatMap { ServiceName($0) })
         let listing = UserListing(
             call: visit.call, services: meant,
             filter: UserFilter(service: meant.all[0], prefix: prefix.isEmpty ? nil : prefix))

@@ -1,3 +1,5 @@
+import Values
+
 /// The base address of a platform's API, as a browser calls it.
 ///
 /// It contains no character that has a meaning in HTML or in a content security policy.
@@ -7,7 +9,7 @@ package struct PlatformAddress: Hashable, Sendable {
     /// The origin and the path, without a final slash.
     package let base: String
 
-    package static let bluesky = PlatformAddress(origin: "https://public.api.bsky.app", path: [])
+    package static let bluesky = PlatformAddress(origin: BlueskyPlatform.terms.address, path: [])
 
     /// A content security policy cannot name an IPv6 address.
     package static let rule = "http(s)://HOST[:PORT][/PATH], where HOST is a name or an IPv4 address"

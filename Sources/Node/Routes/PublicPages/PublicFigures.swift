@@ -1,5 +1,6 @@
 import API
 import Checks
+import Values
 
 /// The public progress figures: totals, their history, and the names that volunteers chose.
 ///
@@ -36,7 +37,7 @@ struct PublicFigures: Sendable {
     private var hasAllClients = false
     private(set) var clientPages = 0
 
-    init(_ statistics: ShardStatistics, services: [Checks.Service], now: Timestamp) {
+    init(_ statistics: ShardStatistics, services: [Values.Service], now: Timestamp) {
         self.now = now
         isBlurred = !statistics.trust.services.isEmpty
         history = statistics.history
@@ -48,7 +49,9 @@ struct PublicFigures: Sendable {
             let open = part.counts.pending + part.counts.bucketed + part.counts.leased
             remaining += open
             resultsNeeded += Double(shown(open)) * Double(service.settings.redundancy)
-            if service.name == .dmcheckBluesky { remainingForBrowsers = open }
+            if service.platform.definition.browserScript != nil, Question.dm.isAnswered(by: service) {
+                remainingForBrowsers += open
+            }
         }
     }
 

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import NIOHTTP1
+import Values
 
 /// The page for volunteers, the thanks page and their figures. They answer `404` unless the setting `publicPage` is on.
 ///
@@ -74,7 +75,7 @@ extension Endpoints {
         func read<Value>(_ call: some CoordinatorCall<Value>) async throws -> Value {
             try await environment.performer.run(call, for: environment.ownCaller ?? .nobody, stale: StaleRead())
         }
-        let services: [Checks.Service] = try await read(RegistryReadCall()).services
+        let services: [Values.Service] = try await read(RegistryReadCall()).services
         var figures = PublicFigures(
             try await read(QueryCall.statistics()).totals, services: services, now: environment.now())
         var next: PageRequest = PageRequest(limit: PublicFigures.clientsPerPage)

@@ -11,11 +11,7 @@ package enum Question: String, Hashable, Sendable, CaseIterable, CodedByProxy {
 
     /// The name of the built-in service that answers the question on a platform.
     package func service(on platform: Platform) -> ServiceName {
-        let name: String = self == .dm ? "dmcheck" : rawValue
-        return switch platform {
-        case .x: ServiceName(stored: name)
-        case .bluesky: ServiceName(stored: "\(name)-bluesky")
-        }
+        ServiceName(stored: (self == .dm ? ServiceName.dmcheck.text : rawValue) + platform.definition.serviceSuffix)
     }
 
     package var schema: Service.Schema { self == .dm ? .verdict : .users }
@@ -33,3 +29,6 @@ package enum Question: String, Hashable, Sendable, CaseIterable, CodedByProxy {
         return words.contains(nil) ? nil : allCases.filter(words.contains)
     }
 }
+
+/// `out`: the names in a user's lists. `in`: the lists that name the user.
+package enum RelationDirection: String, Hashable, Sendable, CaseIterable { case out, `in` }

@@ -19,9 +19,6 @@ package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     /// The account's list is longer than the service allows.
     case skipped = 8
 
-    /// Zero counters, indexed by raw value.
-    static let zeroCounts = [Int](repeating: 0, count: allCases.count + 1)
-
     /// The name in the interface.
     package var name: String {
         switch self {
@@ -115,20 +112,3 @@ package enum TaskState: String, Hashable, Sendable, CaseIterable {
 }
 
 extension TaskState: CodedByPosition {}
-
-/// Lists of counters, one for each verdict. Older programs know fewer verdicts.
-extension [Int] {
-    /// The counters above zero, of a list that is indexed by raw value.
-    var verdictCounts: [VerdictCount] {
-        Verdict.allCases.map { VerdictCount(verdict: $0, count: self[Int($0.rawValue)]) }.filter { $0.count > 0 }
-    }
-
-    /// Drops trailing zeros, down to one of the `lengths` that older programs write. So a new verdict changes no record
-    /// until it is used, and replicas stay equal during an upgrade.
-    func trimmed(to lengths: Int...) -> [Int] {
-        let used = lastIndex { $0 != 0 }.map { $0 + 1 } ?? 0
-        return Array(prefix(lengths.first { $0 >= used } ?? used))
-    }
-
-    func padded(to length: Int) -> [Int] { self + repeatElement(0, count: Swift.max(0, length - count)) }
-}

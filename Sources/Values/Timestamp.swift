@@ -1,5 +1,24 @@
-import Checks
-import Foundation
+import Coding
+
+/// A moment, in milliseconds since 1970-01-01 UTC, as a proposer stamped it.
+package struct Timestamp: Hashable, Comparable, Sendable {
+    /// Milliseconds since 1970-01-01 UTC.
+    package let milliseconds: Int64
+
+    /// The time `milliseconds` after 1970-01-01 UTC.
+    package init(milliseconds: Int64) { self.milliseconds = milliseconds }
+
+    /// This moment moved by whole seconds.
+    package func adding(seconds: Int) -> Timestamp { Timestamp(milliseconds: milliseconds + Int64(seconds) * 1000) }
+
+    /// The earlier time comes first.
+    package static func < (lhs: Timestamp, rhs: Timestamp) -> Bool { lhs.milliseconds < rhs.milliseconds }
+}
+
+extension Timestamp: CodedByProxy {
+    package var proxy: Int64 { milliseconds }
+    package init?(proxy: Int64) { self.init(milliseconds: proxy) }
+}
 
 /// A time as the interface writes it: RFC 3339, UTC, milliseconds.
 extension Timestamp {
@@ -7,10 +26,12 @@ extension Timestamp {
     private static let first: Int64 = -62_167_219_200_000
     private static let last: Int64 = 253_402_300_799_999
 
+    /// The nearest time within those years.
+    package var clamped: Timestamp { Timestamp(milliseconds: min(max(milliseconds, Self.first), Self.last)) }
+
     /// `2026-11-24T02:08:11.042Z`; a time outside the years 0 to 9999 is written as the nearest inside.
     package var text: String {
-        let clamped = min(max(milliseconds, Self.first), Self.last)
-        let (days, inDay) = Self.divide(clamped, 86_400_000)
+        let (days, inDay) = Self.divide(clamped.milliseconds, 86_400_000)
         let date = CivilDate(daysSinceEpoch: days)
         var digits: [UInt8] = []
         digits.reserveCapacity(24)
@@ -32,13 +53,8 @@ extension Timestamp {
         return String(decoding: digits, as: UTF8.self)
     }
 
-    /// The time for a model, limited to the same years.
-    var date: Date { Date(timeIntervalSince1970: Double(min(max(milliseconds, Self.first), Self.last)) / 1000) }
-
-    init(_ date: Date) { self.init(milliseconds: Int64((date.timeIntervalSince1970 * 1000).rounded())) }
-
     /// Seconds since `moment`; 0 if it is `nil` or later.
-    func seconds(since moment: Timestamp?) -> Double {
+    package func seconds(since moment: Timestamp?) -> Double {
         Double(max(0, milliseconds - (moment ?? self).milliseconds)) / 1000
     }
 

@@ -3,7 +3,7 @@
 /// To add a setting, add a property here and a case to ``ServiceSettingName``. Storage, HTTP and OpenAPI follow from that.
 package struct ServiceSettings: Hashable, Sendable {
     /// Tasks in a full bucket; the platform allows 180 look-ups in 15 minutes.
-    package var bucketSize = 180
+    package var bucketSize = CommonLimits.lookupsPerWindow
     /// How long a lease lasts before it must be renewed.
     package var leaseSeconds = 1200
     /// How long after its deadline a dead lease still accepts results.
@@ -14,7 +14,7 @@ package struct ServiceSettings: Hashable, Sendable {
     package var maxOutstanding = 10
     /// Attempts after which a task is failed.
     package var maxAttempts = 5
-    /// A task that waits longer raises the alarm of N8.
+    /// A task that waits longer raises the alert `DmcheckWaitsTooLong`.
     package var maxWaitSeconds = 86400
     /// The length of an epoch. Buckets formed in one epoch are granted in random order.
     package var epochSeconds = 600
@@ -112,7 +112,7 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
 
     fileprivate var definition: Definition {
         switch self {
-        case .bucketSize: (\.bucketSize, .integer(1...Limits.rowsPerEntry), 1)
+        case .bucketSize: (\.bucketSize, .integer(1...CommonLimits.rowsPerEntry), 1)
         case .leaseSeconds: (\.leaseSeconds, .integer(1...Self.year), 1)
         case .graceSeconds: (\.graceSeconds, .integer(0...Self.year), 1)
         case .maxLeaseSeconds: (\.maxLeaseSeconds, .integer(1...Self.year), 1)

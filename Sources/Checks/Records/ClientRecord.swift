@@ -13,7 +13,8 @@ package struct Capability: Hashable, Sendable, PackedRecord {
 
     /// The defaults apply to fields that a registration omits.
     package init(
-        usersPerWindow: Int = 180, windowSeconds: Int = 900, maxBuckets: Int? = nil, services: [ServiceName]? = nil
+        usersPerWindow: Int = CommonLimits.lookupsPerWindow, windowSeconds: Int = CommonLimits.lookupWindowSeconds,
+        maxBuckets: Int? = nil, services: [ServiceName]? = nil
     ) {
         self.usersPerWindow = usersPerWindow
         self.windowSeconds = windowSeconds
@@ -162,4 +163,26 @@ package struct VerdictCount: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(verdict: coder.next(\.verdict), count: coder.next(\.count))
     }
+}
+
+extension Verdict {
+    /// Zero counters, indexed by raw value.
+    static let zeroCounts = [Int](repeating: 0, count: allCases.count + 1)
+}
+
+/// Lists of counters, one for each verdict. Older programs know fewer verdicts.
+extension [Int] {
+    /// The counters above zero, of a list that is indexed by raw value.
+    var verdictCounts: [VerdictCount] {
+        Verdict.allCases.map { VerdictCount(verdict: $0, count: self[Int($0.rawValue)]) }.filter { $0.count > 0 }
+    }
+
+    /// Drops trailing zeros, down to one of the `lengths` that older programs write. So a new verdict changes no record
+    /// until it is used, and replicas stay equal during an upgrade.
+    func trimmed(to lengths: Int...) -> [Int] {
+        let used = lastIndex { $0 != 0 }.map { $0 + 1 } ?? 0
+        return Array(prefix(lengths.first { $0 >= used } ?? used))
+    }
+
+    func padded(to length: Int) -> [Int] { self + repeatElement(0, count: Swift.max(0, length - count)) }
 }

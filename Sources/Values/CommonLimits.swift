@@ -1,0 +1,37 @@
+import HashRing
+
+/// The limits that several layers must agree on. One that only one module needs stands in that module's `Limits`.
+package enum CommonLimits {
+    /// Users that one request may add, mark or recheck: a hundred full buckets. A longer import comes as several.
+    package static let usersPerRequest: Int = 18_000
+    /// The rows that one log entry may touch, roughly. It keeps an apply within a few milliseconds, so that later entries
+    /// are not delayed.
+    package static let rowsPerEntry: Int = 500
+
+    /// The largest page of a listing. A page of users is some 100 KiB.
+    package static let pageItems: Int = 1000
+    /// The size of a page for which a call names none.
+    package static let usualPageItems: Int = 100
+
+    /// How long a lease request may wait for work: half of what proxies commonly wait.
+    package static let longestWaitSeconds: Int = 30
+    /// Such requests on one node, including forwarded ones. Each costs a queue entry and an open connection.
+    package static let longPolls: Int = 4096
+
+    /// Uses of one invite. The registry stores the client of each use.
+    package static let usesPerInvite: Int = 10_000
+    package static let usesPerJoinToken: Int = 1000
+    /// How long an invite or a join token lasts at most: a year.
+    package static let tokenSeconds: Int = 365 * 86_400
+
+    /// The look-ups in a window of a checker that names no limit of its own. They are the size of a usual bucket, too.
+    package static let lookupsPerWindow: Int = 180
+    package static let lookupWindowSeconds: Int = 900
+
+    /// The longest account id of any platform, in bytes.
+    package static let accountIDBytes: Int = Platform.allCases.map { $0.definition.longestID }.max() ?? 0
+
+    package static let shardCounts: ClosedRange<Int> = 1...Limits.shards
+    /// A node's share of the shards, relative to others.
+    package static let weights: ClosedRange<Int> = Limits.weights
+}

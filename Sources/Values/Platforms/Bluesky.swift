@@ -1,0 +1,90 @@
+import Coding
+
+/// Bluesky. A name is a handle, which is a domain name, and an id is a DID.
+package enum BlueskyPlatform: PlatformDefinition {
+    package static let title: String = "Bluesky"
+
+    // MARK: Names
+
+    package static var longestName: Int { 253 }
+    /// The longest label of a domain name (RFC 1035, section 2.3.4).
+    private static let longestLabel: Int = 63
+    /// Bluesky shows this for every account whose handle is broken, so it identifies nobody.
+    private static let brokenHandle: String = "handle.invalid"
+    package static let nameSigns: String = ".-"
+    package static let nameFormat: TextFormat = TextFormat(
+        meaning: "a Bluesky handle (a domain name of at most \(longestName) characters)",
+        pattern: "[A-Za-z0-9-]{1,\(longestLabel)}([.][A-Za-z0-9-]{1,\(longestLabel)})+")
+
+    package static func marksName(_ text: ShortText) -> Bool { text.count(from: ".", through: ".") > 0 }
+
+    /// Follows the handle syntax of the AT Protocol. The last label starts with a letter, which excludes numbers and
+    /// addresses.
+    package static func folded(_ text: ShortText) -> ShortText? {
+        guard text.count <= longestName else { return nil }
+        let bytes: [UInt8] = text.withBytes { $0.map { $0.foldedAlphanumeric ?? $0 } }
+        let labels: [ArraySlice<UInt8>] = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        guard labels.count >= 2, labels.allSatisfy(isLabel), let initial = labels.last?.first,
+            initial >= UInt8(ascii: "a"), !bytes.elementsEqual(brokenHandle.utf8)
+        else { return nil }
+        return bytes.withUnsafeBytes(ShortText.init)
+    }
+
+    private static func isLabel(_ label: ArraySlice<UInt8>) -> Bool {
+        let hyphen: UInt8 = UInt8(ascii: "-")
+        return (1...longestLabel).contains(label.count) && label.first != hyphen && label.last != hyphen
+            && label.allSatisfy { $0 == hyphen || $0.foldedAlphanumeric != nil }
+    }
+
+    // MARK: Account ids
+
+    package static var longestID: Int { 128 }
+    package static let idFormat: TextFormat = TextFormat(
+        meaning: "for a handle a DID of at most \(longestID) characters",
+        pattern: "did:[a-z]+:[A-Za-z0-9._:%-]*[A-Za-z0-9._-]")
+
+    package static func marksID(_ text: ShortText) -> Bool { text.withBytes { $0.first == UInt8(ascii: "d") } }
+    package static func isID(_ text: ShortText) -> Bool { text.withBytes(isDID) }
+
+    /// `did:METHOD:IDENTIFIER`, by the DID syntax of the AT Protocol.
+    private static func isDID(_ text: UnsafeRawBufferPointer) -> Bool {
+        guard text.count <= longestID, text.starts(with: "did:".utf8) else { return false }
+        let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
+        let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
+        let method = text.dropFirst(4).prefix { letters.contains($0) }
+        let rest = text[method.endIndex...]
+        guard !method.isEmpty, rest.first == UInt8(ascii: ":"), rest.last != UInt8(ascii: ":"),
+            rest.last != UInt8(ascii: "%")
+        else { return false }
+        return rest.allSatisfy { letters.contains($0 | 0x20) || digits.contains($0) || "._:%-".utf8.contains($0) }
+    }
+
+    // MARK: In people's files
+
+    package static let namesResemble: NameLikeness = .domains
+    package static let idsAreNumbers: Bool = false
+    package static let certainEndings: [String] = [".bsky.social"]
+    package static let headingWords: [Substring] = ["bluesky", "bsky"]
+
+    private static let hosts: [String] = ["bsky.app", "www.bsky.app", "staging.bsky.app"]
+
+    /// `alice.example` for `bsky.app/profile/alice.example/post/1`.
+    package static func owner(ofPage path: ArraySlice<Substring>, at host: String) -> Substring? {
+        hosts.contains(host) && path.first == "profile" ? path.dropFirst().first?.withoutQuery ?? "" : nil
+    }
+
+    // MARK: In the cluster
+
+    package static var stateVersion: UInt32 { StateVersion.bluesky }
+    package static var listsVersion: UInt32 { StateVersion.datasets }
+    package static let serviceSuffix: String = "-bluesky"
+    /// A result with the longest handle, DID and note takes 600 bytes.
+    package static var usersPerEntry: Int { 400 }
+
+    // MARK: For volunteers
+
+    package static let terms: PlatformTerms = PlatformTerms(
+        platform: .bluesky, address: "https://public.api.bsky.app", needsToken: false, usersPerRequest: 25,
+        usersPerPage: 100, requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0)
+    package static let browserScript: String? = "bluesky.js"
+}

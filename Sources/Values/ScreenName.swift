@@ -1,0 +1,57 @@
+import Coding
+
+/// The key of a user: its name on a platform, folded to lower case. The form of the name tells the platform.
+///
+/// A value that exists is valid.
+package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
+    /// The folded name.
+    package let ascii: ShortText
+    package var folded: String { ascii.string }
+
+    /// The longest name of any platform, in bytes.
+    package static let maximumLength: Int = Platform.allCases.map { $0.definition.longestName }.max() ?? 0
+
+    package var platform: Platform { Platform(ofName: ascii) }
+
+    /// Folds and checks `text`; `nil` when it is a name on no platform. O(length).
+    package init?(_ text: ShortText) {
+        guard let name = Platform(ofName: text).definition.folded(text) else { return nil }
+        ascii = name
+    }
+
+    package init?(_ text: String) { self.init(ShortText(text)) }
+    package init?(_ text: Substring) { self.init(String(text)) }
+
+    /// Whether `text` has the characters and the length of the beginning of a name.
+    package static func isPrefix(_ text: String) -> Bool {
+        (1...maximumLength).contains(text.utf8.count)
+            && text.utf8.allSatisfy { $0.foldedAlphanumeric != nil || Platform.nameSigns.utf8.contains($0) }
+    }
+
+    /// Takes a name that was folded and checked before it was stored.
+    package init(stored: ShortText) {
+        assert(ScreenName(stored)?.ascii == stored, "a stored screen name is valid and folded")
+        ascii = stored
+    }
+
+    /// By folded name.
+    package static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.ascii < rhs.ascii }
+    /// The name in lower case.
+    package var description: String { folded }
+}
+
+extension ScreenName: CodedByProxy {
+    package var proxy: String { folded }
+    package init?(proxy: String) { self.init(proxy) }
+}
+
+extension UInt8 {
+    /// A letter in lower case, or a digit; `nil` for any other byte.
+    var foldedAlphanumeric: UInt8? {
+        switch self {
+        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"): self
+        case UInt8(ascii: "A")...UInt8(ascii: "Z"): self | 0x20
+        default: nil
+        }
+    }
+}

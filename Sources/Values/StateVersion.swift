@@ -1,0 +1,23 @@
+/// The versions of the commands and of the replicated state.
+///
+/// The registry stores the version in force. A program applies all versions up to its newest, but proposes nothing
+/// above the one in force. That version rises once all members support the next. So nodes can be upgraded one at a
+/// time, and no replica receives a command that it cannot apply.
+package enum StateVersion {
+    /// The newest version that this program applies. A new or changed command or query names its version in its
+    /// `Needs`. It must be a version that no release has used.
+    package static let newest: UInt32 = 6
+
+    /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
+    package static let bluesky: UInt32 = 2
+    /// Added the schema `users`, relations, discovery, sampled trust, known answers and reverts.
+    package static let relationsAndTrust: UInt32 = 3
+    /// From this version on, a task waits while its user is leased as a known answer.
+    package static let exclusiveKnownAnswers: UInt32 = 4
+    /// Added the named fields of ``ResultDetails``.
+    package static let resultFields: UInt32 = 4
+    /// Added datasets, the flags of a result, the setting `direction` and the services for Bluesky's lists.
+    package static let datasets: UInt32 = 5
+    /// Added the streaks of equal results and the progress of jobs. Revoked services no longer count against the limit.
+    package static let longHistories: UInt32 = 6
+}

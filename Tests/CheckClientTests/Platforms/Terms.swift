@@ -1,0 +1,6 @@
+import Values
+
+extension PlatformTerms {
+    static let x = XPlatform.terms
+    static let bluesky = BlueskyPlatform.terms
+}
