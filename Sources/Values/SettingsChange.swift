@@ -65,9 +65,10 @@ extension ClusterSettings {
     }
 
     /// The settings that are stored only while they differ from their defaults. So a new one changes no byte until it is
-    /// used, and replicas stay equal during an upgrade.
-    package var laterSettings: SettingsChange {
-        SettingsChange(self) { $0.number > Self.lastOfFirstSettings && self[$0] != ClusterSettings()[$0] }
+    /// used, and replicas stay equal during an upgrade. `nil` if there are none.
+    package var laterSettings: SettingsChange? {
+        let later = SettingsChange(self) { $0.number > Self.lastOfFirstSettings && self[$0] != ClusterSettings()[$0] }
+        return later == SettingsChange() ? nil : later
     }
 
     /// The settings as the registry stores them. A shard's copy has another layout.
@@ -80,7 +81,7 @@ extension ClusterSettings {
             var stored: SettingsChange = SettingsChange()
             for setting in ClusterSetting.all {
                 guard setting.number <= lastOfFirstSettings else {
-                    stored[setting] = try coder.field(of: setting) { $0.settings.laterSettings[setting] }
+                    stored[setting] = try coder.field(of: setting) { $0.settings.laterSettings?[setting] }
                     continue
                 }
                 // Among the first settings, an absent field is a zero.

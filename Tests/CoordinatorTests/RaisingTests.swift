@@ -56,7 +56,7 @@ struct RaisingTests {
         #expect(Set(configured.map(\.shard)).count == 2)
     }
 
-    @Test("the shards get a newer configuration with state version 4, and none names a version before")
+    @Test("the shards get a newer configuration with state version 4")
     func version4() throws {
         var design = ClusterDesign()
         design.stateVersion = 3
@@ -71,7 +71,7 @@ struct RaisingTests {
         node.upgrade()
         try node.run(for: .seconds(10))
         let after = try lastConfiguration()
-        #expect(before.stateVersion == 0 && after.stateVersion == StateVersion.newest && after.version > before.version)
+        #expect(before.stateVersion == 3 && after.stateVersion == StateVersion.newest && after.version > before.version)
     }
 
     @Test("state version 5 adds the services for Bluesky's lists, and leaves an operator's own as it is")

@@ -40,7 +40,7 @@ package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
         all.settings.publicPage = try coder.field(5, \.settings.publicPage)
         all.shardCount = try coder.field(6, \.shardCount)
         all.storedStateVersion = try coder.field(7, \.storedStateVersion)
-        all.settings = all.settings.changed(by: try coder.field(8, \.settings.laterSettings))
+        if let later = try coder.field(8, \.settings.laterSettings) { all.settings = all.settings.changed(by: later) }
         try coder.require(all.shardCount <= ShardID.valid.upperBound, "shard count")
         return all
     }
