@@ -20,6 +20,9 @@ let strict = language + (isFuzzing ? [.unsafeFlags(instrumentation)] : [])
 /// For tests whose own code only makes calls and compares. Optimizing it would take far longer than running it.
 let unoptimized: [SwiftSetting] = strict + [.unsafeFlags(["-Onone", "-gnone"], .when(configuration: .release))]
 
+func nio(_ name: String) -> Target.Dependency { .product(name: name, package: "swift-nio") }
+let tls: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
+
 let package = Package(
     name: "dmcheck",
     platforms: [.macOS(.v15)],
@@ -41,6 +44,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+        .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
@@ -61,6 +65,9 @@ let package = Package(
             dependencies: [.product(name: "DequeModule", package: "swift-collections")],
             swiftSettings: strict
         ),
+        .target(
+            name: "Files", dependencies: [.product(name: "SystemPackage", package: "swift-system")],
+            swiftSettings: strict),
         .target(name: "Coding", swiftSettings: strict),
         .target(name: "HashRing", swiftSettings: strict),
         .target(
@@ -77,7 +84,7 @@ let package = Package(
         ),
         .target(
             name: "ShardStore",
-            dependencies: ["CSQLite"],
+            dependencies: ["CSQLite", "Files"],
             swiftSettings: strict
         ),
         .target(
@@ -85,7 +92,7 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Tables", dependencies: ["CExpat", "Checks", "CXlsxWriter", "CZip", "CZlib", "Values"],
+            name: "Tables", dependencies: ["CExpat", "Checks", "CXlsxWriter", "CZip", "CZlib", "Files", "Values"],
             swiftSettings: strict),
         .target(
             name: "Coordinator",
@@ -96,25 +103,51 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Node",
+            name: "Networking",
+            dependencies: [.product(name: "Logging", package: "swift-log"), nio("NIOCore"), tls],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "HTTPServer",
             dependencies: [
-                "API", "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "HashRing", "Membership",
-                "ShardStore", "Tables", "Values", "Wire",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "NIOTLS", package: "swift-nio"),
+                "API", "Coding", "Cryptography", "Networking", "Values",
+                .product(name: "Logging", package: "swift-log"), nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-                .byName(name: "PlantedFaults", condition: .when(traits: ["PlantedFaults"])),
             ],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "PeerNetwork",
+            dependencies: [
+                "Cryptography", "Files", "HashRing", "Networking", "Values",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "Metrics", package: "swift-metrics"), nio("NIOCore"), nio("NIOPosix"), nio("NIOTLS"),
+                tls,
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "Pages", dependencies: ["API", "HTTPServer", "Values"],
             resources: [
                 "bluesky.js", "client.js", "common.js", "icon.svg", "style.css", "thanks.html", "thanks.js",
                 "volunteer.html", "volunteer.js",
-            ].map { Resource.embedInCode("Routes/PublicPages/Assets/\($0)") },
+            ].map { Resource.embedInCode("Assets/\($0)") },
+            swiftSettings: strict
+        ),
+        .target(
+            name: "Node",
+            dependencies: [
+                "API", "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "Files", "HashRing",
+                "HTTPServer", "Membership", "Networking", "Pages", "PeerNetwork",
+                "ShardStore", "Tables", "Values", "Wire",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "Metrics", package: "swift-metrics"),
+                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
+                nio("NIOTLS"), .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
+                .byName(name: "PlantedFaults", condition: .when(traits: ["PlantedFaults"])),
+            ],
             swiftSettings: strict
         ),
         .target(
@@ -122,10 +155,7 @@ let package = Package(
             dependencies: [
                 "API", "Cryptography", "Values",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
             ],
             swiftSettings: strict
         ),
@@ -142,7 +172,8 @@ let package = Package(
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "Checks", "Cryptography", "LocalCluster", "Node", "Tables", "Values",
+                "CheckClient", "Checks", "Cryptography", "Files", "HTTPServer", "LocalCluster", "Node", "Pages",
+                "Tables", "Values",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),
@@ -158,10 +189,7 @@ let package = Package(
                 "LocalCluster", "SeededRandom",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 "CSQLite",
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
             ],
             path: "Tests/Benchmarks",
             swiftSettings: strict
@@ -180,8 +208,7 @@ let package = Package(
             name: "PacketFaults",
             dependencies: [
                 "SeededRandom",
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
+                nio("NIOCore"), nio("NIOPosix"),
             ],
             path: "Tests/PacketFaults",
             swiftSettings: strict
@@ -192,10 +219,7 @@ let package = Package(
                 "ChaosChecker", "CrawlModel", "LocalCluster", "PacketFaults", "SeededRandom",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
             ],
             path: "Tests/Chaos",
             swiftSettings: strict
@@ -207,8 +231,7 @@ let package = Package(
             name: "PacketFaultsTests",
             dependencies: [
                 "PacketFaults",
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
+                nio("NIOCore"), nio("NIOPosix"),
             ],
             swiftSettings: unoptimized
         ),
@@ -245,14 +268,12 @@ let package = Package(
         .testTarget(
             name: "NodeTests",
             dependencies: [
-                "API", "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "Node", "SeededRandom",
+                "API", "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "HTTPServer", "Networking",
+                "Node", "Pages", "PeerNetwork", "SeededRandom", "Values",
                 "ShardStore", "Tables",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             exclude: ["Corpus"],
@@ -262,10 +283,7 @@ let package = Package(
             name: "CheckClientTests",
             dependencies: [
                 "CheckClient", "Values",
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
             ],
             swiftSettings: unoptimized
         ),
@@ -275,11 +293,10 @@ let package = Package(
         .target(
             name: "FuzzedDecoders",
             dependencies: [
-                "API", "Checks", "Coding", "Coordinator", "Cryptography", "Membership", "Node", "Tables", "Wire",
+                "API", "Checks", "Coding", "Coordinator", "Cryptography", "HTTPServer", "Membership", "Node",
+                "PeerNetwork", "Tables", "Wire",
                 .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOEmbedded", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
+                nio("NIOCore"), nio("NIOEmbedded"), nio("NIOHTTP1"),
             ],
             path: "Tests/Fuzzers/Decoders",
             swiftSettings: strict
@@ -292,8 +309,7 @@ let package = Package(
             dependencies: [
                 "LocalCluster",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
+                nio("NIOCore"), nio("NIOHTTP1"),
             ],
             path: "Tests/TestSupport",
             swiftSettings: unoptimized
@@ -303,12 +319,9 @@ let package = Package(
             dependencies: [
                 "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "ShardStore",
                 "TestSupport",
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                nio("NIOPosix"), .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), tls,
             ],
             swiftSettings: unoptimized
         ),
@@ -317,9 +330,7 @@ let package = Package(
             dependencies: [
                 "Checks", "dmcheck", "LocalCluster", "SeededRandom", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nio("NIOCore"), nio("NIOHTTP1"), tls,
             ],
             swiftSettings: unoptimized
         ),

@@ -1,3 +1,5 @@
+import Files
+
 #if canImport(Glibc)
     import Glibc
 #elseif canImport(Musl)
@@ -22,14 +24,11 @@ enum Disk {
 
     /// Makes a file's contents or a folder's entries durable.
     static func sync(_ path: String) throws(StoreError) {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw failure(path) }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw failure(path) }
+        try StoreFile.reading(path).sync()
     }
 
     /// Syncs the folder that contains `path`.
-    static func syncFolder(of path: String) throws(StoreError) { try sync(folder(of: path)) }
+    static func syncFolder(of path: String) throws(StoreError) { try sync(StoreFile.folder(of: path)) }
 
     /// Deletes a file. Returns whether it existed.
     @discardableResult
@@ -41,9 +40,8 @@ enum Disk {
 
     /// Renames a file durably.
     static func move(_ path: String, to target: String) throws(StoreError) {
-        guard rename(path, target) == 0 else { throw failure(target) }
-        try syncFolder(of: target)
-        if folder(of: path) != folder(of: target) { try syncFolder(of: path) }
+        try StoreFile.move(path, to: target)
+        if StoreFile.folder(of: path) != StoreFile.folder(of: target) { try syncFolder(of: path) }
     }
 
     /// Returns the sorted names in a folder, or none if it does not exist.
@@ -63,15 +61,15 @@ enum Disk {
         return names.filter { $0 != "." && $0 != ".." }.sorted()
     }
 
-    private static func folder(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : String(path[..<slash])
-    }
-
     /// Converts the current `errno` to an error about `path`.
-    static func failure(_ path: String) -> StoreError {
-        let code = errno
-        return switch code {
+    static func failure(_ path: String) -> StoreError { .writing(path, errno) }
+}
+
+extension StoreError: FileFailure {
+    package static func reading(_ path: String, _ code: Int32) -> StoreError { writing(path, code) }
+
+    package static func writing(_ path: String, _ code: Int32) -> StoreError {
+        switch code {
         case ENOSPC, EDQUOT: .diskFull(file: path)
         case EROFS, EACCES, EPERM: .readOnly(file: path)
         case ENOENT, ENOTDIR: .cannotOpen(file: path, detail: String(cString: strerror(code)))
@@ -80,69 +78,36 @@ enum Disk {
     }
 }
 
-/// A read-only file descriptor that any thread can read at any offset.
-///
-/// A shard file keeps its descriptor for as long as its connection is open. Closing any descriptor of a file releases
-/// all of the process's locks on it, including SQLite's (fcntl(2), "Advisory record locking").
-final class ReadableFile: Sendable {
-    /// The size of the copy buffer: few system calls for little memory.
-    private static let chunkBytes = 256 << 10
+/// A shard file keeps one for as long as its connection is open. Closing any descriptor of a file releases all of the
+/// process's locks on it, including SQLite's (fcntl(2), "Advisory record locking").
+typealias StoreFile = OpenFile<StoreError>
+
+extension StoreFile {
+    /// The size of a piece of a copy: few system calls for little memory.
+    private static var chunkBytes: Int { 256 << 10 }
 
     /// The bytes after which a copy is synced. The log's next fsync may have to wait for all that is not.
-    private static let syncBytes: Int = 16 << 20
-
-    let path: String
-    private let descriptor: Int32
-
-    init(_ path: String) throws(StoreError) {
-        self.path = path
-        descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw Disk.failure(path) }
-    }
-
-    deinit { close(descriptor) }
-
-    var size: Int {
-        var status = stat()
-        return fstat(descriptor, &status) == 0 ? Int(status.st_size) : 0
-    }
+    private static var syncBytes: Int { 16 << 20 }
 
     /// Returns exactly `count` bytes, or `nil` if the file is too short or cannot be read.
     func bytes(at offset: Int, count: Int) -> [UInt8]? {
-        var isComplete = false
-        let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-            filled = max(0, pread(descriptor, buffer.baseAddress, count, off_t(offset)))
-            isComplete = filled == count
-        }
-        return isComplete ? bytes : nil
+        (try? read(count, at: offset)).flatMap { $0.count == count ? $0 : nil }
     }
 
     /// Copies a database to a new file that only this user can access, and syncs it. Unused bytes become zero.
     func copy(into target: String) throws(StoreError) {
-        let output = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard output >= 0 else { throw Disk.failure(target) }
-        defer { close(output) }
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 4096)
-        defer { buffer.deallocate() }
+        let output: StoreFile = try .creating(target)
         let pages: PageLayout? = bytes(at: 0, count: PageLayout.headerBytes).flatMap { PageLayout($0, fileBytes: size) }
-        var offset = 0
+        var offset: Int = 0
         while true {
-            let count = pread(descriptor, buffer.baseAddress, buffer.count, off_t(offset))
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw Disk.failure(path) }
-            if count == 0 { break }
-            pages?.clearUnusedBytes(in: UnsafeMutableRawBufferPointer(rebasing: buffer[..<count]), at: offset)
-            var written = 0
-            while written < count {
-                let done = write(output, buffer.baseAddress?.advanced(by: written), count - written)
-                if done < 0, errno == EINTR { continue }
-                guard done >= 0 else { throw Disk.failure(target) }
-                written += done
-            }
-            offset += count
-            guard !offset.isMultiple(of: Self.syncBytes) || fsync(output) == 0 else { throw Disk.failure(target) }
+            var chunk: [UInt8] = try read(Self.chunkBytes, at: offset)
+            if chunk.isEmpty { break }
+            chunk.withUnsafeMutableBytes { pages?.clearUnusedBytes(in: $0, at: offset) }
+            try output.write(chunk)
+            offset += chunk.count
+            if offset.isMultiple(of: Self.syncBytes) { try output.sync() }
         }
-        guard fsync(output) == 0 else { throw Disk.failure(target) }
+        try output.sync()
     }
 }
 

@@ -1,3 +1,5 @@
+import Files
+
 /// `shards/NNNN-GENERATION.db`: the applied state of one shard. Only the shard's applier uses it, through one
 /// connection with an exclusive lock.
 ///
@@ -27,7 +29,7 @@ package final class ShardFile {
     /// Whether the file is being copied. See ``freeze()``.
     package private(set) var isFrozen = false
     /// The descriptor used for copying.
-    private var readable: ReadableFile?
+    private var readable: StoreFile?
 
     // MARK: Opening
 
@@ -165,8 +167,8 @@ package final class ShardFile {
             throw .refused(file: path, detail: "one snapshot is taken at a time, between two transactions")
         }
         let index = try checkpoint()
-        let file: ReadableFile
-        if let readable { file = readable } else { file = try ReadableFile(path) }
+        let file: StoreFile
+        if let readable { file = readable } else { file = try StoreFile.reading(path) }
         readable = file
         isFrozen = true
         return FrozenFile(index: index, file: file)
@@ -181,7 +183,7 @@ package final class ShardFile {
 package struct FrozenFile: Sendable {
     /// The last entry applied to the file.
     package let index: UInt64
-    fileprivate let file: ReadableFile
+    fileprivate let file: StoreFile
 
     /// Opens the file for reading, on any thread.
     package func open() throws(StoreError) -> Connection { try Connection(unchanging: file.path) }

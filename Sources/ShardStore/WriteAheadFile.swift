@@ -1,3 +1,5 @@
+import Files
+
 #if canImport(Glibc)
     import Glibc
 #elseif canImport(Musl)
@@ -28,7 +30,7 @@ package enum WriteAheadFile {
     static func checkForDamage(of database: String) throws(StoreError) {
         let path = database + "-wal"
         guard Disk.exists(path) else { return }
-        guard let file = FrameReader(try ReadableFile(path)) else { return }
+        guard let file = FrameReader(try StoreFile.reading(path)) else { return }
         var checksum = file.checksum
         var position = 0
         while let frame = file.frame(position), file.isCurrent(frame) {
@@ -74,7 +76,7 @@ private struct FrameReader {
     private static let frameHeaderBytes = 24
     private static let magic: UInt32 = 0x377F_0682
 
-    private let file: ReadableFile
+    private let file: StoreFile
     private let pageBytes: Int
     private let isBigEndian: Bool
     private let salts: Checksum
@@ -82,7 +84,7 @@ private struct FrameReader {
     let checksum: Checksum
 
     /// Returns `nil` if the header is missing or invalid. SQLite ignores such a file.
-    init?(_ file: ReadableFile) {
+    init?(_ file: StoreFile) {
         guard let header = file.bytes(at: 0, count: Self.headerBytes) else { return nil }
         self.file = file
         let magic = Self.number(header, 0)

@@ -96,3 +96,39 @@ package struct AddressRange: Hashable, Sendable {
         return (address.high ^ first.high) & high == 0 && (address.low ^ first.low) & low == 0
     }
 }
+
+/// A host and a port, written `HOST:PORT` (`[HOST]:PORT` for IPv6).
+package struct HostPort: Hashable, Sendable, CustomStringConvertible {
+    /// A name or an address, without brackets.
+    package var host: String
+    /// 0 lets the system choose.
+    package var port: Int
+
+    /// Creates an address.
+    package init(host: String, port: Int) {
+        self.host = host
+        self.port = port
+    }
+
+    /// Maximum text length: a DNS name, brackets, a colon and a port.
+    private static let longestText = 253 + 2 + 6
+
+    /// `nil` when it is not `HOST:PORT` with a port of 0 to 65535.
+    package init?(_ text: String) {
+        guard text.utf8.count <= Self.longestText, let colon = text.lastIndex(of: ":"),
+            let port = Int(text[text.index(after: colon)...]),
+            (0...65535).contains(port)
+        else { return nil }
+        var host = String(text[..<colon])
+        if host.hasPrefix("["), host.hasSuffix("]") {
+            host = String(host.dropFirst().dropLast())
+        } else if host.contains(":") {
+            return nil
+        }
+        guard !host.isEmpty else { return nil }
+        self.init(host: host, port: port)
+    }
+
+    /// The `HOST:PORT` form.
+    package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+}

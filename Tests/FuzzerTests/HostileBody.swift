@@ -1,6 +1,7 @@
 import Checks
 import Foundation
 import FuzzedDecoders
+import HTTPServer
 import HashRing
 import Node
 

@@ -1,5 +1,6 @@
 import Foundation
 import FuzzedDecoders
+import HTTPServer
 import Node
 import Testing
 

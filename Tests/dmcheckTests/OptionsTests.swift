@@ -1,6 +1,7 @@
 import CheckClient
 import Foundation
 import Node
+import Pages
 import Testing
 import dmcheck
 

@@ -1,6 +1,7 @@
 import Foundation
 import Node
 import Testing
+import Values
 import dmcheck
 
 @Suite("Text output")

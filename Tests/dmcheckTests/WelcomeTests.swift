@@ -1,5 +1,6 @@
 import Node
 import Testing
+import Values
 import dmcheck
 
 @Suite("What a node says on a terminal")

@@ -25,7 +25,7 @@ package struct TypedField<Role, Value: FieldText>: Codable, Hashable, Sendable {
 
     package init(from decoder: any Decoder) throws {
         guard let value = Value(fieldText: try decoder.singleValueContainer().decode(String.self)) else {
-            throw InvalidFieldText(format: Value.fieldFormat)
+            throw InvalidFieldText(for: Value.self)
         }
         wrappedValue = value
     }
@@ -63,6 +63,8 @@ extension KeyedEncodingContainer {
 /// The text of a field is no value of its type. Only a path can cause this: the node checks other fields by their rules.
 package struct InvalidFieldText: Error {
     package let format: String
+
+    package init<Value: FieldText>(for _: Value.Type) { format = Value.fieldFormat }
 }
 
 /// A type that a ``TypedField`` may have.

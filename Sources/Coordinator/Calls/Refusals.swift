@@ -23,9 +23,6 @@ package enum Refusal: Error, Hashable, Sendable {
     case internalError(String)
 }
 
-/// Whether a failed mutation may have been applied.
-package enum DeliveryOutcome: String, Hashable, Sendable, CodedByProxy { case notApplied, unknown }
-
 /// The failure of a command or query: it was not executed, or its outcome is unknown.
 package struct Loss: Error, Hashable, Sendable, PackedRecord {
     package enum Reason: String, Hashable, Sendable, CodedByProxy { case noLeader, overloaded, tooLarge, fault }

@@ -1,4 +1,5 @@
 import HashRing
+import Values
 
 /// Who leads each shard, as far as this node knows. The coordinator publishes the table when it changes, so that a call
 /// can be forwarded without asking the coordinator.

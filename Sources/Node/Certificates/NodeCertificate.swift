@@ -1,7 +1,9 @@
 import Cryptography
 import Foundation
+import HTTPServer
 import NIOCore
 import NIOSSL
+import PeerNetwork
 
 /// A node's certificate and private key. The certificate is renewed. The key never changes, because peers identify the
 /// node by it.
@@ -87,5 +89,20 @@ enum IPAddress {
         case .v6(let address): withUnsafeBytes(of: address.address.sin6_addr) { Array($0) }
         default: nil
         }
+    }
+}
+
+extension PeerCertificates {
+    /// - Throws: ``CertificateMismatch`` if key, certificate and authority do not match, or an NIOSSL error.
+    package init(authority: Certificate, node: NodeCertificate) throws {
+        guard node.isWhole, let identity = PeerIdentity(node.certificate),
+            node.certificate.isSigned(by: authority.publicKey)
+        else { throw CertificateMismatch() }
+        let (certificate, key) = try node.forTLS()
+        try self.init(identity: identity, authority: authority.forTLS(), certificate: certificate, key: key)
+    }
+
+    package init(_ contents: CertificateFolder.Contents) throws {
+        try self.init(authority: contents.authority, node: contents.node)
     }
 }

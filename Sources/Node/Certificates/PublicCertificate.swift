@@ -1,5 +1,6 @@
 import Cryptography
 import Foundation
+import HTTPServer
 import Logging
 import NIOSSL
 import Synchronization
@@ -7,7 +8,7 @@ import Synchronization
 /// The operator's own certificate for the HTTP port (`--http-certificate`), usually from a public authority.
 ///
 /// Clients that ask for one of its host names get it. All others get the cluster's certificate.
-package final class PublicCertificate: Sendable {
+package final class PublicCertificate: CertificateByName {
     /// Paths of two PEM files.
     package struct Files: Sendable {
         /// The certificate, followed by its intermediates.
@@ -64,7 +65,7 @@ package final class PublicCertificate: Sendable {
     }
 
     /// The certificate and key for a client that asks for `serverName`; `nil` if the name is not covered.
-    func tls(for serverName: String) -> NIOSSLContextConfigurationOverride? {
+    package func tls(for serverName: String) -> NIOSSLContextConfigurationOverride? {
         loaded.withLock { $0.covers(serverName) ? $0.tls : nil }
     }
 
@@ -76,7 +77,7 @@ package final class PublicCertificate: Sendable {
     }
 
     /// Reloads the files until the task is cancelled.
-    func watch() async {
+    package func watch() async {
         while (try? await Task.sleep(for: Self.reloadInterval)) != nil { reload() }
     }
 

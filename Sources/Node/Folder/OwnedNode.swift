@@ -4,6 +4,7 @@ import Coding
 import Coordinator
 import Cryptography
 import Foundation
+import HTTPServer
 import ShardStore
 
 /// A member on this machine, as accessed by the user that runs it. That user manages operators without a token, because

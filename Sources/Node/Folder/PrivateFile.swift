@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// File operations for the data folder. Files are private (`0600` in a `0700` folder) and writes are durable.
@@ -77,7 +78,7 @@ enum PrivateFile {
 
 extension StartError: FileFailure {
     /// The error for a failed write with `errno` value `code`.
-    static func writing(_ path: String, _ code: Int32) -> StartError {
+    package static func writing(_ path: String, _ code: Int32) -> StartError {
         switch code {
         case ENOSPC, EDQUOT:
             StartError("no space left to write \(path)", remedy: "free space on its disk, then start again")
@@ -94,7 +95,7 @@ extension StartError: FileFailure {
     }
 
     /// The error for a failed read with `errno` value `code`.
-    static func reading(_ path: String, _ code: Int32) -> StartError {
+    package static func reading(_ path: String, _ code: Int32) -> StartError {
         switch code {
         case EACCES, EPERM:
             StartError(

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import Cryptography
+import HTTPServer
 import HashRing
 import NIOCore
 import ShardStore

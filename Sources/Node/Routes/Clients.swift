@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 
 /// Registering, showing and managing clients.
 extension Endpoints {
@@ -40,11 +41,11 @@ extension Endpoints {
 
     private func register(_ operation: RegisterClient, _ call: Call) async throws -> Answer {
         guard let id = ClientID(operation.id) else {
-            throw Problem.invalidFields("id must be 1 to 19 decimal digits without a leading zero.", field: "id")
+            throw HTTPProblem.invalidFields("id must be 1 to 19 decimal digits without a leading zero.", field: "id")
         }
         let given = operation.registration
         guard let secret = SecretHash(ofSecret: given.secret.utf8) else {
-            throw Problem.invalidFields("secret has an invalid format.", field: "secret")
+            throw HTTPProblem.invalidFields("secret has an invalid format.", field: "secret")
         }
         let registration = Checks.Registration(
             screenName: given.screenName, secret: secret, capability: given.capability.map { Checks.Capability($0) },

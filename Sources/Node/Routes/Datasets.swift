@@ -3,6 +3,7 @@ import Checks
 import Coding
 import Coordinator
 import Cryptography
+import HTTPServer
 import Tables
 
 /// Datasets: adding them, and reading their progress, their answer tables and their graphs.
@@ -64,9 +65,9 @@ extension Endpoints {
         do {
             hasReplaced = try await upload.store(file.bytes, with: access(call))
         } catch let error as TableError {
-            throw Problem(error).closing()
+            throw HTTPProblem(error).closing()
         } catch let refusal as Refusal {
-            throw Problem(refusal, trace: call.trace.traceID).closing()
+            throw HTTPProblem(refusal, trace: call.trace.traceID).closing()
         }
         do {
             return Answer(hasReplaced ? 200 : 201, try await summary(of: name, call, patiently: true))
@@ -92,7 +93,7 @@ extension Endpoints {
         return (record, progress.rows)
     }
 
-    private static let replacedMeanwhile: Problem = .unavailable("The dataset has just been replaced or deleted.")
+    private static let replacedMeanwhile: HTTPProblem = .unavailable("The dataset has just been replaced or deleted.")
 
     private func export(_ operation: ExportDataset, _ call: Call) async throws -> Answer {
         let format: TableFormat = operation.format ?? .csv

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import Cryptography
+import HTTPServer
 import HashRing
 import Tables
 
@@ -21,11 +22,14 @@ package struct Endpoints: Sendable {
 
     /// The table that feeds both the router and the OpenAPI document.
     package func table() -> RouteTable {
-        let topics = [
+        let first: [[Route]] = [
             clients, leases, results, imports, users, marks, services, settings, reverts, operators, cluster, figures,
-            exports, backups, health, dashboard, publicPages, trust, datasets,
+            exports, backups, health,
         ]
-        let routes = Array(topics.joined())
+        let last: [[Route]] = [trust, datasets]
+        let operations: RouteTable = RouteTable(Array((first + last).joined()))
+        let pages: [[Route]] = [dashboard(reading: operations), publicPages(reading: operations)]
+        let routes: [Route] = Array((first + pages + last).joined())
         return RouteTable(routes + [OpenAPIDocument.route(describing: routes)])
     }
 }
@@ -59,7 +63,7 @@ extension API.Page {
     }
 
     /// One page of a list in memory. The cursor is an offset.
-    init<Record>(_ page: PageRequest, of records: [Record], _ item: (Record) -> Item) throws(Problem) {
+    init<Record>(_ page: PageRequest, of records: [Record], _ item: (Record) -> Item) throws(HTTPProblem) {
         var first = 0
         if let cursor = page.cursor {
             guard let text = String(validating: cursor, as: UTF8.self), let position = Int(text), position >= 0 else {

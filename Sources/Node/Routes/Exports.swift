@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Tables
 
 /// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
@@ -46,24 +47,25 @@ extension Endpoints {
         return try await stream(format, readers)
     }
 
-    /// The platforms that have users, each with its service for `dm`. There is at least one.
+    /// The platforms that have users, each with its service for `dm`. The first is left out only if others have some.
     private func platformsWithUsers(for call: Call) async throws -> [(Platform, ServiceName)] {
         func hasUsers(_ service: ServiceName) async throws -> Bool {
             let counts: ShardCounts = try await call.run(CountsCall(service: service))
             return counts.unmarked + counts.pending + counts.bucketed + counts.leased + counts.done + counts.failed > 0
         }
         let registry: Registry = try await call.run(RegistryReadCall())
-        var found: [(Platform, ServiceName)] = []
-        for platform in Platform.allCases {
+        var later: [(Platform, ServiceName)] = []
+        for platform in Platform.allCases where platform != .first {
             let name: ServiceName = Question.dm.service(on: platform)
             // An operator may have given the name to another service before the platform had one.
             if registry.service(name)?.platform != platform {
-                found.append((platform, .dmcheck))
+                later.append((platform, .dmcheck))
             } else if try await hasUsers(name) {
-                found.append((platform, name))
+                later.append((platform, name))
             }
         }
-        return found.isEmpty ? [(.first, .dmcheck)] : found
+        if later.contains(where: { $1 != .dmcheck }), try await !hasUsers(.dmcheck) { return later }
+        return [(.first, .dmcheck)] + later
     }
 
     private func exportFollows(_ operation: Export, _ call: Call, as format: GraphFormat) async throws -> Answer {

@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Synchronization
 import Tables
 
@@ -138,7 +139,7 @@ extension ShardCounts {
 }
 
 extension Stats {
-    fileprivate init(_ report: StatisticsReport) {
+    init(_ report: StatisticsReport) {
         self.init()
         let totals = report.statistics.totals
         let tasks = totals.tasks

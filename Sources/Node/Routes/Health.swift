@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import Cryptography
+import HTTPServer
 
 /// Health, readiness and the authority.
 extension Endpoints {
@@ -10,7 +11,7 @@ extension Endpoints {
             Route(ShowReadiness.self) { _, call in
                 let reasons: [String] = try await call.run(ReadinessCall())
                 guard reasons.isEmpty else {
-                    var problem = Problem.unavailable(reasons.joined(separator: "; "))
+                    var problem = HTTPProblem.unavailable(reasons.joined(separator: "; "))
                     problem.reasons = reasons
                     throw problem
                 }
@@ -20,7 +21,7 @@ extension Endpoints {
                 guard let registry = environment.registry(),
                     let certificate = try? Certificate(der: registry.secrets.authorityCertificate)
                 else {
-                    throw Problem.unavailable("This node has no registry yet.")
+                    throw HTTPProblem.unavailable("This node has no registry yet.")
                 }
                 return .with {
                     $0.certificate = certificate.pem

@@ -1,4 +1,5 @@
 import Checks
+import HTTPServer
 import Tables
 
 /// The valid and invalid rows of one part of a list of users.
@@ -17,7 +18,7 @@ package struct ImportBatch: Sendable {
     }
 
     /// Validates a row of the `users` array of a JSON body. Unknown fields make it invalid.
-    package mutating func judge(_ row: JSONValue, line: Int) {
+    package mutating func judge(_ row: ParsedJSON, line: Int) {
         var screenName: String?
         var accountID: String?
         for member in row.members {
@@ -47,34 +48,7 @@ package struct ImportBatch: Sendable {
     }
 }
 
-extension JSONValue {
-    /// The source text of the value. Objects and arrays are truncated for display.
-    var text: ArraySlice<UInt8> {
-        let start = Int(node.start)
-        switch node.kind {
-        case .array, .object: return bracketed(document.bytes[start...].prefix(TableLimits.shownCharacters * 4))
-        case .null, .false, .true, .number, .string: return document.bytes[start..<start + Int(node.length)]
-        }
-    }
-
-    /// The bytes up to the matching closing bracket, or all bytes if it is not among them.
-    private func bracketed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-        var depth = 0
-        var isText = false
-        var isEscaped = false
-        for (index, byte) in zip(bytes.indices, bytes) {
-            switch byte {
-            case _ where isEscaped: isEscaped = false
-            case UInt8(ascii: "\\"): isEscaped = isText
-            case UInt8(ascii: "\""): isText.toggle()
-            case _ where isText: continue
-            case UInt8(ascii: "["), UInt8(ascii: "{"): depth += 1
-            case UInt8(ascii: "]"), UInt8(ascii: "}"):
-                depth -= 1
-                if depth == 0 { return bytes[...index] }
-            default: break
-            }
-        }
-        return bytes
-    }
+extension ParsedJSON {
+    /// As much of the source text as the report of an invalid row can show.
+    var text: ArraySlice<UInt8> { text(upTo: TableLimits.shownCharacters * 4) }
 }

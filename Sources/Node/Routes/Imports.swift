@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Tables
 
 /// Adding users, as JSON or as a file of any length.
@@ -62,11 +63,11 @@ extension Endpoints {
         } catch {
             // The count in the answer includes the batch that was under way.
             try? await settle()
-            var problem: Problem
+            var problem: HTTPProblem
             switch error {
-            case let error as TableError: problem = Problem(error)
+            case let error as TableError: problem = HTTPProblem(error)
             case let error as MalformedCall: problem = error.problem
-            case let refusal as Refusal: problem = Problem(refusal, trace: call.trace.traceID)
+            case let refusal as Refusal: problem = HTTPProblem(refusal, trace: call.trace.traceID)
             default: throw error
             }
             if isPartlyStored {

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coding
 import Coordinator
+import HTTPServer
 import NIOHTTP1
 
 /// Taking, showing, renewing and giving back leases.
@@ -41,7 +42,7 @@ extension Endpoints {
     func leaseID(_ text: String, _ call: Call) async throws -> LeaseID {
         if let lease = LeaseID(text) { return lease }
         try await call.run(AuthenticationCall(counting: .unknownBucket))
-        throw Problem.leaseGone
+        throw HTTPProblem.leaseGone
     }
 
     private func grant(_ request: LeaseRequest, _ call: Call) async throws -> Answer {
@@ -76,7 +77,7 @@ extension Endpoints {
             return try await call.run(now)
         }
         if case .failure(.timeout(.notApplied)) = result, PeerPresence.current?.isGone == true {
-            throw Problem.unavailable(
+            throw HTTPProblem.unavailable(
                 "The wait was cut short: the node is shutting down, or the client has closed its side.")
         }
         return try result.get()

@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Tables
 
 /// Marking users for a service, rechecking them, and counting.
@@ -122,7 +123,7 @@ extension Endpoints {
                 registry.service(name) == nil && registry.stateVersion < StateVersion.datasets
                 ? "The service \(name) comes when every node has the new program; finish the upgrade."
                 : "The service \(name) is missing, revoked or of another kind; name a service instead of a question."
-            throw MalformedCall(Problem(slug: .conflict, detail: detail))
+            throw MalformedCall(HTTPProblem(slug: .conflict, detail: detail))
         }
     }
 
@@ -139,7 +140,7 @@ extension Endpoints {
 }
 
 extension Counts {
-    fileprivate init(_ counts: ShardCounts, now: Timestamp) {
+    init(_ counts: ShardCounts, now: Timestamp) {
         self.init()
         unmarked = counts.unmarked
         pending = counts.pending

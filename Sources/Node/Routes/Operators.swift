@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Logging
 
 /// Managing operators. The data folder's Unix socket also serves these routes, without a token.

@@ -1,5 +1,6 @@
 import API
 import Checks
+import HTTPServer
 
 /// One of `CheckResult.detailFields`, ready to validate values.
 package struct DetailField: Sendable {
@@ -11,7 +12,7 @@ package struct DetailField: Sendable {
     package init(_ field: FieldDescription) { (name, schema) = (field.name, JSONSchema(field.shape, field.rule)) }
 
     /// Returns the value to store, or `nil` if it breaks the field's rule.
-    package func read(_ value: JSONValue) -> EventRecord.Value? {
+    package func read(_ value: ParsedJSON) -> EventRecord.Value? {
         guard (try? schema.check(value)) != nil else { return nil }
         return switch schema {
         case .string: value.string.map { .text($0) }
@@ -26,7 +27,7 @@ package struct DetailField: Sendable {
 // MARK: Showing a result
 
 extension EventRecord.Value {
-    var json: API.JSONValue {
+    var json: JSONValue {
         switch self {
         case .text(let text): .string(text)
         case .number(let number): .integer(Int64(number))

@@ -2,6 +2,7 @@ import API
 import Checks
 import Coding
 import Coordinator
+import HTTPServer
 import Tables
 import Values
 
@@ -69,7 +70,7 @@ private struct ReportRows {
         positions.reserveCapacity(capacity)
     }
 
-    mutating func judge(_ value: JSONValue) {
+    mutating func judge(_ value: ParsedJSON) {
         defer { count += 1 }
         var fault: String?
         var row = ReportRow()
@@ -149,7 +150,7 @@ private struct ReportRow {
 
     /// Parses a row in one pass. Returns `false` if it is malformed, and sets `fault` if a known field is the cause.
     @inline(__always)
-    mutating func read(_ value: JSONValue, fault: inout String?) -> Bool {
+    mutating func read(_ value: ParsedJSON, fault: inout String?) -> Bool {
         guard value.kind == .object else { return false }
         var screenName: ShortText?
         var verdict: ShortText?
@@ -192,7 +193,7 @@ private struct ReportRow {
     }
 
     /// Reads an array of words, or one text with spaces between them.
-    private static func words(in value: JSONValue) -> [String]? {
+    private static func words(in value: ParsedJSON) -> [String]? {
         // No known word has other characters, and comparing them can take quadratic time.
         func isPlain(_ word: String) -> Bool { word.utf8.allSatisfy { $0 < 0x80 } }
         if let text = value.string {
@@ -225,7 +226,7 @@ private struct ListFields {
     func firstInvalidName(on platform: Platform) -> Int? { related.firstIndex { $0?.screenName.platform != platform } }
 
     /// Returns `false` for an unknown field, and sets `fault` for a malformed one.
-    mutating func read(_ key: JSONKey, _ value: JSONValue, fault: inout String?) -> Bool {
+    mutating func read(_ key: JSONKey, _ value: ParsedJSON, fault: inout String?) -> Bool {
         if key == "related" {
             fault = value.kind == .array ? readUsers(value) : "related"
         } else if key == "outcome" {
@@ -245,7 +246,7 @@ private struct ListFields {
     }
 
     /// Returns the path of the first malformed entry.
-    private mutating func readUsers(_ entries: JSONValue) -> String? {
+    private mutating func readUsers(_ entries: ParsedJSON) -> String? {
         for (index, entry) in entries.elements.enumerated() {
             let account = entry.count > 1 ? entry["accountID"]?.shortText.flatMap { AccountID($0) } : nil
             guard let text = entry["screenName"]?.shortText, entry.count == (account == nil ? 1 : 2) else {

@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 
 /// The origin of a verdict, a client's observations, and reverts.
 extension Endpoints {

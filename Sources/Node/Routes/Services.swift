@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Values
 
 /// Services: kinds of checks, made and changed at run time.
@@ -89,7 +90,7 @@ extension ServiceSettingName {
         }
     }
 
-    fileprivate func stored(_ value: API.JSONValue) -> Int? {
+    fileprivate func stored(_ value: JSONValue) -> Int? {
         switch form {
         case .integer: Int(value.text)
         case .share: Double(value.text).map { Int(($0 * Double(ServiceSettings.wholeShare)).rounded()) }
@@ -98,7 +99,7 @@ extension ServiceSettingName {
         }
     }
 
-    fileprivate func shown(_ stored: Int) -> API.JSONValue {
+    fileprivate func shown(_ stored: Int) -> JSONValue {
         switch form {
         case .integer: .integer(Int64(stored))
         case .share: .number(Double(stored) / Double(ServiceSettings.wholeShare))

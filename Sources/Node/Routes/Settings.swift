@@ -2,6 +2,7 @@ import API
 import Checks
 import Coordinator
 import Cryptography
+import HTTPServer
 import Synchronization
 
 /// The cluster's settings and invites.

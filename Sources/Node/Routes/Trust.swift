@@ -1,6 +1,7 @@
 import API
 import Checks
 import Coordinator
+import HTTPServer
 import Tables
 import Values
 
@@ -20,7 +21,7 @@ extension Endpoints {
     }
 
     /// Reads the clients, as many as the public figures do, and finds the groups among them.
-    func agreementGroups(for call: Call) async throws -> [AgreementGroup] {
+    private func agreementGroups(for call: Call) async throws -> [AgreementGroup] {
         var compared: [ClientRecord] = []
         var page = PageRequest(limit: PublicFigures.clientsPerPage)
         for _ in 0..<PublicFigures.maximumClientPages {
@@ -71,7 +72,7 @@ private struct KnownImport {
     /// One for each valid row of the batch.
     var answers: [KnownAnswer] = []
 
-    mutating func judge(_ row: JSONValue, line: Int) {
+    mutating func judge(_ row: ParsedJSON, line: Int) {
         let account = row["accountID"]
         guard let name = row["screenName"]?.string, let word = row["verdict"]?.string,
             row.count == (account == nil ? 2 : 3)

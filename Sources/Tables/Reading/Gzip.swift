@@ -1,4 +1,5 @@
 import CZlib
+import Files
 
 /// Unpacks a gzip file block by block. The file may have several members, as `cat a.gz b.gz` gives.
 final class Gzip {
@@ -32,7 +33,7 @@ final class Gzip {
     /// The next bytes, possibly none; `nil` at the end.
     func next() throws(TableError) -> [UInt8]? {
         if input.isEmpty {
-            input = try file.read(at: offset)[...]
+            input = try file.read(TableLimits.blockBytes, at: offset)[...]
             offset += input.count
             if input.isEmpty, isBetweenMembers { return nil }
         }

@@ -1,3 +1,5 @@
+import Files
+
 /// Reads people's files: CSV and its relatives, JSON, workbooks, and each of them gzipped.
 ///
 /// The stages are bytes (``Gzip``), text (``TextEncoding``), records (``CSVRecords``, ``JSONRecords``, ``SheetParser``)
@@ -61,10 +63,10 @@ package enum TableReader {
     ) async throws
         -> ScratchFile
     {
-        let file = try ScratchFile(in: options.scratchFolder)
-        try file.append(beginning)
+        let file = try ScratchFile.nameless(in: options.scratchFolder)
+        try file.write(beginning)
         while !hasEnded, let chunk = try await next() {
-            try file.append(chunk)
+            try file.write(chunk)
             try TableLimits.check(unpacked: file.size, packed: file.size)
         }
         return file

@@ -1,5 +1,6 @@
 import CExpat
 import CZip
+import Files
 import Foundation
 
 /// The ZIP archive of a workbook. Its parts are unpacked piece by piece.
@@ -11,7 +12,7 @@ final class Archive {
 
     init(_ file: ScratchFile) throws(TableError) {
         // The library closes the descriptor that it is given.
-        let copy = fcntl(file.descriptor, F_DUPFD_CLOEXEC, 0)
+        let copy = fcntl(file.number, F_DUPFD_CLOEXEC, 0)
         guard let archive = zip_fdopen(copy, 0, nil) else {
             close(copy)
             throw Self.damaged

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// A date as a sheet has it: days since the end of 1899, with the time of day as the fraction.
@@ -150,8 +151,8 @@ struct SharedStrings {
     private var count: Int = 0
 
     init(scratchFolder: String) throws(TableError) {
-        texts = PagedFile(try ScratchFile(in: scratchFolder))
-        ends = PagedFile(try ScratchFile(in: scratchFolder))
+        texts = PagedFile(try .nameless(in: scratchFolder))
+        ends = PagedFile(try .nameless(in: scratchFolder))
         try ends.append([UInt8](repeating: 0, count: 8))
     }
 
@@ -173,6 +174,8 @@ struct SharedStrings {
 /// A temporary file with a cache of 8 MiB.
 private struct PagedFile {
     private let file: ScratchFile
+    /// The bytes in the file.
+    private var written: Int = 0
     /// What is not written yet; less than a page.
     private var tail: [UInt8] = []
     /// A page can only be in the slot of its number.
@@ -182,13 +185,14 @@ private struct PagedFile {
 
     init(_ file: ScratchFile) { self.file = file }
 
-    var size: Int { file.size + tail.count }
+    var size: Int { written + tail.count }
 
     mutating func append(_ bytes: [UInt8]) throws(TableError) {
         tail += bytes
         let whole = tail.count - tail.count % Self.pageBytes
         guard whole > 0 else { return }
-        try file.append(Array(tail[..<whole]))
+        try file.write(Array(tail[..<whole]))
+        written += whole
         tail.removeFirst(whole)
     }
 
@@ -199,7 +203,7 @@ private struct PagedFile {
             let slot = page % slots.count
             if slots[slot].page != page {
                 let start = page * Self.pageBytes
-                slots[slot] = (page, start < file.size ? try file.read(at: start, count: Self.pageBytes) : tail)
+                slots[slot] = (page, start < written ? try file.read(Self.pageBytes, at: start) : tail)
             }
             let part = slots[slot].bytes.dropFirst(offset).prefix(range.count - bytes.count)
             guard !part.isEmpty else { throw .local("a temporary file has become shorter; try again") }

@@ -1,4 +1,5 @@
 import CXlsxWriter
+import Files
 import Foundation
 
 /// Writes a workbook of one sheet. The library keeps one row in memory, and the others in a temporary file.
@@ -7,15 +8,14 @@ final class WorkbookWriter {
     private var workbook: UnsafeMutablePointer<lxw_workbook>?
     private let sheet: UnsafeMutablePointer<lxw_worksheet>
     private var dateFormats: [SheetDate.Form: UnsafeMutablePointer<lxw_format>] = [:]
-    private let file: (descriptor: Int32, path: String)
-    private let folder: String
+    private let output: (file: ScratchFile, path: String)
     private var row: lxw_row_t = 0
 
     /// In characters. A date in a narrower column is shown as `###`.
     private static let columnWidth: Double = 20
 
     init(headings: [String], sheet name: String, scratchFolder: String) throws(TableError) {
-        let file = try ScratchFile.create(in: scratchFolder)
+        let file = try ScratchFile.temporary(in: scratchFolder)
         var options = lxw_workbook_options()
         options.constant_memory = 1
         var tmpdir = Array(scratchFolder.utf8CString)
@@ -25,16 +25,14 @@ final class WorkbookWriter {
             return workbook_new_opt(file.path, &options)
         }
         guard let workbook, let sheet = workbook_add_worksheet(workbook, name) else {
-            let failure = ScratchFile.failure(in: scratchFolder)
+            let failure = TableError.writing(scratchFolder, errno)
             lxw_workbook_free(workbook)
-            close(file.descriptor)
             unlink(file.path)
             throw failure
         }
         self.workbook = workbook
         self.sheet = sheet
-        self.file = file
-        folder = scratchFolder
+        output = file
         for form in SheetDate.Form.allCases {
             dateFormats[form] = workbook_add_format(workbook)
             format_set_num_format(dateFormats[form], form.rawValue)
@@ -47,8 +45,7 @@ final class WorkbookWriter {
     deinit {
         // Only closing releases the library's temporary file.
         if let workbook { workbook_close(workbook) }
-        close(file.descriptor)
-        unlink(file.path)
+        unlink(output.path)
     }
 
     func add(_ cells: [Cell]) throws(TableError) {
@@ -75,13 +72,11 @@ final class WorkbookWriter {
         let status = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: workbook_close(workbook).rawValue) }
         }
-        unlink(file.path)
+        unlink(output.path)
         try check(lxw_error(status))
         var offset = 0
         while true {
-            guard let bytes = ScratchFile.read(file.descriptor, at: offset, count: TableLimits.blockBytes) else {
-                throw ScratchFile.failure(in: folder)
-            }
+            let bytes: [UInt8] = try output.file.read(TableLimits.blockBytes, at: offset)
             if bytes.isEmpty { return }
             offset += bytes.count
             try await write(bytes)
@@ -91,7 +86,7 @@ final class WorkbookWriter {
     private func check(_ status: lxw_error) throws(TableError) {
         guard status != LXW_NO_ERROR else { return }
         throw .local(
-            "the workbook cannot be written in \(folder) (\(String(cString: lxw_strerror(status)))); "
+            "the workbook cannot be written in \(output.file.path) (\(String(cString: lxw_strerror(status)))); "
                 + "check the free space, or write .csv instead")
     }
 

@@ -3,6 +3,7 @@ import Dispatch
 import Foundation
 import Node
 import Synchronization
+import Values
 
 /// Prints a volunteer's notices, one per line, and a progress line on a terminal.
 final class WorkJournal: Sendable {

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// Where a command writes a table or a graph: a file that appears whole or not at all, or standard output.
@@ -17,7 +18,7 @@ struct OutputFile: Sendable {
         guard !isFolder.boolValue else { throw CommandFailure("\(path) is a folder; give the name of a file") }
         guard access(Self.target(of: path).deletingLastPathComponent().path, W_OK | X_OK) == 0,
             !exists || access(path, W_OK) == 0
-        else { throw Self.failure(path, errno) }
+        else { throw .writing(path, errno) }
     }
 
     /// A link stays a link: the file that it leads to is replaced.
@@ -39,23 +40,29 @@ struct OutputFile: Sendable {
         let part: String = target.deletingLastPathComponent().appending(path: ".dmcheck-\(UUID().uuidString).part").path
         var old = stat()
         let exists: Bool = stat(target.path, &old) == 0
-        let descriptor: Int32 = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists || isPrivate ? 0o600 : 0o666)
-        guard descriptor >= 0 else { throw Self.failure(path, errno) }
-        defer {
-            close(descriptor)
-            unlink(part)
-        }
+        let file: OpenFile<CommandFailure> = try .creating(
+            part, mode: exists || isPrivate ? 0o600 : 0o666, shownAs: path)
+        defer { unlink(part) }
         let result: Result = try await produce { bytes in
             try Task.checkCancellation()
-            if let fault = Terminal.writeAll(bytes, to: descriptor) { throw Self.failure(path, fault) }
+            try file.write(bytes)
         }
-        guard !exists || isPrivate || fchmod(descriptor, old.st_mode & 0o777) == 0, fsync(descriptor) == 0,
-            rename(part, target.path) == 0
-        else { throw Self.failure(path, errno) }
+        if exists, !isPrivate, fchmod(file.number, old.st_mode & 0o777) != 0 {
+            throw CommandFailure.writing(path, errno)
+        }
+        try file.sync()
+        guard rename(part, target.path) == 0 else { throw CommandFailure.writing(path, errno) }
         return result
     }
+}
 
-    private static func failure(_ path: String, _ code: Int32) -> CommandFailure {
+extension CommandFailure: FileFailure {
+    package static func reading(_ path: String, _ code: Int32) -> CommandFailure {
+        CommandFailure(
+            "cannot read \(path): \(String(cString: strerror(code)).lowercased()); check its name and permissions")
+    }
+
+    package static func writing(_ path: String, _ code: Int32) -> CommandFailure {
         CommandFailure("cannot write \(path): \(String(cString: strerror(code)).lowercased()); choose another place")
     }
 }

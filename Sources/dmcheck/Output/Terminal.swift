@@ -2,6 +2,7 @@ import CheckClient
 import Foundation
 import Logging
 import Node
+import Values
 
 /// Standard output and standard error. All text for people passes through here and is escaped with
 /// ``Swift/StringProtocol/shown(keepingLines:)``.

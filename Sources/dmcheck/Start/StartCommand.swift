@@ -1,7 +1,9 @@
 import ArgumentParser
 import Foundation
+import HTTPServer
 import Logging
 import Node
+import Pages
 import Values
 
 struct StartCommand: AsyncParsableCommand {

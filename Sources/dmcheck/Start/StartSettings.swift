@@ -2,7 +2,9 @@ import ArgumentParser
 import CheckClient
 import Configuration
 import Foundation
+import HTTPServer
 import Node
+import Pages
 import Values
 
 /// The settings of `dmcheck start`. In order of precedence they come from flags, `DMCHECK_*` variables, the JSON file

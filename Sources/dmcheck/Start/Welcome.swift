@@ -1,6 +1,7 @@
 import CheckClient
 import Foundation
 import Node
+import Values
 
 /// What a node tells the person who has started it on a terminal.
 package enum Welcome {

@@ -9,6 +9,7 @@ import Logging
 import NIOHTTP1
 import NIOPosix
 import Node
+import PeerNetwork
 import Synchronization
 import TestSupport
 import Testing

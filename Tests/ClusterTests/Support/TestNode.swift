@@ -7,6 +7,7 @@ import NIOSSL
 import Node
 import TestSupport
 import Testing
+import Values
 
 /// A whole node in this process: its own folder, real TLS on a free port, real SQLite on disk, and a clock that stands still
 /// until the test moves it.

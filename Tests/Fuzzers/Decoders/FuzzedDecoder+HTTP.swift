@@ -1,6 +1,7 @@
 import Checks
 import Coordinator
 import Cryptography
+import HTTPServer
 import Logging
 import NIOHTTP1
 import Node
@@ -13,7 +14,7 @@ extension FuzzedDecoder {
         try walk(document.root)
     }
 
-    private static func walk(_ value: JSONValue) throws(ViolatedGuarantee) {
+    private static func walk(_ value: ParsedJSON) throws(ViolatedGuarantee) {
         switch value.kind {
         case .null: break
         case .true, .false: try expect(value.boolean != nil, "a boolean has a value")
@@ -51,7 +52,7 @@ extension FuzzedDecoder {
             else { return }
             let route = routes.routes[position]
             guard let query = try? QueryValues(target.query, for: route.query) else { return }
-            var value: JSONValue?
+            var value: ParsedJSON?
             switch route.body {
             case .none, .file: break
             case .json(let schema, _, _), .jsonOrRows(let schema, _):
@@ -68,7 +69,7 @@ extension FuzzedDecoder {
             } catch {
                 // Anything else would be answered 500.
                 try expect(
-                    error is Problem || error is MalformedCall || error is Refusal || error is JSONFieldError,
+                    error is HTTPProblem || error is MalformedCall || error is Refusal || error is JSONFieldError,
                     "\(route.path.text) threw \(error)")
             }
         })

@@ -2,6 +2,8 @@ import Coordinator
 import Cryptography
 import Foundation
 import Node
+import PeerNetwork
+import Values
 
 /// Decoders of join requests and their answers.
 extension FuzzedDecoder {

@@ -3,6 +3,7 @@ import Coordinator
 import NIOCore
 import NIOEmbedded
 import Node
+import PeerNetwork
 
 /// Decoders of the messages on links between nodes.
 extension FuzzedDecoder {

@@ -2,6 +2,7 @@ import Cryptography
 import Foundation
 import HashRing
 import Node
+import PeerNetwork
 import Testing
 
 @Suite("The authority moves into the registry")

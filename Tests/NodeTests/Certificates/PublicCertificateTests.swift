@@ -1,9 +1,11 @@
 import Cryptography
 import Foundation
+import HTTPServer
 import Logging
 import NIOSSL
 import Node
 import Testing
+import Values
 
 @Suite("A public certificate")
 final class PublicCertificateTests {

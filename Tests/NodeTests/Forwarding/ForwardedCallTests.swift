@@ -1,4 +1,5 @@
 import Coding
+import HTTPServer
 import NIOHTTP1
 import Node
 import Testing

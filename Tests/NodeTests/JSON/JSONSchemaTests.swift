@@ -1,3 +1,4 @@
+import HTTPServer
 import Node
 import Testing
 
@@ -74,14 +75,14 @@ struct JSONSchemaTests {
         #expect(Self.problem("{")?.field == nil)
     }
 
-    private static func problem(_ text: String) -> Problem? {
+    private static func problem(_ text: String) -> HTTPProblem? {
         do {
             try schema.check(JSONDocument(parsing: Array(text.utf8)).root)
             return nil
         } catch let error as JSONSyntaxError {
-            return Problem(error)
+            return HTTPProblem(error)
         } catch let error as JSONFieldError {
-            return Problem(error)
+            return HTTPProblem(error)
         } catch {
             Issue.record(error)
             return nil

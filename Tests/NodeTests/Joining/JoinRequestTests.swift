@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import HashRing
 import Node
+import PeerNetwork
 import Testing
 
 @Suite("Join requests")

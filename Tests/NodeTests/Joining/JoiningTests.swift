@@ -4,7 +4,9 @@ import HashRing
 import Logging
 import NIOCore
 import Node
+import PeerNetwork
 import Testing
+import Values
 
 @Suite("Joining by address and token", .timeLimit(.minutes(1)))
 struct JoiningTests {

@@ -1,6 +1,8 @@
 import NIOCore
 import Node
+import PeerNetwork
 import Testing
+import Values
 
 @Suite("The DNS cache of the gossip socket")
 struct HostCacheTests {

@@ -2,7 +2,9 @@ import HashRing
 import NIOCore
 import NIOPosix
 import Node
+import PeerNetwork
 import Testing
+import Values
 
 @Suite("Datagrams between peers", .timeLimit(.minutes(1)))
 struct PeerDatagramTests {

@@ -2,6 +2,7 @@ import Foundation
 import HashRing
 import NIOCore
 import Node
+import PeerNetwork
 import SeededRandom
 import Testing
 

@@ -2,6 +2,7 @@ import HashRing
 import NIOCore
 import NIOPosix
 import Node
+import PeerNetwork
 import Testing
 
 @Suite("Links between peers", .timeLimit(.minutes(1)))

@@ -3,6 +3,7 @@ import Foundation
 import HashRing
 import NIOCore
 import Node
+import PeerNetwork
 import Testing
 
 @Suite("A link requires a member's key", .timeLimit(.minutes(1)))

@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Node
+import PeerNetwork
 import Testing
 
 @Suite("Silent connections do not keep members out", .timeLimit(.minutes(1)))

@@ -1,4 +1,5 @@
 import Coordinator
+import HTTPServer
 import NIOCore
 import Node
 import SeededRandom

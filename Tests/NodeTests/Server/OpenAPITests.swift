@@ -1,3 +1,4 @@
+import HTTPServer
 import Node
 import Testing
 
@@ -42,7 +43,7 @@ struct OpenAPITests {
                 }
                 for problem in route.problems {
                     let schema = answers.schema(
-                        "\(route.method)", route.path.text, problem.status, type: Problem.contentType)
+                        "\(route.method)", route.path.text, problem.status, type: HTTPProblem.contentType)
                     #expect(schema?["$ref"]?.string == "#/components/schemas/Problem", "\(call) \(problem)")
                 }
             }

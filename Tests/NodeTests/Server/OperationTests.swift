@@ -1,5 +1,6 @@
 import API
 import Foundation
+import HTTPServer
 import Node
 import Testing
 
@@ -35,12 +36,12 @@ struct OperationTests {
     }
 
     /// A row of each form, with all declared fields.
-    private static func fullRows(of shape: Shape) -> [API.JSONValue] {
+    private static func fullRows(of shape: Shape) -> [JSONValue] {
         guard case .either(let forms) = shape else { return [sample(FieldDescription("", shape))] }
         return forms.flatMap { fullRows(of: $0.shape) }
     }
 
-    private static func sample(_ field: FieldDescription) -> API.JSONValue {
+    private static func sample(_ field: FieldDescription) -> JSONValue {
         switch field.shape {
         case .optional(let inner): sample(FieldDescription(field.name, inner, field.rule))
         case .list(let element): .array(fullRows(of: element))
@@ -56,7 +57,7 @@ struct OperationTests {
     }
 
     private func post<Answer: Decodable>(
-        _ path: String, _ body: [String: [API.JSONValue]], token: String = StandInCoordinator.operatorToken
+        _ path: String, _ body: [String: [JSONValue]], token: String = StandInCoordinator.operatorToken
     ) async throws -> Answer {
         let bytes = Array(try JSONEncoder().encode(body))
         let answer = try await TestServer.run { server in
@@ -68,7 +69,7 @@ struct OperationTests {
     }
 
     @Test("the node reads every declared field of a result", arguments: fullRows(of: CheckResult.shape))
-    func resultRows(row: API.JSONValue) async throws {
+    func resultRows(row: JSONValue) async throws {
         let receipt: Receipt = try await post(
             "/v1/leases/AAEAAAAAAAAAAAAAAAAAAAAA/results", ["results": [row]], token: StandInCoordinator.clientToken)
         #expect(receipt.accepted == 1)
@@ -81,7 +82,7 @@ struct OperationTests {
         let (encoder, decoder) = (JSONEncoder(), JSONDecoder())
         (encoder.dateEncodingStrategy, decoder.dateDecodingStrategy) = (.iso8601, .iso8601)
         let result = try decoder.decode(CheckResult.self, from: encoder.encode(row))
-        #expect(try decoder.decode(API.JSONValue.self, from: encoder.encode(result)) == row)
+        #expect(try decoder.decode(JSONValue.self, from: encoder.encode(result)) == row)
     }
 
     @Test("the node reads every declared field of an imported user")

@@ -1,8 +1,10 @@
 import Checks
 import Coordinator
+import HTTPServer
 import Logging
 import NIOHTTP1
 import Node
+import Pages
 import Testing
 
 import enum API.Audience
@@ -47,7 +49,7 @@ struct PublicPagesTests {
         var headers: [String: String]
         var text: String
 
-        func json() throws -> JSONValue { try JSONDocument(parsing: Array(text.utf8)).root }
+        func json() throws -> ParsedJSON { try JSONDocument(parsing: Array(text.utf8)).root }
     }
 
     /// The routes without a server, so that no time limit applies.
@@ -70,14 +72,14 @@ struct PublicPagesTests {
         func get(_ path: String) async throws -> Reply {
             guard case .route(let position, let parameters) = table.match(.GET, try RequestTarget(path).segments),
                 case .anyone = table.routes[position].access
-            else { throw Problem.notFound() }
+            else { throw HTTPProblem.notFound() }
             let call = Call(
                 caller: .nobody, parameters: parameters, query: try QueryValues([], for: []),
                 peer: HTTPPeer(address: "192.0.2.1"), trace: .new(), performer: Cluster(), logger: logger)
             let answer: Answer
             do {
                 answer = try await table.routes[position].perform(call)
-            } catch let problem as Problem {
+            } catch let problem as HTTPProblem {
                 answer = Answer(problem)
             }
             var reply = Reply(status: answer.status, headers: [:], text: "")

@@ -1,5 +1,6 @@
 import API
 import Checks
+import HTTPServer
 import Node
 import Synchronization
 import Testing

@@ -1,4 +1,5 @@
 import Checks
+import HTTPServer
 import NIOCore
 import NIOPosix
 import Node

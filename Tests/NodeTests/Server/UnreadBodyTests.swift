@@ -1,5 +1,6 @@
 import Checks
 import Coordinator
+import HTTPServer
 import Node
 import Testing
 

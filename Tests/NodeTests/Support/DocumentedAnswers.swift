@@ -1,17 +1,18 @@
+import HTTPServer
 import Node
 
 /// Validates answers against the schemas of an OpenAPI document, as far as that document uses JSON Schema.
 struct DocumentedAnswers {
-    let document: JSONValue
+    let document: ParsedJSON
 
     /// The schema of a call's answer with this status; `nil` where it is not described.
-    func schema(_ method: String, _ path: String, _ status: Int, type: String = "application/json") -> JSONValue? {
+    func schema(_ method: String, _ path: String, _ status: Int, type: String = "application/json") -> ParsedJSON? {
         let steps = ["paths", path, method.lowercased(), "responses", String(status), "content", type, "schema"]
         return steps.reduce(document) { value, step in value?.member(step) }
     }
 
     /// Resolves a reference within the document.
-    func resolve(_ reference: String) -> JSONValue? {
+    func resolve(_ reference: String) -> ParsedJSON? {
         guard reference.hasPrefix("#/") else { return nil }
         return reference.dropFirst(2).split(separator: "/").reduce(document) { value, step in
             value?.member(String(step))
@@ -33,7 +34,7 @@ struct DocumentedAnswers {
     }
 
     /// The places where a value does not match its schema, including unknown members.
-    func differences(_ value: JSONValue, _ schema: JSONValue, at path: String = "$") -> [String] {
+    func differences(_ value: ParsedJSON, _ schema: ParsedJSON, at path: String = "$") -> [String] {
         if let reference = schema["$ref"]?.string {
             guard let target = resolve(reference) else { return ["\(path): \(reference) leads nowhere"] }
             // The schema does not list the fields that are specific to a kind of event.
@@ -57,7 +58,7 @@ struct DocumentedAnswers {
         return value.kind == .object ? memberDifferences(value, schema, at: path) : []
     }
 
-    private func memberDifferences(_ value: JSONValue, _ schema: JSONValue, at path: String) -> [String] {
+    private func memberDifferences(_ value: ParsedJSON, _ schema: ParsedJSON, at path: String) -> [String] {
         let missing = schema["required"]?.elements.compactMap(\.string).filter { value.member($0) == nil } ?? []
         return missing.map { "\(path).\($0): is missing" }
             + value.members.flatMap { key, member -> [String] in
@@ -71,7 +72,7 @@ struct DocumentedAnswers {
     private static let event = "#/components/schemas/Event"
     private static let unknown = ": is not described"
 
-    private static func fits(_ value: JSONValue, _ type: String) -> Bool {
+    private static func fits(_ value: ParsedJSON, _ type: String) -> Bool {
         switch type {
         case "object": value.kind == .object
         case "array": value.kind == .array

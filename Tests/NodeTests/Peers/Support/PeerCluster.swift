@@ -4,6 +4,8 @@ import HashRing
 import Logging
 import NIOPosix
 import Node
+import PeerNetwork
+import Values
 
 /// An authority and its certificates.
 struct PeerCluster: Sendable {

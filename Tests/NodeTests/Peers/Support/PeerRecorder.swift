@@ -1,7 +1,9 @@
 import Cryptography
 import HashRing
 import Node
+import PeerNetwork
 import Synchronization
+import Values
 
 /// Records the events of a peer network, and lets a test wait for them.
 final class PeerRecorder: PeerEvents {

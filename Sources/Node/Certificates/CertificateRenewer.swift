@@ -1,0 +1,77 @@
+import Coordinator
+import Cryptography
+import Foundation
+import HTTPServer
+import Logging
+import PeerNetwork
+import ServiceLifecycle
+
+/// Renews the node's certificate when the authority changes, and well before it expires. On the founding node, also
+/// deletes `ca.key` once the registry stores the key.
+struct CertificateRenewer: Service {
+    let folder: DataFolder
+    let node: String
+    let network: ClusterNetwork
+    /// The certificate of the HTTP port; `nil` for plain HTTP.
+    let served: ServedCertificate?
+    let advertise: String
+    let logger: Logger
+
+    /// Check interval. Renewal starts a month before expiry, and a cross-certificate lasts a day.
+    private static let interval = Duration.seconds(3600)
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown {
+            await withTaskGroup(of: Void.self) { group in
+                group.addTask {
+                    repeat {
+                        network.requestCertificateCheck()
+                    } while (try? await Task.sleep(for: Self.interval)) != nil
+                }
+                group.addTask { await served?.publicCertificate?.watch() }
+                for await _ in network.authorityChanges {
+                    do { try renewIfDue() } catch {
+                        logger.error("the certificate cannot be renewed", metadata: ["error": "\(error)"])
+                    }
+                }
+                group.cancelAll()
+            }
+        }
+    }
+
+    private func renewIfDue() throws {
+        let certificates = CertificateFolder(path: folder.certificates)
+        let now = Date()
+        guard let secrets = network.registry?.secrets, !secrets.authorityKey.isEmpty,
+            var contents = try certificates.load()
+        else { return }
+        if contents.authorityKey != nil {
+            // The registry stores the key now.
+            try certificates.removeAuthorityKey()
+            contents.authorityKey = nil
+        }
+        let authority = try CertificateAuthority(
+            certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey)
+        let chain = try secrets.crossCertificates.map { try Certificate(der: $0) }.filter { now < $0.notValidAfter }
+        guard
+            authority.certificate != contents.authority || chain != contents.node.chain
+                || contents.node.needsRenewal(hosts: [advertise], now: now)
+        else { return }
+        try certificates.renew(&contents, by: authority, chain: chain, node: node, hosts: [advertise], now: now)
+        // Shown before it is stored: a client with the new `ca.pem` does not trust the old certificate.
+        try served?.renew(contents.node.forClients())
+        try certificates.store(contents)
+        network.peers.renew(try PeerCertificates(contents))
+        logger.notice("the certificate was renewed")
+    }
+}
+
+/// Runs `body`, and cancels it on graceful shutdown.
+func cancelWhenGracefulShutdown(_ body: @escaping @Sendable () async -> Void) async {
+    await withTaskGroup(of: Void.self) { group in
+        group.addTask { await body() }
+        group.addTask { try? await gracefulShutdown() }
+        await group.next()
+        group.cancelAll()
+    }
+}

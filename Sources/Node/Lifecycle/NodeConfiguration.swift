@@ -1,0 +1,87 @@
+import Checks
+import Coordinator
+import HTTPServer
+import Pages
+
+/// The settings of a node. The defaults give a single-node cluster on this machine.
+package struct NodeConfiguration: Sendable {
+    /// The path of the data folder.
+    package var dataFolder: String
+    /// The node's display name.
+    package var name: String
+    /// The listen address for clients.
+    package var http: HostPort
+    /// The listen address for peers: TCP for links and UDP for gossip, on the same port number.
+    package var peer: HostPort
+    /// The host name or address advertised to clients and peers.
+    package var advertise: String
+    /// Replicas of a shard go to different zones where there are enough.
+    package var zone: String
+    /// The node's share of the shards, relative to other nodes.
+    package var weight: Int
+    /// The number of shards, 1 to 1024. Used only when founding a cluster.
+    package var shards: Int
+    /// Replicas of a shard.
+    package var replicas: Int
+    /// Whether to serve plain HTTP. Allowed only on loopback.
+    package var insecureHTTP: Bool
+    /// Peer addresses of members. A new node joins through them, and an existing node probes them for unreachable
+    /// members. If there are none, an empty folder founds a new cluster.
+    package var join: [HostPort]
+    /// The join token. Needed to join, and to reconnect a member that knows none of the current members.
+    package var joinToken: String?
+    /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
+    package var publicCertificate: PublicCertificate.Files?
+    /// The proxies that are trusted to report a client's address (`--trusted-proxy`).
+    package var trustedProxies = TrustedProxies()
+    /// Whether dashboard and metrics need an operator's token from this machine as well.
+    package var protectPages = false
+    /// Whether only the owner of the data folder may use the node. It then serves the API without a token on the Unix
+    /// socket in that folder, has no HTTP port and serves no pages.
+    package var isPrivate: Bool = false
+    var rules: any NodeRules = StandardNodeRules()
+    /// Where the page for volunteers looks accounts up (`--bluesky-url`).
+    package var bluesky = PlatformAddress.bluesky
+
+    /// Creates a configuration.
+    package init(
+        dataFolder: String = "./dmcheck-data", name: String, http: HostPort = HostPort(host: "127.0.0.1", port: 7480),
+        peer: HostPort = HostPort(host: "127.0.0.1", port: 7481), advertise: String = "127.0.0.1", zone: String = "",
+        weight: Int = 1, shards: Int = 16, replicas: Int = 3, insecureHTTP: Bool = false, join: [HostPort] = [],
+        joinToken: String? = nil
+    ) {
+        self.dataFolder = dataFolder
+        self.name = name
+        self.http = http
+        self.peer = peer
+        self.advertise = advertise
+        self.zone = zone
+        self.weight = weight
+        self.shards = shards
+        self.replicas = replicas
+        self.insecureHTTP = insecureHTTP
+        self.join = join
+        self.joinToken = joinToken
+    }
+}
+
+extension NodeConfiguration {
+    /// Whether `text` is a valid node name.
+    package static func isName(_ text: String) -> Bool { Registry.Member.isName(text) }
+
+    /// The rule for node names, for error messages.
+    package static let nameRule =
+        "1 to \(Registry.Member.longestName) letters, digits and . - _, a letter or digit first"
+
+    /// The default node name: the host name without invalid characters.
+    package static func name(ofHost host: String) -> String {
+        let allowed = host.unicodeScalars.filter { isName("a\($0)") }.drop { !isName("\($0)") }
+        let name = String(String.UnicodeScalarView(allowed.prefix(Registry.Member.longestName)))
+        return name.isEmpty ? "node" : name
+    }
+
+    /// The address advertised to clients.
+    var advertisedHTTP: HostPort { HostPort(host: advertise, port: http.port) }
+    /// The address advertised to peers.
+    var advertisedPeer: HostPort { HostPort(host: advertise, port: peer.port) }
+}

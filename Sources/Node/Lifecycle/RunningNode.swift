@@ -1,0 +1,177 @@
+import Checks
+import Consensus
+import Coordinator
+import Cryptography
+import HTTPServer
+import HashRing
+import Logging
+import NIOCore
+import NIOPosix
+import NIOSSL
+import PeerNetwork
+import ServiceLifecycle
+import ShardStore
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
+
+/// A running node with all its services.
+package final class RunningNode: Sendable {
+    /// The HTTP address, with the port that was actually bound.
+    package let http: HostPort
+    /// The datasets, for the program that runs the node.
+    package let datasets: DatasetAccess
+    private let ownerSocket: OwnerSocket
+    private let group: ServiceGroup
+    private let serving: Task<Void, any Error>
+
+    /// The path of the Unix socket in the data folder.
+    package var socket: String { ownerSocket.path }
+
+    private init(
+        http: HostPort, datasets: DatasetAccess, socket: OwnerSocket, group: ServiceGroup,
+        serving: Task<Void, any Error>
+    ) {
+        self.http = http
+        self.datasets = datasets
+        ownerSocket = socket
+        self.group = group
+        self.serving = serving
+    }
+
+    /// Opens or initializes the data folder and starts all services. Returns once the node is listening.
+    ///
+    /// - Throws: ``StartError`` or `StoreError`, with a remedy. A failed start damages no data.
+    package static func start(
+        _ wanted: NodeConfiguration, clock: any NodeClock = SystemClock(), logger: Logger,
+        handlesSignals: Bool = false,
+        crashAt: String? = nil, process: ProcessLimits? = nil
+    ) async throws -> RunningNode {
+        var configuration = wanted
+        let crashPoints = try CrashPoints(crashAt)
+        let publicCertificate = try configuration.publicCertificate.map { try PublicCertificate($0, logger: logger) }
+        let folder = DataFolder(path: configuration.dataFolder)
+        let firstRelease: FirstReleaseFolder? = try FirstReleaseFolder(folder)
+        try folder.make()
+        if let exposure = folder.exposure { logger.warning("\(exposure)", metadata: ["folder": "\(folder.path)"]) }
+        let lock = try FolderLock(path: folder.processNumber)
+        let socket = try OwnerSocket(folder)
+        try ListeningPort.check(configuration.http, option: "--http")
+        try ListeningPort.check(configuration.peer, option: "--peer")
+        try firstRelease?.convert(logger: logger)
+        let found = try await Founding.open(configuration, in: folder, logger: logger)
+        let certificates = try CertificateFolder(path: folder.certificates).prepare(
+            cluster: found.identity.cluster, node: found.identity.node, hosts: [configuration.advertise],
+            mayFound: found.registry == nil, now: Date())
+        if certificates.authority.notValidAfter <= Date() {
+            logger.error("the cluster's authority has expired: take a backup, and restore it as a new cluster")
+        }
+        let certificate =
+            try configuration.insecureHTTP
+            ? nil : ServedCertificate(certificates.node.forClients(), publicCertificate: publicCertificate)
+        let metrics = PrometheusRegistry()
+        var (httpLimits, peerLimits) = (HTTPLimits(), PeerLimits())
+        if let process {
+            let shards = found.identity.shards
+            (httpLimits.connections, peerLimits.unidentified) = process.connections(shards: shards)
+            process.report(shards: shards, to: logger)
+        }
+        let link = try await NodeNetwork.open(
+            found, certificates, configuration, in: folder, limits: peerLimits, logger: logger, metrics: metrics)
+        configuration.peer.port = link.port
+        let threads = NodeThreads()
+        let services: NodeServices
+        do {
+            services = try await NodeServices.open(
+                found, configuration, folder: folder, threads: threads, network: link.network, key: link.key,
+                secrets: link.secrets, publicCertificate: publicCertificate, metrics: metrics, clock: clock,
+                logger: logger, crashPoints: crashPoints)
+        } catch {
+            await threads.stop()
+            throw error
+        }
+        await services.host.start()
+        if link.isAlone { try await services.waitUntilReady() }
+        let (ports, listening) = AsyncStream.makeStream(of: Int.self)
+        var listen = HTTPServerConfiguration(
+            host: configuration.http.host, port: configuration.http.port, node: configuration.name,
+            certificate: certificate, limits: httpLimits)
+        listen.proxies = configuration.trustedProxies
+        listen.protectsPages = configuration.protectPages
+        var (environment, routes) = (services.environment, services.routes)
+        if configuration.isPrivate {
+            (listen.socket, environment.anonymous) = (socket.path, .node)
+            routes = RouteTable(routes.routes.filter { $0.path.text.hasPrefix("/v1/") })
+        }
+        let ownerAccess = OwnerAccess(folder: folder, node: configuration.name, environment: services.environment)
+        let server = HTTPServer(
+            configuration: listen,
+            environment: environment, routes: routes,
+            eventLoopGroup: NodeThreads.network,
+            running: { port in
+                let address = HostPort(host: wanted.advertise, port: port)
+                services.environment.inviteLinks.setAddress(address, certificate: certificate)
+                listening.yield(port)
+            })
+        var settings = ServiceGroupConfiguration(
+            services: [
+                .init(service: NamedService(link.network.peers)), .init(service: NamedService(services)),
+                .init(
+                    service: NamedService(
+                        CertificateRenewer(
+                            folder: folder, node: found.identity.node, network: link.network,
+                            served: certificate, advertise: configuration.advertise, logger: logger))),
+                .init(
+                    service: NamedService(
+                        MemberReconnector(
+                            network: link.network, host: services.host, node: found.node, configuration: configuration,
+                            certificate: certificates.node, logger: logger))),
+            ] + (configuration.isPrivate ? [] : [.init(service: NamedService(ownerAccess))]) + [
+                .init(service: NamedService(server)),
+                // Services stop in reverse order, so this one stops first.
+                .init(service: NamedService(LeadershipHandover(host: services.host))),
+            ],
+            gracefulShutdownSignals: handlesSignals ? StopSignal.all : [], logger: logger)
+        settings.maximumGracefulShutdownDuration = .seconds(30)
+        let group = ServiceGroup(configuration: settings)
+        let serving = Task {
+            defer { listening.finish() }
+            do {
+                try await group.run()
+            } catch {
+                // The node's own fault is more informative than the service group's error.
+                throw services.observer.firstFault ?? error
+            }
+            withExtendedLifetime(lock) {}
+        }
+        guard let port = await ports.first(where: { _ in true }) else {
+            do { try await serving.value } catch let error as IOError {
+                throw StartError.listening(on: configuration.http, option: "--http", error)
+            }
+            throw StartError("the node stopped before it served", remedy: "see its log")
+        }
+        var identity = found.identity
+        identity.http = HostPort(host: configuration.http.host, port: port).description
+        identity.peer = configuration.peer.description
+        if try IdentityFile.read(folder.identity) != identity { try identity.write(to: folder.identity) }
+        logger.notice(
+            "serving",
+            metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
+        return RunningNode(
+            http: HostPort(host: configuration.http.host, port: port),
+            datasets: DatasetAccess(services.environment, caller: .node), socket: socket, group: group, serving: serving
+        )
+    }
+
+    /// Finishes pending requests and stops. All acknowledged writes are durable.
+    package func stop() async throws {
+        await group.triggerGracefulShutdown()
+        try await serving.value
+    }
+
+    /// Returns when the node has stopped, by a signal or by a fault.
+    package func run() async throws { try await serving.value }
+}

@@ -1,0 +1,71 @@
+import Checks
+import Coding
+import Coordinator
+import Cryptography
+import Foundation
+import HashRing
+import Logging
+import NIOPosix
+import PeerNetwork
+import ShardStore
+
+/// The peer network of a starting node: listening, and initialized from the stored registry.
+struct NodeNetwork {
+    let network: ClusterNetwork
+    /// The bound port for links and gossip.
+    let port: Int
+    /// SHA-256 of the node's public key.
+    let key: [UInt8]
+    /// The initial secrets of a new cluster. Unused once the registry exists.
+    let secrets: ClusterSecrets
+    /// Whether this node is the only member.
+    let isAlone: Bool
+
+    /// Refuses a downgrade below the cluster's state version, because the program could not apply newer commands.
+    private static func refuseIfTooOld(for registry: Registry) throws {
+        guard registry.stateVersion > StateVersion.newest else { return }
+        throw StartError(
+            "the cluster's commands are of version \(registry.stateVersion), and this program supports versions up to "
+                + "\(StateVersion.newest)",
+            remedy: "start the program that the cluster's other nodes run")
+    }
+
+    static func open(
+        _ found: StoredNodeState, _ certificates: CertificateFolder.Contents, _ configuration: NodeConfiguration,
+        in folder: DataFolder, limits: PeerLimits, logger: Logger, metrics: PrometheusRegistry
+    ) async throws -> NodeNetwork {
+        let registry = try found.registry.map { try Registry(encoded: $0.bytes) }
+        if let registry { try refuseIfTooOld(for: registry) }
+        try PrivateFile.makeFolder(folder.transfers)
+        let peers = PeerNetwork(
+            identity: found.node, cluster: found.identity.cluster, listen: configuration.peer,
+            certificates: try PeerCertificates(certificates), inbox: folder.transfers,
+            eventLoopGroup: NodeThreads.coordinator, logger: logger, metrics: metrics, limits: limits)
+        let network = ClusterNetwork(
+            peers: peers, identity: found.node, cluster: found.identity.cluster, boot: found.identity.starts ?? 1,
+            registry: registry, join: configuration.join, logger: logger, metrics: metrics)
+        // The number of this start must be on disk before anything is sealed with it.
+        try found.identity.write(to: folder.identity)
+        let port: Int
+        do {
+            port = try await peers.start(network)
+        } catch {
+            throw StartError.listening(on: configuration.peer, option: "--peer", error)
+        }
+        var secrets = ClusterSecrets()
+        secrets.authorityCertificate = certificates.authority.der
+        if let key = certificates.authorityKey {
+            secrets.authorityKey = key.der
+        }
+        secrets.placement = found.keys.placement
+        secrets.tombstone = found.keys.tombstone
+        var random = SystemRandomNumberGenerator()
+        secrets.gossip = [
+            ClusterSecrets.GossipKey(
+                number: 1, bytes: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) })
+        ]
+        return NodeNetwork(
+            network: network, port: port, key: certificates.node.key.publicKey.fingerprint, secrets: secrets,
+            isAlone: (registry?.members.count ?? 1) <= 1)
+    }
+}

@@ -1,0 +1,82 @@
+import API
+import Checks
+import Coordinator
+import HTTPServer
+import Values
+
+/// The figures of the public pages.
+extension Endpoints {
+    var publicProgress: Route {
+        let cache = PublicFiguresCache(now: environment.monotonicMilliseconds) { try await publicFigures() }
+        return Route(custom: ShowPublicProgress.self) { _, _ in try await publicAnswer { await cache.answer() } }
+    }
+
+    /// Reads the figures as `Caller.node`. Any replica may answer, so the leaders have no extra work.
+    private func publicFigures() async throws -> PublicFigures {
+        func read<Value>(_ call: some CoordinatorCall<Value>) async throws -> Value {
+            try await environment.performer.run(call, for: environment.ownCaller ?? .nobody, stale: StaleRead())
+        }
+        let services: [Values.Service] = try await read(RegistryReadCall()).services
+        var figures = PublicFigures(
+            try await read(QueryCall.statistics()).totals, services: services, now: environment.now())
+        var next: PageRequest = PageRequest(limit: PublicFigures.clientsPerPage)
+        repeat {
+            let page: Listing<ClientRecord> = try await read(ListingCall(.clients, next))
+            figures.add(page)
+            next.cursor = page.next
+        } while next.cursor != nil && figures.clientPages < PublicFigures.maximumClientPages
+        return figures
+    }
+}
+
+/// Keeps the encoded figures, so that the load on the cluster does not depend on the number of visitors.
+private actor PublicFiguresCache {
+    /// How long an answer is kept, for each page of clients that was read for it.
+    private static let lifetimeMilliseconds: Int64 = 5000
+    /// How late blurred figures are shown.
+    private static let delayMilliseconds: Int64 = 180_000
+
+    private let now: @Sendable () -> Int64
+    private let read: @Sendable () async throws -> PublicFigures
+    private var latest: Task<Answer, Never>?
+    private var expiry = Int64.max
+    /// Blurred figures that the next refresh shows.
+    private var withheld: (figures: PublicFigures, at: Int64)?
+
+    init(now: @escaping @Sendable () -> Int64, read: @escaping @Sendable () async throws -> PublicFigures) {
+        self.now = now
+        self.read = read
+    }
+
+    func answer() async -> Answer {
+        if let latest, now() < expiry { return await latest.value }
+        // All visitors share this task, so a visitor who disconnects must not cancel it.
+        let task = Task { await refresh() }
+        latest = task
+        expiry = .max
+        return await task.value
+    }
+
+    /// A failure is cached too. Its details are for operators, who get them from `/readyz`.
+    private func refresh() async -> Answer {
+        let figures = try? await read()
+        expiry = now() + Self.lifetimeMilliseconds * Int64(figures?.clientPages ?? 1)
+        guard let figures else {
+            return Answer(
+                HTTPProblem.unavailable(
+                    "The figures are not available now.", retryAfterSeconds: Int(Self.lifetimeMilliseconds / 1000),
+                    outcome: .notApplied))
+        }
+        let shown = figures.isBlurred ? delay(figures) : figures
+        return Answer(200, shown.progress)
+    }
+
+    /// Withholds the figures and returns those of the refresh before. If there are no recent ones, the new ones are
+    /// shown for two periods.
+    private func delay(_ figures: PublicFigures) -> PublicFigures {
+        defer { withheld = (figures, now()) }
+        expiry = max(expiry, now() + Self.delayMilliseconds)
+        guard let withheld, now() - withheld.at < 10 * Self.delayMilliseconds else { return figures }
+        return withheld.figures
+    }
+}

@@ -1,0 +1,210 @@
+import API
+import HTTPServer
+import NIOHTTP1
+
+/// The interface as OpenAPI 3.1, made from the same table as the router.
+enum OpenAPIDocument {
+    /// `GET /openapi.json`, which describes these calls.
+    static func route(describing calls: [Route]) -> Route {
+        let bytes = document(of: calls).jsonBytes
+        return Route(custom: ShowOpenAPI.self) { _, _ in .text(200, "application/json", bytes) }
+    }
+
+    private static func document(of routes: [Route]) -> Object {
+        var seen: Set<RoutePath> = []
+        let paths = Object(routes.map(\.path).filter { seen.insert($0).inserted }) { path in
+            (path.text, Object(routes.filter { $0.path == path }) { ($0.method.rawValue.lowercased(), $0.operation) })
+        }
+        var models: [String: Object] = [:]
+        for shape in [Shape.problem] + routes.flatMap(\.replies).compactMap(\.shape) { shape.collect(into: &models) }
+        let info: Object = [
+            "title": "dmcheck", "version": "1",
+            "description": "Leases lists of users to volunteers and collects their results.",
+        ]
+        let bearer: Object = [
+            "type": "http", "scheme": "bearer",
+            "description": "ID.SECRET of a client, or op-NAME.SECRET of an operator",
+        ]
+        let components: Object = [
+            "securitySchemes": ["bearer": bearer], "schemas": Object(models.keys.sorted()) { ($0, models[$0]) },
+        ]
+        return ["openapi": "3.1.0", "info": info, "paths": paths, "components": components]
+    }
+}
+
+/// A JSON object that keeps the order of its members and leaves out those that are `nil`.
+private struct Object: Encodable, Sendable, ExpressibleByDictionaryLiteral {
+    typealias Member = (String, (any Encodable & Sendable)?)
+
+    static let string: Object = ["type": "string"]
+    static let time: Object = ["type": "string", "format": "date-time"]
+
+    var members: [Member]
+
+    init(dictionaryLiteral members: Member...) { self.members = members }
+    init<Item>(_ items: [Item], member: (Item) -> Member) { members = items.map(member) }
+
+    func encode(to encoder: any Encoder) throws {
+        var container = encoder.container(keyedBy: AnyKey.self)
+        for case (let name, let value?) in members { try container.encode(value, forKey: AnyKey(stringValue: name)) }
+    }
+}
+
+extension Collection {
+    fileprivate var unlessEmpty: Self? { isEmpty ? nil : self }
+}
+
+extension Route {
+    fileprivate var operation: Object {
+        let words = path.text.split(whereSeparator: { "/{}.".contains($0) }).filter { $0 != "v1" }
+        let id = words.reduce(method.rawValue.lowercased()) { $0 + $1.prefix(1).uppercased() + $1.dropFirst() }
+        let security: [Object] = access.role == nil ? [] : [["bearer": [String]()]]
+        var responses = successes
+        responses.members += failures.members
+        return [
+            "summary": summary, "operationId": id, "security": security, "parameters": parameters,
+            "requestBody": requestBody, "responses": responses,
+        ]
+    }
+
+    private var parameters: [Object] {
+        var all: [Object] = path.parameters.map {
+            ["name": $0, "in": "path", "required": true, "schema": Object.string]
+        }
+        for parameter in query {
+            let schema =
+                switch parameter.form {
+                case .text(let rule): JSONSchema.string(rule).described
+                case .integer(let range): JSONSchema.integer(range).described
+                case .flag: JSONSchema.boolean.described
+                case .time: Object.time
+                }
+            all.append([
+                "name": parameter.name, "in": "query", "description": parameter.note.unlessEmpty, "schema": schema,
+            ])
+        }
+        if takesIdempotencyKey { all.append(["name": "Idempotency-Key", "in": "header", "schema": Object.string]) }
+        return all
+    }
+
+    private var requestBody: Object? {
+        switch body {
+        case .none: return nil
+        case .file:
+            let content = Object(body.mediaTypes) { ($0, ["schema": Object.string]) }
+            return ["required": true, "content": content]
+        case .json(let schema, _, _), .jsonOrRows(let schema, _):
+            let content = Object(body.mediaTypes) {
+                ($0, ["schema": $0 == "application/json" ? schema.described : .string])
+            }
+            return ["required": !isBodyOptional, "content": content]
+        }
+    }
+
+    private var successes: Object {
+        let staleness: Object = [
+            "description":
+                "With consistency=stale: the answer includes all writes that are older than this many seconds",
+            "schema": Shape.integer.described(),
+        ]
+        let headers: Object? = mayReadStale ? ["X-Dmcheck-Staleness-Seconds": staleness] : nil
+        return Object(Set(replies.map(\.status)).sorted()) { status in
+            let replies = replies.filter { $0.status == status }
+            var content: Object = [:]
+            for reply in replies {
+                guard let type = reply.contentType else { continue }
+                content.members.append((type, ["schema": reply.shape?.described() ?? .string]))
+            }
+            let meaning = replies.map(\.meaning).joined(separator: "; ")
+            return (String(status), ["description": meaning, "headers": headers, "content": content] as Object)
+        }
+    }
+
+    /// The route's own problems, and those of all routes with this access rule and method.
+    private var failures: Object {
+        var kinds = problems + [.invalidRequest, .headersTooLarge, .requestTimeout, .internalError]
+        if access.role != nil { kinds += [.unauthenticated, .rateLimited, .unavailable, .timeout] }
+        if access == .operator { kinds.append(.forbidden) }
+        if method != .GET { kinds += [.tooLarge, .unsupportedMediaType, .invalidFields] }
+        let content = [HTTPProblem.contentType: ["schema": Shape.problem.described()]]
+        return Object(Set(kinds.map(\.status)).sorted()) { status in
+            let names = Set(kinds).filter { $0.status == status }.map(\.rawValue).sorted()
+            return (String(status), ["description": names.joined(separator: ", "), "content": content] as Object)
+        }
+    }
+}
+
+// MARK: Answers
+
+extension Shape {
+    fileprivate static let problem = API.Problem.shape
+
+    /// Adds the schemas of all models in this shape. They allow further fields, because newer nodes may add some.
+    fileprivate func collect(into models: inout [String: Object]) {
+        switch self {
+        case .optional(let inner), .list(let inner): inner.collect(into: &models)
+        case .either(let forms): for form in forms { form.shape.collect(into: &models) }
+        case .object(let name, let note, let fields):
+            let properties = Object(fields.expanded) { field in
+                var schema = field.shape.described(field.rule)
+                if field.role == Roles.Nullable.self { schema = ["anyOf": [schema, ["type": "null"]] as [Object]] }
+                return (field.name, schema)
+            }
+            let required = fields.expanded.filter { !$0.shape.isOptional || $0.role != Roles.Field.self }.map(\.name)
+            models[name] = [
+                "type": "object", "description": note.unlessEmpty, "properties": properties, "required": required,
+            ]
+            for field in fields { field.shape.collect(into: &models) }
+        case .text, .integer, .number, .flag, .time, .any, .dictionary: break
+        }
+    }
+
+    /// The schema of a value. For a model, that is a reference to the document's components.
+    fileprivate func described(_ rule: Rule? = nil) -> Object {
+        let words = rule?.text?.choices ?? []
+        return switch (self, rule) {
+        case (.optional(let inner), _): inner.described(rule)
+        case (.object(let name, _, _), _): ["$ref": "#/components/schemas/\(name)"]
+        case (.time, _), (.text, .valid(.time)): .time
+        case (.text, _): ["type": "string", "enum": words.unlessEmpty]
+        case (.integer, _), (.number, .whole): ["type": "integer", "minimum": 0]
+        case (.number, _): ["type": "number"]
+        case (.flag, _): ["type": "boolean"]
+        case (.list(let element), _): ["type": "array", "items": element.described()]
+        case (.dictionary, _): ["type": "object", "properties": Object(words) { ($0, Shape.integer.described()) }]
+        case (.either(let forms), _): ["anyOf": forms.map { $0.shape.described($0.rule) }]
+        case (.any, _): [:]
+        }
+    }
+}
+
+// MARK: Requests
+
+extension JSONSchema {
+    /// The schema as JSON Schema 2020-12, which OpenAPI 3.1 uses.
+    fileprivate var described: Object {
+        switch self {
+        case .unchecked(let schema): return schema.described
+        case .boolean: return ["type": "boolean"]
+        case .integer(let range): return ["type": "integer", "minimum": range.lowerBound, "maximum": range.upperBound]
+        case .number(let range): return ["type": "number", "minimum": range.lowerBound, "maximum": range.upperBound]
+        case .string(let rule):
+            return [
+                "type": "string", "description": rule.meaning, "pattern": rule.pattern,
+                "enum": rule.choices.unlessEmpty,
+            ]
+        case .array(let element, let count):
+            let least = count.lowerBound > 0 ? count.lowerBound : nil
+            let most = count.upperBound < .max ? count.upperBound : nil
+            return ["type": "array", "items": element.described, "minItems": least, "maxItems": most]
+        case .object(let properties):
+            let notes = properties.filter { !$0.note.isEmpty }.map { "\($0.name): \($0.note)" }.joined(separator: "; ")
+            return [
+                "type": "object", "properties": Object(properties) { ($0.name, $0.schema.described) },
+                "required": properties.filter(\.isRequired).map(\.name), "additionalProperties": false,
+                "description": notes.unlessEmpty,
+            ]
+        case .oneOf(let alternatives): return ["oneOf": alternatives.map(\.described)]
+        }
+    }
+}

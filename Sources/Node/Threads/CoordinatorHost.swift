@@ -1,0 +1,217 @@
+import Checks
+import Coding
+import Consensus
+import Coordinator
+import HTTPServer
+import HashRing
+import Logging
+import NIOCore
+import NIOPosix
+import ShardStore
+import Synchronization
+
+/// Owns the coordinator, feeds it inputs and executes its effects.
+///
+/// All events arrive through one mailbox. They are handled in batches, and the effects are executed in order.
+package actor CoordinatorHost: CallPerforming {
+    typealias Answer = Result<AnyServed, Refusal>
+
+    enum Message: Sendable {
+        case input(Input)
+        case request(RequestID, Submission, CheckedContinuation<Answer, Never>)
+        case abandoned(RequestID)
+    }
+
+    /// The HTTP layer reads it on any thread.
+    nonisolated let leaders = Mutex(LeaderTable())
+    private nonisolated let loop = NodeThreads.coordinator
+    /// Peers can send messages before ``start()``. They wait here until then.
+    private nonisolated let mailbox = Mailbox<Message>(waitsForConsumer: true)
+    private nonisolated let requests = RequestCounter()
+    private let clock: any NodeClock
+    private let log: LogWriter
+    private let appliers: [ShardID: ShardApplier]
+    private let observer: RuntimeObserver
+    private let folder: DataFolder
+    private let network: ClusterNetwork
+    private var coordinator: Coordinator
+    private var random = BufferedRandom()
+    private var waiting: [RequestID: CheckedContinuation<Answer, Never>] = [:]
+    private var alarm: (deadline: Duration, cancel: @Sendable () -> Void)?
+    private var handedOver: [CheckedContinuation<Void, Never>] = []
+    private var isHandedOver = false
+    private var drained: [CheckedContinuation<Void, Never>] = []
+    private var isDrained = false
+
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
+
+    init(
+        restored: RestoredNode, clock: any NodeClock, log: LogWriter, appliers: [ShardID: ShardApplier],
+        folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, rules: any NodeRules
+    ) {
+        self.folder = folder
+        self.network = network
+        self.clock = clock
+        self.log = log
+        self.appliers = appliers
+        self.observer = observer
+        coordinator = Coordinator(restored, rules: rules, now: clock.now(), using: &random)
+    }
+
+    /// Starts the coordinator and handles what has arrived so far.
+    func start() {
+        carryOut(coordinator.start(now: clock.now(), using: &random))
+        work()
+    }
+
+    // MARK: Requests
+
+    package nonisolated func perform(_ request: Submission) async -> Result<AnyServed, Refusal> {
+        let id = requests.next()
+        return await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                deliver(.request(id, request, continuation))
+                // A cancellation that arrived before the request was ignored, so repeat it.
+                if Task.isCancelled { deliver(.abandoned(id)) }
+            }
+        } onCancel: {
+            deliver(.abandoned(id))
+        }
+    }
+
+    /// Queues an input for the coordinator.
+    nonisolated func post(_ input: Input) { deliver(.input(input)) }
+
+    /// Whether this node leads the shard and has finished taking over from the previous leader.
+    func serves(_ shard: ShardID) -> Bool { coordinator.serves(shard) }
+
+    /// Transfers leadership, and returns when that is done or timed out. The node keeps serving meanwhile.
+    func handOver() async {
+        if isHandedOver { return }
+        deliver(.input(.handOver))
+        await withCheckedContinuation { handedOver.append($0) }
+    }
+
+    /// Rejects new requests and waits until the pending ones are answered.
+    func drain() async {
+        if isDrained { return }
+        deliver(.input(.drain))
+        await withCheckedContinuation { drained.append($0) }
+    }
+
+    private nonisolated func deliver(_ message: Message) {
+        if mailbox.put(message) { scheduleWork() }
+    }
+
+    private nonisolated func scheduleWork() { loop.execute { self.assumeIsolated { $0.work() } } }
+
+    // MARK: The loop
+
+    /// After this many batches in a row, the other users of the event loop get a turn.
+    private static let batchesPerTurn = 4
+
+    private func work() {
+        defer { arm() }
+        for _ in 0..<Self.batchesPerTurn {
+            let messages = mailbox.takeAll()
+            if messages.isEmpty { return }
+            observer.burst(messages.count)
+            var inputs: [Input] = []
+            inputs.reserveCapacity(messages.count)
+            for message in messages {
+                switch message {
+                case .input(let input): inputs.append(input)
+                case .request(let id, let request, let continuation):
+                    waiting[id] = continuation
+                    inputs.append(.request(id, request))
+                case .abandoned(let id): inputs.append(.abandoned(id))
+                }
+            }
+            carryOut(coordinator.handle(inputs, now: clock.now(), using: &random))
+        }
+        scheduleWork()
+    }
+
+    private func carryOut(_ effects: [Effect]) {
+        var writes: [LogWriter.Job] = []
+        for effect in effects {
+            switch effect {
+            case .persist(let ticket, let write): writes.append(.write(ticket, write))
+            case .compact(let group, let index, let configuration):
+                writes.append(.compact(group, through: index, configuration))
+            case .apply(let shard, let entries) where mayWait(entries, of: shard):
+                appliers[shard]?.putDeferred(.apply(entries), timedBy: loop)
+            case .apply(let shard, let entries): appliers[shard]?.put(.apply(entries))
+            case .query(let id, let shard, let query, let moment):
+                if let applier = appliers[shard] {
+                    applier.put(.query(id, query, at: moment))
+                } else {
+                    post(.answered(id, nil))
+                }
+            case .reply(let id, let answer): waiting.removeValue(forKey: id)?.resume(returning: answer)
+            case .leadersChanged(let table): leaders.withLock { $0 = table }
+            case .settingsChanged(let settings): observer.settingsChanged(settings)
+            case .alarm(let alarm):
+                observer.raise(alarm)
+                if case .forgotten(let group, let index) = alarm { observer.fail(lossOf(group, through: index)) }
+            case .handedOver:
+                isHandedOver = true
+                for continuation in handedOver { continuation.resume() }
+                handedOver = []
+            case .drained:
+                isDrained = true
+                for continuation in drained { continuation.resume() }
+                drained = []
+            case .send, .datagram, .peers, .registryChanged, .silent: network.carryOut(effect)
+            case .openShard(let shard, let generation): appliers[shard]?.put(.open(generation: generation))
+            case .dropShard(let shard): appliers[shard]?.put(.drop)
+            case .takeSnapshot(let transfer, let shard):
+                appliers[shard]?.put(.snapshot(transfer, into: folder.outgoing(transfer)))
+            case .sendSnapshot(let transfer, let node, let header): send(transfer, to: node, header)
+            case .dropSnapshot(let transfer): discard(folder.outgoing(transfer))
+            case .discardReceived(let path): discard(path)
+            }
+        }
+        log.put(writes)
+    }
+
+    /// A follower's commands may wait. Raft's own entries may not, because elections depend on them.
+    private func mayWait(_ entries: [CommittedEntry], of shard: ShardID) -> Bool {
+        leaders.withLock { $0.hasRemoteLeader(shard) } && entries.allSatisfy { $0.command != nil }
+    }
+
+    /// Deletes a snapshot on another thread, because freeing a large file can take seconds.
+    private func discard(_ path: String) { NIOThreadPool.singleton.submit { _ in PrivateFile.remove(path) } }
+
+    private func lossOf(_ group: GroupKey, through index: LogIndex) -> StoreError {
+        let whose = if case .shard(let shard) = group { "shard \(shard)" } else { "the registry" }
+        return .corrupt(
+            file: folder.log,
+            detail: "it lacks entries of \(whose), up to number \(index), which it had acknowledged")
+    }
+
+    private func send(_ transfer: TransferID, to node: NodeID, _ header: SnapshotHeader) {
+        let path = folder.outgoing(transfer)
+        let (name, bytes) = (node.description, header.encoded())
+        Task { [network] in
+            let result = await network.send(path, header: bytes, to: name)
+            post(.snapshotSent(transfer, result))
+        }
+    }
+
+    /// Schedules a tick for the coordinator's next deadline, if it has one.
+    private func arm() {
+        guard let deadline = coordinator.nextDeadline else { return }
+        if let alarm, alarm.deadline <= deadline { return }
+        alarm?.cancel()
+        let cancel = clock.schedule(at: deadline, on: loop) { [weak self] in
+            self?.assumeIsolated { $0.wake(at: deadline) }
+        }
+        alarm = (deadline, cancel)
+    }
+
+    private func wake(at deadline: Duration) {
+        if alarm?.deadline == deadline { alarm = nil }
+        deliver(.input(.tick))
+    }
+}

@@ -1,0 +1,29 @@
+import NIOCore
+import NIOPosix
+
+/// The threads of a node. There are few, because handing work to another thread costs more than most steps of a request.
+struct NodeThreads: Sendable {
+    /// The event loops for HTTP. They get half of the cores.
+    static let network = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
+    /// The event loop that the coordinator shares with the links to other nodes. With few cores it serves HTTP too.
+    static let coordinator = (System.coreCount < 4 ? network : MultiThreadedEventLoopGroup(numberOfThreads: 1)).next()
+
+    /// Writes `node.db`.
+    let log: any EventLoop
+    private let appliers: [any EventLoop]
+    private let disks: MultiThreadedEventLoopGroup
+
+    /// Starts the threads that may wait for a disk. Appliers get half of the cores, but at least two threads, so that
+    /// one can work while the other waits.
+    init() {
+        let count = min(4, max(2, System.coreCount / 2))
+        let disks = MultiThreadedEventLoopGroup(numberOfThreads: 1 + count)
+        self.disks = disks
+        log = disks.next()
+        appliers = (0..<count).map { _ in disks.next() }
+    }
+
+    func applier(ofShard number: Int) -> any EventLoop { appliers[number % appliers.count] }
+
+    func stop() async { try? await disks.shutdownGracefully() }
+}

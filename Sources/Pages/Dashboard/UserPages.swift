@@ -1,0 +1,112 @@
+import API
+import Foundation
+import HTTPServer
+import Values
+
+/// The search for users, and the page of one user.
+struct UserPages {
+    let visit: Visit
+
+    func search() async throws -> DashboardPage {
+        // A form sends a space as a plus sign.
+        let text = (visit.query["q"] ?? "").split { $0 == "+" || $0 == " " }.joined(separator: " ")
+        let name = ScreenName(typed: text)
+        let prefix = name?.folded ?? text.trimmingPrefix("@").lowercased()
+        guard prefix.isEmpty || ScreenName.isPrefix(prefix) else {
+            return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)
+        }
+        let service = visit.query["service"]
+        let services = try await visit.items(of: .services)
+        func query(_ service: String?) -> String { "q=\(prefix)" + (service.map { "&service=\($0)" } ?? "") }
+        let choices = ([nil] + services.map(\.name)).map { (other: String?) -> HTML in
+            let label = other ?? "dm on each platform"
+            return other == service ? "<b>\(label)</b>" : "<a href=\"?\(query(other))\">\(label)</a>"
+        }
+        let found = try await visit.paged(
+            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)",
+            .users(service: service, prefix: prefix.isEmpty ? nil : prefix), cursor: "users",
+            query: query(service) + "&",
+            table: Self.users)
+        // The exact name may be on a later page, or appear only in other users' lists.
+        let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.user($0.folded))</p>" } ?? ""
+        return DashboardPage(
+            title: "Users", sections: [exact, "<p class=\"links\">State for: \(choices)</p>", found], search: text)
+    }
+
+    func user(_ name: ScreenName) async throws -> DashboardPage {
+        let record: UserRecord
+        do {
+            record = try await visit.ask(.user(name.folded, partial: true))
+        } catch let problem as HTTPProblem where problem.slug == .notFound {
+            let note = HTML.note("This name is not a user here. It can only appear in the lists of other users.")
+            return DashboardPage(title: name.folded, sections: [note, try await relations(of: name, .in)])
+        }
+        async let reports = visit.ifAvailable { try await observations(of: record) }
+        async let outgoing = relations(of: name, .out)
+        async let incoming = relations(of: name, .in)
+        async let events = visit.paged("Events", .userEvents(name.folded), cursor: "events", table: HTML.events)
+        return try await DashboardPage(
+            title: name.folded, labels: record.possiblyRenamed == true ? [.pill("possibly renamed", "busy")] : [],
+            sections: [
+                Self.summary(record), .section("Verdicts", Self.verdicts(record.verdicts)),
+                .section("Origin: what clients reported", reports), .section("Tasks", Self.tasks(record.tasks)),
+                outgoing,
+                incoming, events,
+            ])
+    }
+
+    private func observations(of record: UserRecord) async throws -> HTML {
+        var items: [Detailed<ClientObservation>] = []
+        for task in record.tasks {
+            items += try await visit.source.observations(of: record.screenName, in: task.service)
+        }
+        return .observations(items.sorted { $0.at > $1.at }, "client") { .client($0.client) }
+    }
+
+    private func relations(of name: ScreenName, _ direction: RelationDirection) async throws -> HTML {
+        let title: String =
+            switch direction {
+            case .out: "Relations: in this user's lists"
+            case .in: "Relations: lists that contain this user"
+            }
+        let word: String = direction.rawValue
+        return try await visit.paged(title, .relations(of: name.folded, direction: word), cursor: word) { relations in
+            .table(["user", "service", "from", "until", "client", "lease"], relations) {
+                [
+                    .user($0.screenName), "\($0.service)", .time($0.validFrom), .validTo($0.validTo),
+                    .client($0.client),
+                    .lease($0.lease),
+                ]
+            }
+        }
+    }
+
+    private static func summary(_ record: UserRecord) -> HTML {
+        let how = record.depth.flatMap { $0 > 0 ? "Discovered at depth \($0)" : nil } ?? "Added"
+        let account = record.accountID.map { " Account id \($0)." } ?? ""
+        return "<p class=\"none\">\(how) on \(HTML.time(record.addedAt)).\(account)</p>"
+    }
+
+    private static func users(_ users: [UserRow]) -> HTML {
+        .table(["user", "state", "account id"], users) {
+            [.user($0.screenName), "\($0.state)", "\($0.accountID ?? "–")"]
+        }
+    }
+
+    private static func verdicts(_ verdicts: [Detailed<VerdictPeriod>]) -> HTML {
+        .table(["service", "verdict", "from", "until", "clients"], verdicts.sorted { $0.validFrom > $1.validFrom }) {
+            [
+                "\($0.service)", .verdict($0.verdict, conditional: $0.conditional, flags: $0.flags, $0.details),
+                .time($0.validFrom),
+                .validTo($0.validTo), .wrapping($0.clients.map(HTML.client)),
+            ]
+        }
+    }
+
+    private static func tasks(_ tasks: [UserRecord.Task]) -> HTML {
+        .table(["service", "state", "priority", "attempt"], tasks) { task in
+            let state: HTML = task.reason.map { .pill("failed: \($0)", "bad") } ?? "\(task.state)"
+            return ["\(task.service)", state, "\(task.priority ?? "")", "\(task.attempt ?? 0)"]
+        }
+    }
+}

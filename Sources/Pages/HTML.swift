@@ -1,0 +1,124 @@
+import Values
+
+/// Markup. Interpolated values are escaped unless they are `HTML` themselves, so a page cannot forget to escape.
+struct HTML: ExpressibleByStringInterpolation, Sendable {
+    struct StringInterpolation: StringInterpolationProtocol {
+        fileprivate var markup = ""
+
+        init(literalCapacity: Int, interpolationCount: Int) {}
+
+        mutating func appendLiteral(_ literal: String) { markup += literal }
+        mutating func appendInterpolation(_ html: HTML) { markup += html.markup }
+        mutating func appendInterpolation(_ parts: [HTML]) { for part in parts { markup += part.markup } }
+        mutating func appendInterpolation(_ number: Int) { markup += HTML.number(number) }
+        mutating func appendInterpolation(_ text: String) { markup += HTML.escaped(text) }
+    }
+
+    let markup: String
+
+    init(stringLiteral: String) { markup = stringLiteral }
+    init(stringInterpolation: StringInterpolation) { markup = stringInterpolation.markup }
+
+    // MARK: Fragments
+
+    static func note(_ text: String) -> HTML { "<p class=\"none\">\(text)</p>" }
+
+    static func section(_ title: String, _ content: HTML) -> HTML { "<section><h2>\(title)</h2>\(content)</section>" }
+
+    /// A table with a row for each item. It scrolls sideways on a narrow screen.
+    static func table<Item>(_ heads: [String], _ items: [Item], row: (Item) -> [HTML]) -> HTML {
+        guard !items.isEmpty else { return note("none") }
+        let head: [HTML] = heads.map { "<th>\($0)</th>" }
+        let rows = items.map { item -> HTML in
+            let cells: [HTML] = row(item).map { "<td>\($0)</td>" }
+            return "<tr>\(cells)</tr>"
+        }
+        return "<div class=\"wide\"><table><thead><tr>\(head)</tr></thead><tbody>\(rows)</tbody></table></div>"
+    }
+
+    static func tiles(_ figures: [(label: String, value: String)]) -> HTML {
+        let tiles: [HTML] = figures.map { "<div><b>\($0.value)</b><span>\($0.label)</span></div>" }
+        return "<section class=\"tiles\">\(tiles)</section>"
+    }
+
+    /// Parts that may wrap over several lines of a table cell.
+    static func wrapping(_ parts: [HTML]) -> HTML {
+        let spans: [HTML] = parts.map { "<span>\($0)</span>" }
+        return "<div class=\"wrap\">\(spans)</div>"
+    }
+
+    /// A coloured status label.
+    static func pill(_ text: String, _ colour: String) -> HTML {
+        "<span class=\"pill \(colour)\">\(text)</span>"
+    }
+
+    /// A table of counts with a bar for each share. Zero counts are omitted.
+    static func shares(_ parts: [(name: String, count: Int, colour: String)], of total: Int) -> HTML {
+        guard total > 0 else { return note("none yet") }
+        let rows = parts.filter { $0.count > 0 }.map { part -> HTML in
+            """
+            <tr><td>\(part.name)</td><td class="number">\(part.count)</td>\
+            <td class="number">\(percent(part.count, of: total))</td>\
+            <td class="line"><i class="\(part.colour)" style="width:\(percent(part.count, of: total))"></i></td></tr>
+            """
+        }
+        return "<table><tbody>\(rows)</tbody></table>"
+    }
+
+    // MARK: Numbers
+
+    /// A percentage, rounded down to one decimal.
+    static func percent(_ part: Int, of whole: Int) -> String {
+        let tenths = whole == 0 ? 0 : part * 1000 / whole
+        return "\(tenths / 10).\(tenths % 10)%"
+    }
+
+    /// Digits in groups of three.
+    static func number(_ number: Int) -> String {
+        let digits = Array(String(number.magnitude))
+        let groups = stride(from: digits.count % 3 - 3, to: digits.count, by: 3).map { start in
+            String(digits[max(0, start)..<max(0, start + 3)])
+        }
+        return (number < 0 ? "-" : "") + groups.filter { !$0.isEmpty }.joined(separator: ",")
+    }
+
+    /// Formats a mean. Values below 10 get two significant digits, with at most four decimals.
+    static func figure(_ mean: Double) -> String {
+        guard mean > 0, mean < 10 else { return number(Int(mean.rounded())) }
+        var (scale, decimals) = (10, 1)
+        while mean * Double(scale) < 10, decimals < 4 { (scale, decimals) = (scale * 10, decimals + 1) }
+        let digits = Int((mean * Double(scale)).rounded())
+        let fraction = String(digits % scale)
+        return "\(digits / scale).\(String(repeating: "0", count: decimals - fraction.count))\(fraction)"
+    }
+
+    static func rate(_ perSecond: Double) -> String {
+        guard perSecond > 0, perSecond < 10 else { return number(Int(perSecond.rounded())) }
+        let tenths = max(1, Int((perSecond * 10).rounded()))
+        return "\(tenths / 10).\(tenths % 10)"
+    }
+
+    /// Formats a duration in its two largest units.
+    static func duration(_ seconds: Double) -> String {
+        let seconds = Int(min(seconds, 1e9).rounded(.up))
+        return switch seconds {
+        case ..<60: "\(seconds) s"
+        case ..<3600: "\(seconds / 60) min \(seconds % 60) s"
+        case ..<86_400: "\(seconds / 3600) h \(seconds / 60 % 60) min"
+        default: "\(number(seconds / 86_400)) d \(seconds / 3600 % 24) h"
+        }
+    }
+
+    static func escaped(_ text: String) -> String {
+        text.shown().unicodeScalars.reduce(into: "") { html, scalar in
+            switch scalar {
+            case "&": html += "&amp;"
+            case "<": html += "&lt;"
+            case ">": html += "&gt;"
+            case "\"": html += "&quot;"
+            case "'": html += "&#39;"
+            default: html.unicodeScalars.append(scalar)
+            }
+        }
+    }
+}

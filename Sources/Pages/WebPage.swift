@@ -1,0 +1,71 @@
+import API
+import HTTPServer
+import Values
+
+/// A page or a file for browsers. The node gives it a route, and checks who may see it.
+package struct WebPage: Sendable {
+    package let path: RoutePath
+    package let summary: String
+    package var query: [QueryParameter] = []
+    package var reply: Success = .text("text/html", "A page")
+    package let render: @Sendable (Visit) async throws -> Answer
+}
+
+/// One request for a page. A page learns about the cluster as any client does: from the operations of the API.
+package struct Visit: Sendable {
+    /// The values of the path's parameters.
+    let parameters: [String]
+    let query: QueryValues
+    let now: Timestamp
+    let source: any PageSource
+
+    package init(parameters: [String], query: QueryValues, now: Timestamp, source: any PageSource) {
+        (self.parameters, self.query, self.now, self.source) = (parameters, query, now, source)
+    }
+
+    /// - Throws: an `HTTPProblem` if the operation is refused.
+    func ask<Value>(_ call: Call<Value>) async throws -> Value {
+        try JSONCoding.decode(Value.self, from: await source.get(call.target))
+    }
+
+    /// The value in a path that has one parameter.
+    func path<Value: FieldText>() throws(InvalidFieldText) -> Value {
+        guard let value = Value(fieldText: parameters[0]) else { throw InvalidFieldText(for: Value.self) }
+        return value
+    }
+}
+
+/// The node as a visitor may read it.
+package protocol PageSource: Sendable {
+    /// Whether the visitor has an operator's rights.
+    var isOperator: Bool { get }
+
+    /// The body of the answer to a `GET` with this path and query.
+    ///
+    /// - Throws: an `HTTPProblem`.
+    func get(_ target: String) async throws -> [UInt8]
+
+    // The API has what follows only in forms that are too slow for a page.
+
+    /// The figures of the overview, which would take a call for each service.
+    func totals() async throws -> WorkTotals
+
+    /// What clients reported about a user. The origin of a verdict also counts all their other work.
+    func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>]
+}
+
+/// The cluster's statistics, with the counts of every service that has tasks.
+package struct WorkTotals: Sendable {
+    let stats: Stats
+    let services: [(name: ServiceName, counts: Counts)]
+    /// Those that answer the question `dm`.
+    let servicesOfDM: [ServiceName]
+    /// Rows written, changed and deleted for each user checked.
+    let rowsPerUser: Double
+
+    package init(
+        stats: Stats, services: [(name: ServiceName, counts: Counts)], servicesOfDM: [ServiceName], rowsPerUser: Double
+    ) {
+        (self.stats, self.services, self.servicesOfDM, self.rowsPerUser) = (stats, services, servicesOfDM, rowsPerUser)
+    }
+}
