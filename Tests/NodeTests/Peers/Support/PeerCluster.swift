@@ -72,6 +72,7 @@ struct TestPeer: Sendable {
         node = PeerCluster.node(number)
         self.recorder = recorder
         self.inbox = inbox ?? FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
+        try FileManager.default.createDirectory(atPath: self.inbox, withIntermediateDirectories: true)
         let network = PeerNetwork(
             identity: node, cluster: cluster.name, listen: HostPort(host: "127.0.0.1", port: port),
             certificates: try cluster.certificates(node), inbox: self.inbox,
