@@ -90,10 +90,19 @@ package enum Limits {
     /// Empty pages in a row after which a list is given up. Bluesky sends one if it hides all accounts of a page.
     static let emptyPages = 100
 
+    /// The latest pages of a list with which a new one is compared. A platform that goes in a circle repeats one.
+    static let comparedPages: Int = 32
+    /// Lists in a row that exceed the whole daily limit, after which no more accounts are looked up that day.
+    static let unaffordableLists: Int = 3
+
     /// How long a platform may take to answer. Generous, since an abandoned look-up may still be charged.
     static let platformAnswerSeconds = 30.0
     /// The pause at a rate limit whose headers give no time in the future.
     static let unstatedRateLimitSeconds = 10.0
+    /// That pause doubles with each refusal in a row, up to one window of Bluesky.
+    static let longestUnstatedRateLimitSeconds: Double = 300
+    /// Requests that a paced platform gets without a pause between them: a second's worth.
+    static let requestsAtOnce: Int = 10
     /// The longest pause at a rate limit: a little more than the longest window, in case a header is wrong.
     static let longestRateLimitSeconds = 1000.0
     /// Failed requests in a row that end the volunteer, if they may have been charged or the platform has never

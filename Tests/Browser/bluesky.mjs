@@ -1,6 +1,10 @@
 // A stand-in for Bluesky's public API, written from the lexicons of getProfile and getProfiles.
 
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
+
+/** Every kind of answer, and its result. BlueskyAnswerTests puts the same table to the command line's checker. */
+export const answers = JSON.parse(readFileSync(new URL("../StandIns/bluesky-answers.json", import.meta.url)));
 
 const usual = [
   { allowIncoming: "all", verdict: "dm" }, { allowIncoming: "none", verdict: "non_dm" },
@@ -62,6 +66,10 @@ export class BlueskyStandIn {
   }
 
   #answer({ pathname, searchParams }) {
+    const asked = answers.filter(({ user }) => [...searchParams.values()].includes(user.toLowerCase()));
+    const alone = asked.findLast(row => row.failsBatch || searchParams.has("actor"));
+    if (alone) return [alone.status ?? 200, alone.profile ?? alone.refusal];
+    if (asked.length > 0) return [200, { profiles: asked.flatMap(row => row.profile ?? []) }];
     if (pathname === "/xrpc/app.bsky.actor.getProfile") {
       const account = this.#byActor.get(searchParams.get("actor")) ?? odd[2];
       return account.error ? [400, { error: account.error, message: account.message }] : [200, profile(account)];

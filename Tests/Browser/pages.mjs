@@ -8,7 +8,7 @@ import { request } from "node:https";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { text } from "node:stream/consumers";
-import { BlueskyStandIn } from "./bluesky.mjs";
+import { answers, BlueskyStandIn } from "./bluesky.mjs";
 import { Chromium, until } from "./chromium.mjs";
 import { checkDashboard } from "./dashboard.mjs";
 
@@ -40,7 +40,7 @@ const base = `https://${http}`;
 
 function dmcheck(command, ...options) {
   const log = openSync(`${folder}/${command}.log`, "a");
-  const env = { ...process.env, DMCHECK_BLUESKY_URL: `http://${platform}` };
+  const env = { ...process.env, DMCHECK_BLUESKY_URL: `http://${platform}`, DMCHECK_BLUESKY_RATE: "1000" };
   children.push(spawn(binary, [command, ...options], { env, stdio: ["ignore", log, log] }));
   return children.at(-1);
 }
@@ -122,6 +122,15 @@ step("one tab finds the verdict of every kind of account");
 release();
 await expectAllChecked();
 await ada.shows("#checked", /^120$/);
+
+step("the tab gives every kind of answer the result that the command line gives it");
+const users = JSON.stringify(answers.map(({ user }) => ({ screenName: user })));
+const found = await ada.evaluate(`import("/volunteer/assets/bluesky.js").then(({ Bluesky }) =>
+  new Bluesky("http://${platform}", undefined, () => {}).check(${users}))`);
+for (const { user, expected } of answers) {
+  const result = found.find(({ screenName }) => screenName === user);
+  assert.equal(result ? [result.verdict, ...result.flags ?? []].join(" ") : "no result", expected, user);
+}
 
 step("it waits for the reset after a 429, renews its lease meanwhile, and repeats failed requests");
 await call("PUT", `/v1/services/${service}`, { leaseSeconds: 12, graceSeconds: 0 });

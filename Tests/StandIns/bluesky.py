@@ -79,6 +79,8 @@ class Handler(BaseHTTPRequestHandler):
             threading.Event().wait()
         if "broken" in settings:
             status, body = 500, {"error": "InternalServerError"}
+        elif url.path == "/2/users/me":
+            status, body = 200, {"data": {"id": "1", "username": "me", "verified": False}}
         elif url.path == "/2/users/by":
             status, body = answer_as_x(query, accounts)
         else:

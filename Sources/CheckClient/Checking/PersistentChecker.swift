@@ -1,11 +1,12 @@
 import Synchronization
 import Values
 
-/// Wraps a platform's checker for a job that has one volunteer and must end.
+/// Wraps a platform's checker, so that one account cannot block others. It splits a batch that fails until it has found
+/// the accounts at fault, and sets those aside.
 ///
-/// A cluster leaves what one volunteer cannot check to the others. Here there are no others. So it splits a batch that
-/// fails until it has found the accounts at fault, sets those aside, and stops if the platform gives nothing for long.
-/// It also makes a conditional result final, with the flag `conditional`.
+/// A cluster leaves what one volunteer cannot check to the others. A job with one volunteer has no others, and must end.
+/// There this checker also waits out failures, stops if the platform gives nothing for long, and makes a conditional
+/// result final, with the flag `conditional`.
 package actor PersistentChecker: Checker {
     /// Some users of one request, and when it may be sent.
     private struct Attempt {
@@ -29,6 +30,8 @@ package actor PersistentChecker: Checker {
 
     private let base: any Checker
     private let terms: PlatformTerms
+    /// Whether the job has no other volunteer.
+    private let isAlone: Bool
     private let hasReachedPlatform: @Sendable () -> Bool
     private let clock: Stopwatch
     /// The account that was answered last. Asking about it again shows whether the platform works.
@@ -64,11 +67,12 @@ package actor PersistentChecker: Checker {
 
     /// - Parameter hasReachedPlatform: whether any request has had an answer, even an error.
     package init(
-        _ base: any Checker, terms: PlatformTerms, clock: Stopwatch = Stopwatch(),
+        _ base: any Checker, terms: PlatformTerms, isAlone: Bool = true, clock: Stopwatch = Stopwatch(),
         hasReachedPlatform: @escaping @Sendable () -> Bool
     ) {
         self.base = base
         self.terms = terms
+        self.isAlone = isAlone
         self.clock = clock
         self.hasReachedPlatform = hasReachedPlatform
     }
@@ -97,7 +101,7 @@ package actor PersistentChecker: Checker {
         while !queue.isEmpty {
             var attempt: Attempt = queue.removeFirst()
             if attempt.notBefore > clock.now() { try await clock.sleep(attempt.notBefore - clock.now()) }
-            let heard = HeardLines()
+            let heard = HeardLines(isFinal: isAlone)
             var failure = PlatformFailure.temporary("the platform's answer leaves the account out")
             var isLeftOut: Bool = false
             let began: Duration = clock.now()
@@ -112,6 +116,7 @@ package actor PersistentChecker: Checker {
             guard !attempt.users.isEmpty else { continue }
             // The platform may have charged for them. So the volunteer asks again, and counts that against its limit.
             if isLeftOut, terms.centsPerUser > 0 { return }
+            if isLeftOut, !isAlone { continue }
             try Task.checkCancellation()
             let left: [UserReference] = attempt.users + queue.flatMap(\.users)
             guard try isWorthTrying(after: failure, on: left) else {
@@ -119,6 +124,11 @@ package actor PersistentChecker: Checker {
                 return
             }
             let isPlatformUp: Bool = try await isPlatformUp()
+            guard isPlatformUp || isAlone else {
+                // The volunteer waits for the platform, and gives its leases back if that takes long.
+                failuresInARow = 0
+                throw failure
+            }
             if attempt.users.count > 1 {
                 let half: Int = attempt.users.count / 2
                 queue += [attempt.users[..<half], attempt.users[half...]].map {
@@ -164,6 +174,12 @@ package actor PersistentChecker: Checker {
     private func isWorthTrying(after failure: PlatformFailure, on users: [UserReference]) throws(PlatformFailure)
         -> Bool
     {
+        guard isAlone else {
+            guard case .temporary(_, let mayBeCharged) = failure, hasReachedPlatform(),
+                !mayBeCharged || terms.centsPerUser == 0
+            else { throw failure }
+            return true
+        }
         let stuck: Duration = clock.now() - (stuckSince ?? clock.now())
         stuckSince = stuckSince ?? clock.now()
         switch failure {
@@ -191,7 +207,7 @@ package actor PersistentChecker: Checker {
         failuresInARow += 1
         var isUp: Bool = hasReachedPlatform() && failuresInARow < Self.failuresOfOutage
         if let witness, terms.centsPerUser == 0 {
-            let heard = HeardLines()
+            let heard = HeardLines(isFinal: isAlone)
             // Only the lines matter: a failure leaves none.
             try? await base.check([witness]) { _ = heard.hear($0) }
             isUp = heard.all.contains { if case .result = $0 { true } else { false } }
@@ -208,6 +224,10 @@ package actor PersistentChecker: Checker {
 /// The lines of one request.
 private final class HeardLines: Sendable {
     private let lines: Mutex<[CheckerLine]> = Mutex([])
+    /// Whether a conditional result becomes final.
+    private let isFinal: Bool
+
+    init(isFinal: Bool) { self.isFinal = isFinal }
 
     var all: [CheckerLine] { lines.withLock { $0 } }
 
@@ -215,7 +235,7 @@ private final class HeardLines: Sendable {
     @Sendable
     func hear(_ line: CheckerLine) -> CheckerLine {
         lines.withLock { $0.append(line) }
-        guard case .result(var result) = line, result.followsChecker == true else { return line }
+        guard isFinal, case .result(var result) = line, result.followsChecker == true else { return line }
         result.followsChecker = nil
         result.flags.append("conditional")
         return .result(result)

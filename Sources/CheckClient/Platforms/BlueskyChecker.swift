@@ -12,6 +12,8 @@ package actor BlueskyChecker: Checker {
     private var omitted: Set<String> = []
     /// Set when an answer of this run has used up the rate limit.
     private var pause: Double?
+    /// Answers in a row with the status 429.
+    private var refusals: Int = 0
 
     package init(api: any PlatformAPI) { self.api = api }
 
@@ -70,6 +72,10 @@ package actor BlueskyChecker: Checker {
             await say(.result(CheckResult(screenName: user.screenName, outcome: outcome)))
         } else if job.page == nil {
             guard let profile = response.decoded(as: ActorProfile.self) else { throw Self.unreadable }
+            guard !profile.hasOptedOut else {
+                let result = CheckResult(screenName: user.screenName, accountID: profile.accountID, outcome: .protected)
+                return await say(.result(result.flagged(["optedOut"])))
+            }
             let size = isFollowers ? profile.followersCount : profile.followsCount
             await say(.step(.account(id: profile.did, size: size)))
         } else {
@@ -107,7 +113,8 @@ package actor BlueskyChecker: Checker {
         if let pause { throw .wait(seconds: pause) }
         let response = try await api.send(
             PlatformRequest(target: "/xrpc/app.bsky.\(method)?\(PlatformRequest.encode(query))"))
-        pause = response.rateLimitPause(prefix: "ratelimit")
+        pause = response.rateLimitPause(prefix: "ratelimit", after: refusals)
+        refusals = response.status == 429 ? refusals + 1 : 0
         if response.status == 429, let pause { throw .wait(seconds: pause) }
         guard [200, 400].contains(response.status) else { throw .temporary("Bluesky answers \(response.status)") }
         return response
@@ -129,22 +136,37 @@ extension UserReference {
 private struct ActorProfile: Decodable {
     struct Associated: Decodable { let chat: Chat? }
     struct Chat: Decodable { let allowIncoming: String? }
+    struct Label: Decodable {
+        let val: String?
+        /// Whether it takes an earlier label back.
+        let neg: Bool?
+    }
 
     let did: String
     let handle: String
     let associated: Associated?
+    let labels: [Label]?
     let followersCount: Int?
     let followsCount: Int?
 
-    private var accountID: String? { did.utf8.count <= CommonLimits.accountIDBytes ? did : nil }
+    var accountID: String? { did.utf8.count <= CommonLimits.accountIDBytes ? did : nil }
 
-    /// The account as an entry of a list; `nil` if its handle is broken.
+    /// Whether the account asks not to be shown to viewers who are logged out, as this checker is.
+    var hasOptedOut: Bool { labels?.contains { $0.val == "!no-unauthenticated" && $0.neg != true } ?? false }
+
+    /// The account as an entry of a list; `nil` if its handle is broken, or if it has opted out.
     var reference: UserReference? {
-        handle.lowercased() == "handle.invalid" ? nil : UserReference(screenName: handle, accountID: accountID)
+        hasOptedOut || handle.lowercased() == "handle.invalid"
+            ? nil : UserReference(screenName: handle, accountID: accountID)
     }
 
     /// The result has the leased name, whatever the handle is now.
     func result(for user: UserReference) -> CheckResult {
+        guard !hasOptedOut else {
+            return CheckResult(screenName: user.screenName, accountID: accountID, verdict: .protected).flagged([
+                "optedOut"
+            ])
+        }
         let senders = associated?.chat?.allowIncoming ?? "following"
         return CheckResult(screenName: user.screenName, accountID: accountID, verdict: senders == "all" ? .dm : .nonDM)
             .flagged(senders == "following" ? ["followingOnly"] : [])

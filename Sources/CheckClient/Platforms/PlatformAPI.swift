@@ -2,6 +2,7 @@ import AsyncHTTPClient
 import Foundation
 import NIOCore
 import NIOHTTP1
+import NIOHTTPCompression
 import NIOPosix
 import NIOSSL
 import Values
@@ -75,14 +76,18 @@ package struct PlatformResponse: Sendable {
     /// Seconds until the next request is allowed; `nil` if the rate limit is not used up.
     ///
     /// - Parameter prefix: What the platform's headers have in front of `-remaining` and `-reset`.
-    func rateLimitPause(prefix: String) -> Double? {
+    /// - Parameter refusals: How many answers in a row had the status 429 before this one.
+    func rateLimitPause(prefix: String, after refusals: Int = 0) -> Double? {
         func number(_ name: String) -> Double? { headers[name].flatMap { Double($0) } }
         guard status == 429 || number("\(prefix)-remaining") == 0 else { return nil }
         // The reset time is by the platform's clock, which may differ from ours, and is rounded to seconds.
         let now = (headers["date"].flatMap(HTTPDate.moment) ?? Date()).timeIntervalSince1970
         let untilReset = number("\(prefix)-reset").map { $0 - now + 1 }
         let stated = [untilReset, number("retry-after")].compactMap(\.self).filter { $0 > 0 }.max()
-        return min(stated ?? Limits.unstatedRateLimitSeconds, Limits.longestRateLimitSeconds)
+        let doubled: Double = min(
+            Limits.unstatedRateLimitSeconds * Double(1 << min(refusals, 10)), Limits.longestUnstatedRateLimitSeconds)
+        // A stated time that was too short once is not believed again.
+        return min(max(stated ?? doubled, refusals > 0 ? doubled : 0), Limits.longestRateLimitSeconds)
     }
 }
 
@@ -108,14 +113,15 @@ package struct PlatformConnection: PlatformAPI {
         else { throw .badInput("the platform's address '\(base)' is not a URL; write https://HOST") }
         self.base = base
         self.seconds = seconds
-        http = HTTPClient(
-            eventLoopGroupProvider: .singleton,
-            configuration: .singleAttempt(proxy: try proxies.proxy(to: base), connectSeconds: seconds / 3))
+        var configuration: HTTPClient.Configuration = .singleAttempt(
+            proxy: try proxies.proxy(to: base), connectSeconds: seconds / 3)
+        configuration.decompression = .enabled(limit: .size(Limits.answerBytes))
+        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 
     package func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse {
         var message = HTTPClientRequest(url: base + request.target)
-        message.headers = ["accept": "application/json", "user-agent": "dmcheck"]
+        message.headers = ["accept": "application/json", "user-agent": "dmcheck/\(ProgramVersion.text)"]
         if let token = request.token { message.headers.add(name: "authorization", value: "Bearer \(token)") }
         if let form = request.form {
             message.method = .POST
@@ -157,11 +163,15 @@ package struct PlatformConnection: PlatformAPI {
 extension Platform {
     /// The platform's checker. The caller must close it.
     ///
-    /// - Parameter tokenFile: for a platform that needs a token.
-    package func checker(api: any PlatformAPI, tokenFile: String?) -> any Checker {
-        switch self {
+    /// - Parameters:
+    ///   - tokenFile: for a platform that needs a token.
+    ///   - requestsPerSecond: replaces the published limit of a platform that is paced here.
+    package func checker(api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?) -> any Checker {
+        let terms: PlatformTerms = definition.terms
+        let requests: Int = requestsPerSecond.map { $0 * terms.windowSeconds } ?? terms.requestsPerWindow
+        return switch self {
         case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""))
-        case .bluesky: BlueskyChecker(api: api)
+        case .bluesky: BlueskyChecker(api: PacedPlatform(api, requests: requests, windowSeconds: terms.windowSeconds))
         }
     }
 }

@@ -8,6 +8,8 @@ package actor XChecker: Checker {
     private let now: @Sendable () -> Date
     /// Whether X has ever shown `receives_your_dm` to this checker.
     private var hasSeenField = false
+    /// Whether the volunteer's own account may be verified; `nil` until X was asked.
+    private var isVerified: Bool?
 
     package init(api: any PlatformAPI, tokens: XTokenFile, now: @escaping @Sendable () -> Date = { Date() }) {
         self.api = api
@@ -23,13 +25,27 @@ package actor XChecker: Checker {
         if let handle = users.first(where: { $0.screenName.contains(".") }) {
             throw PlatformFailure.permanent("\(handle.screenName) is not a name on X; use --checker bluesky")
         }
+        let isVerified: Bool = try await isViewerVerified()
         let names = users.map(\.screenName.percentEncoded).joined(separator: ",")
         let response = try await get(
             "/2/users/by?usernames=\(names)&user.fields=protected,receives_your_dm,connection_status")
         if let pause = try pause(after: response) { say(.pause(seconds: pause)) }
         let answer = try Lookup(response)
         try requireField(in: answer)
-        answer.lines(for: users).forEach(say)
+        answer.lines(for: users, byVerified: isVerified).forEach(say)
+    }
+
+    /// Asks X once. Unless it says no, the answer is yes: a conditional result is safe.
+    private func isViewerVerified() async throws -> Bool {
+        struct Answer: Decodable { let data: Account? }
+        if let isVerified { return isVerified }
+        let response: PlatformResponse = try await get("/2/users/me?user.fields=verified")
+        if response.status == 429 { _ = try pause(after: response) }
+        guard response.status < 500 else { throw PlatformFailure.temporary("X answers \(response.status)") }
+        // The look-up gets the same refusal, and explains it.
+        let found: Bool = response.decoded(as: Answer.self)?.data?.verified ?? true
+        isVerified = found
+        return found
     }
 
     package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
@@ -85,6 +101,10 @@ package actor XChecker: Checker {
         let problem = response.decoded(as: XProblem.self)
         if response.status == 402 || problem?.isAboutCredit == true {
             return "the credit at X is used up; add credit or raise the cap in X's developer console, then start again"
+        }
+        if problem?.reason == "client-not-enrolled" {
+            return "the app has no access to X's API; add it to a project that has a plan in X's developer console, "
+                + "then start again. A new login does not help"
         }
         let detail = (problem?.detail ?? problem?.title ?? "no reason given").prefix(200)
         switch response.status {
@@ -171,7 +191,9 @@ private struct Lookup: Decodable {
     }
 
     /// A user that the answer does not explain gets no line, and is asked about again.
-    func lines(for users: [UserReference]) -> [CheckerLine] {
+    ///
+    /// - Parameter byVerified: whether the viewer is verified. An account may accept messages from such users alone.
+    func lines(for users: [UserReference], byVerified: Bool) -> [CheckerLine] {
         let accounts = Dictionary(grouping: data ?? []) { $0.username?.lowercased() }
         let problems = Dictionary(grouping: errors ?? []) { ($0.value ?? $0.resourceID)?.lowercased() }
         // X also leaves this field out if there is no connection, so only an error tells that it is not known.
@@ -186,9 +208,13 @@ private struct Lookup: Decodable {
             else { return .skipped(screenName: name) }
             let verdict: Verdict = isOpen ? .dm : account.protected == true ? .protected : .nonDM
             let follows = isOpen && account.connections?.contains("followed_by") == true
+            // `followsChecker` is what makes a result conditional, on every node.
+            let isConditional: Bool = follows || isOpen && byVerified
             return .result(
                 CheckResult(
-                    screenName: name, accountID: account.id, verdict: verdict, followsChecker: follows ? true : nil))
+                    screenName: name, accountID: account.id, verdict: verdict,
+                    followsChecker: isConditional ? true : nil,
+                    note: isConditional && !follows ? "the volunteer is verified" : nil))
         }
     }
 }
@@ -207,12 +233,13 @@ private struct Account: Decodable {
     let id: String?
     let username: String?
     let protected: Bool?
+    let verified: Bool?
     let receivesYourDM: Bool?
     let connections: [String]?
     let metrics: Metrics?
 
     enum CodingKeys: String, CodingKey {
-        case id, username, protected
+        case id, username, protected, verified
         case receivesYourDM = "receives_your_dm"
         case connections = "connection_status"
         case metrics = "public_metrics"
@@ -224,12 +251,13 @@ private struct XProblem: Decodable {
     let type: String?
     let title: String?
     let detail: String?
+    let reason: String?
     let field: String?
     let value: String?
     let resourceID: String?
 
     enum CodingKeys: String, CodingKey {
-        case type, title, detail, field, value
+        case type, title, detail, reason, field, value
         case resourceID = "resource_id"
     }
 

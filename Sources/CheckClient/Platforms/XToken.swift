@@ -40,6 +40,11 @@ package struct XToken: Codable, Hashable, Sendable {
         }
         let fields =
             response.decoded(as: [String: JSONValue].self)?.filter { $0.value != .null }.mapValues(\.text) ?? [:]
+        if fields["error"] == "unauthorized_client" {
+            throw .permanent(
+                "X wants a client secret from this app; set its type to \"Native App\" in X's developer console, "
+                    + "then log in again")
+        }
         if [400, 401, 403].contains(response.status) {
             let reason = fields["error_description"] ?? fields["error"] ?? "status \(response.status)"
             throw .permanent(

@@ -8,6 +8,34 @@ struct ListProgress: Codable, Hashable, Sendable {
         var cursor: String?
         /// Empty pages in a row.
         var emptyPages = 0
+        /// Optional, because older programs have not saved it.
+        var reading: Reading?
+    }
+
+    /// What shows that a platform has cut a list short, or goes in a circle.
+    struct Reading: Codable, Hashable, Sendable {
+        /// With those that are left out of the list.
+        var entries: Int = 0
+        /// The checksums of the latest pages.
+        var pages: [UInt32] = []
+        /// Whether the list was short once already.
+        var isRepeated: Bool = false
+
+        /// Counts a page. Returns `false` for one that came before.
+        mutating func add(_ users: [UserReference], entries read: Int) -> Bool {
+            if !users.isEmpty {
+                // FNV-1a, which is the same in every process.
+                let checksum: UInt32 = users.flatMap { ($0.screenName + " ").utf8 }
+                    .reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
+                guard !pages.contains(checksum) else { return false }
+                pages = pages.suffix(Limits.comparedPages - 1) + [checksum]
+            }
+            entries += read
+            return true
+        }
+
+        /// Lists are normally a few per cent below the profile's count, and small ones more.
+        func isShort(of size: Int) -> Bool { 4 * entries < 3 * min(size, .max / 3) && size - entries >= 10 }
     }
 
     /// Set once a platform's checker has found the account.

@@ -135,7 +135,7 @@ extension Volunteer {
         switch step {
         case .account(let id, let size):
             beginList(of: user, ListProgress.Position(accountID: id, size: max(0, size ?? 0)), at: place, now: now)
-        case .page(let users, _, let next): addPage(users, next: next, of: user, at: place, now: now)
+        case .page(let users, let read, let next): addPage(users, read: read, next: next, of: user, at: place, now: now)
         }
         if leases[place].beingChecked.removeValue(forKey: user.screenName.lowercased()) != nil {
             leases[place].waiting = ([user] + Array(leases[place].waiting))[...]
@@ -163,18 +163,31 @@ extension Volunteer {
     }
 
     private mutating func addPage(
-        _ users: [UserReference], next: String?, of user: UserReference, at place: Int, now: Double
+        _ users: [UserReference], read: Int, next: String?, of user: UserReference, at place: Int, now: Double
     ) {
-        guard var position = leases[place].lists[user.screenName]?.position else { return }
+        guard let list = leases[place].lists[user.screenName], var position = list.position else { return }
+        var reading: ListProgress.Reading = position.reading ?? ListProgress.Reading(entries: list.count)
+        let isNew: Bool = reading.add(users, entries: read)
         position.emptyPages = users.isEmpty ? position.emptyPages + 1 : 0
         guard next == nil || (next != position.cursor && position.emptyPages < Limits.emptyPages) else {
             leases[place].giveUpList(of: user.screenName)
             return say(.listGivenBack(screenName: user.screenName, "the platform's pages do not end"))
         }
-        position.cursor = next
+        (position.cursor, position.reading) = (next, reading)
         leases[place].lists[user.screenName]?.position = position
-        let row = position.row(for: user, .listed, ListPart(users, isLast: next == nil))
-        handle(row, of: leases[place].id, now: now)
+        let isLast: Bool = next == nil || !isNew
+        let isShort: Bool = isLast && reading.isShort(of: position.size)
+        let readsAgain: Bool =
+            isShort && !reading.isRepeated && (!isPaying || position.size <= budget.available(now: now))
+        let part: ListPart = ListPart(isNew ? users : [], isLast: isLast && !readsAgain)
+        let row: CheckResult = position.row(for: user, .listed, part)
+        handle(isShort && !readsAgain ? row.flagged(["listShort"]) : row, of: leases[place].id, now: now)
+        // The second reading adds to the first: the cluster ignores repeated names.
+        guard readsAgain, let first = leases[place].lists[user.screenName] else { return }
+        var second: ListProgress = ListProgress(nextPart: first.nextPart)
+        second.position = ListProgress.Position(
+            accountID: position.accountID, size: position.size, reading: ListProgress.Reading(isRepeated: true))
+        leases[place].lists[user.screenName] = second
     }
 }
 

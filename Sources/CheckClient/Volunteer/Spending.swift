@@ -12,6 +12,10 @@ struct LookupBudget: Sendable {
     private let perDay: Int
     /// Whether a list did not fit into the rest of the run's limit.
     private var isRunEnding = false
+    /// Until then the daily limit has no room for a list that was met, so no account is looked up.
+    private var closedUntil: Double = -.infinity
+    /// Lists in a row that no day has room for.
+    private var unaffordable: Int = 0
     /// Oldest first.
     private(set) var recent: [SavedWork.Lookups] = []
 
@@ -23,24 +27,36 @@ struct LookupBudget: Sendable {
     var isRunOver: Bool { leftInRun <= 0 || isRunEnding }
 
     /// Whether a list of `count` users can be read to its end; half a list is worthless. If the limit of the run
-    /// prevents that, the run ends after the leases that are held.
+    /// prevents that, the run ends after the leases that are held. If the daily limit does, look-ups stop until it has
+    /// room: each would be paid for, and its list given back.
     mutating func admit(_ count: Int, now: Double) -> Bool {
+        guard count > available(now: now) else {
+            unaffordable = 0
+            return true
+        }
         if count > leftInRun { isRunEnding = true }
-        return count <= available(now: now)
+        unaffordable = count < perDay ? 0 : unaffordable + 1
+        if !isRunEnding, count < perDay || unaffordable >= Limits.unaffordableLists {
+            // One more pays for the account's own look-up.
+            closedUntil = firstMoment(withRoomFor: min(count + 1, perDay), now: now) ?? closedUntil
+        }
+        return false
     }
 
     /// Look-ups that may begin now.
     func available(now: Double) -> Int {
         let used = recent.reduce(0) { $1.at + Self.daySeconds > now ? $0 + $1.count : $0 }
-        return max(0, min(leftInRun, perDay - used))
+        return now < closedUntil ? 0 : max(0, min(leftInRun, perDay - used))
     }
 
     /// When the daily limit allows look-ups again; `nil` if it does now.
-    func reopening(now: Double) -> Double? {
+    func reopening(now: Double) -> Double? { now < closedUntil ? closedUntil : firstMoment(withRoomFor: 1, now: now) }
+
+    private func firstMoment(withRoomFor count: Int, now: Double) -> Double? {
         var used = 0
         for entry in recent.reversed() where entry.at + Self.daySeconds > now {
             used += entry.count
-            if used >= perDay { return entry.at + Self.daySeconds }
+            if used > perDay - count { return entry.at + Self.daySeconds }
         }
         return nil
     }

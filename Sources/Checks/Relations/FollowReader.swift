@@ -25,7 +25,7 @@ package struct FollowPiece: Hashable, Sendable, PackedRecord {
     package var owner: ScreenName
     /// `followings` or `followers`.
     package var direction: Question
-    /// When the list was reported.
+    /// When the list was reported; for a short one, when the last whole one was.
     package var at: Timestamp
     package var names: [ScreenName]
 
@@ -94,6 +94,7 @@ struct FollowReader {
             try filter.dataset.map({ try datasets.contains(owner.id.uid, in: $0) }) ?? true,
             let user = try source.users.find(uid: owner.id.uid), let name = user.name
         else { return true }
+        var isKnownWhole: Bool = false
         if cursor.list == 0 {
             rowsRead += Limits.rowsPerListHistory
             let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: source.observations)
@@ -101,12 +102,23 @@ struct FollowReader {
             let latest = try findings.lastDecision { $0.row.list != nil || $0.row.verdict == .nonexistent }
             guard let latest, let list = latest.row.list else { return true }
             (cursor.list, cursor.at) = (list.number, latest.at)
-            pieces.append(FollowPiece(owner: name, direction: direction, at: latest.at, names: []))
+            isKnownWhole = !latest.row.details.isListShort
+            if !isKnownWhole {
+                // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
+                let wholeSince: Timestamp? = try ListHistory(owner, in: source)?.lists(inForceWith: list.number)
+                    .wholeSince
+                cursor.at = wholeSince ?? Timestamp(milliseconds: 0)
+            }
+            pieces.append(FollowPiece(owner: name, direction: direction, at: cursor.at, names: []))
         }
+        let lists: [Int] =
+            try isKnownWhole
+            ? [cursor.list] : ListHistory(owner, in: source)?.lists(inForceWith: cursor.list).numbers ?? []
         while let chunk = try source.graph.relations.chunk(of: owner.id, from: cursor.chunk) {
             guard mayReadMore else { return false }
             let names: [ScreenName] = try chunk.names.compactMap(\.self).filter {
-                try source.graph.listNumbers(with: $0, in: chunk, of: owner)?.contains(cursor.list) == true
+                try source.graph.listNumbers(with: $0, in: chunk, of: owner).map { lists.contains(where: $0.contains) }
+                    == true
             }
             if pieces.last?.owner == name, pieces.last?.direction == direction, pieces.last?.at == cursor.at {
                 pieces[pieces.count - 1].names += names

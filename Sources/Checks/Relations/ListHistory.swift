@@ -19,6 +19,8 @@ final class ListSource {
 ///
 /// Unless one of the owner's lists was reverted, the valid lists follow each other without a gap, in the order of their
 /// numbers. Then only the checks at which a relation begins or ends are read.
+///
+/// A list that is flagged `listShort` begins relations, and ends none.
 final class ListHistory {
     private struct Period {
         let list: Int
@@ -26,6 +28,7 @@ final class ListHistory {
         let relation: Relation
         /// The number of clients that agreed on the list.
         let witnesses: Int
+        let isShort: Bool
     }
 
     let service: Service
@@ -63,7 +66,8 @@ final class ListHistory {
             let relation = Relation(
                 service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
                 client: lease.client, lease: id)
-            return Period(list: list, relation: relation, witnesses: verdict.leases.count)
+            return Period(
+                list: list, relation: relation, witnesses: verdict.leases.count, isShort: verdict.details.isListShort)
         }
         checksRead += owner.lists
     }
@@ -79,6 +83,22 @@ final class ListHistory {
         return try (whole ?? openPeriod().map { [$0] })?.last { filter.includes($0.relation) }?.relation.validFrom
     }
 
+    /// The lists whose names are related while `list` is valid: itself and, if it is short, the valid ones before it back
+    /// to one that is not. `wholeSince` is when that one became valid.
+    func lists(inForceWith list: Int) throws -> (numbers: [Int], wholeSince: Timestamp?) {
+        var numbers: [Int] = [list]
+        for number in stride(from: list, through: 1, by: -1) {
+            guard let period = try whole.map({ $0.last { $0.list == number } }) ?? firstPeriod(among: [number]) else {
+                // A list that was reverted since stands alone.
+                if number == list { break }
+                continue
+            }
+            if number != list { numbers.append(number) }
+            if !period.isShort { return (numbers, period.relation.validFrom) }
+        }
+        return (numbers, nil)
+    }
+
     /// The relations to a name that is in `lists`, oldest first. Lists that follow each other make one relation.
     func relations(to other: ScreenName, in lists: ListSet) throws -> [Relation] {
         var relations: [Relation] =
@@ -92,10 +112,11 @@ final class ListHistory {
         var relations: [Relation] = []
         var wasListed: Bool = false
         for period in periods {
-            let isListed: Bool = lists.contains(period.list)
+            let continues: Bool = wasListed && relations.last?.validTo == period.relation.validFrom
+            let isListed: Bool = lists.contains(period.list) || period.isShort && continues
             defer { wasListed = isListed }
             guard isListed else { continue }
-            if wasListed, relations.last?.validTo == period.relation.validFrom {
+            if continues {
                 relations[relations.count - 1].validTo = period.relation.validTo
             } else {
                 relations.append(period.relation)
@@ -108,12 +129,14 @@ final class ListHistory {
 
     private func relations(in lists: ListSet) throws -> [Relation] {
         var relations: [Relation] = []
-        /// The valid list after the last run.
+        /// The first valid list after the last run that is not short.
         var following: Period?
         for run in lists.runs {
             guard let start = try firstPeriod(among: run) else { continue }
-            if start.list != following?.list { relations.append(start.relation) }
-            following = try firstPeriod(among: stride(from: run.upperBound, through: owner.lists, by: 1))
+            if relations.isEmpty || start.list > following?.list ?? .max { relations.append(start.relation) }
+            following = try firstPeriod(among: stride(from: run.upperBound, through: owner.lists, by: 1)) {
+                !$0.isShort
+            }
             relations[relations.count - 1].validTo = following?.relation.validFrom
         }
         return relations
@@ -124,11 +147,13 @@ final class ListHistory {
         whole == nil ? try firstPeriod(among: (1...owner.lists).reversed()) : nil
     }
 
-    private func firstPeriod(among lists: some Sequence<Int>) throws -> Period? {
+    private func firstPeriod(among lists: some Sequence<Int>, where isWanted: (Period) -> Bool = { _ in true }) throws
+        -> Period?
+    {
         for list in lists {
             let period: Period? = try starts[list] ?? readPeriod(of: list)
             starts[list] = .some(period)
-            if let period { return period }
+            if let period, isWanted(period) { return period }
         }
         return nil
     }
@@ -147,7 +172,9 @@ final class ListHistory {
                 let relation = Relation(
                     service: service.name, from: name, to: name, validFrom: deciding.at, validTo: nil,
                     client: lease.client, lease: lease.id)
-                return Period(list: number, relation: relation, witnesses: agreeing.count)
+                return Period(
+                    list: number, relation: relation, witnesses: agreeing.count,
+                    isShort: deciding.row.details.isListShort)
             }
         }
         return nil

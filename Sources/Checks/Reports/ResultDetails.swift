@@ -35,6 +35,9 @@ package struct ResultDetails: Hashable, Sendable {
         }
     }
 
+    /// Whether the platform gave far fewer names than the profile counts. Such a list does not show that a name has left.
+    var isListShort: Bool { flags.contains("listShort") }
+
     /// The named fields without the one that stores the flags.
     package var fieldsBesideFlags: [EventRecord.Detail] { fields?.filter { $0.name != Self.flagsField } ?? [] }
 

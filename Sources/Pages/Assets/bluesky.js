@@ -8,6 +8,10 @@ const spacingSeconds = 0.2;
 const longestPauseSeconds = 3600;
 // With pauses that double, this is about two minutes.
 const maximumFailures = 8;
+// An account for which Bluesky fails this often, while it answers other requests, is left to other volunteers.
+const strikesPerAccount = 3;
+// Asking for this account shows whether Bluesky works. It need not exist.
+const witness = "bsky.app";
 
 // In milliseconds. All tabs share it, because they share the address.
 const nextRequestAt = stored("localStorage", "dmcheck.nextRequestAt");
@@ -34,43 +38,69 @@ const isDID = id => typeof id === "string" && id.startsWith("did:") && id.length
 const actorOf = user => isDID(user.accountID) ? user.accountID : user.screenName.toLowerCase();
 
 function resultOf(profile) {
+  const result = isDID(profile.did) ? { accountID: profile.did } : {};
+  // The account asks not to be shown to viewers who are logged out, as this page is.
+  if (profile.labels?.some(label => label.val === "!no-unauthenticated" && !label.neg)) {
+    return { ...result, verdict: "protected", flags: ["optedOut"] };
+  }
   const senders = profile.associated?.chat?.allowIncoming ?? "following";
-  const result = { verdict: senders === "all" ? "dm" : "non_dm" };
-  if (isDID(profile.did)) result.accountID = profile.did;
   if (senders === "following") result.flags = ["followingOnly"];
-  return result;
+  return { ...result, verdict: senders === "all" ? "dm" : "non_dm" };
 }
+
+/** The verdict in the body of a 400; undefined if it says nothing about the account. */
+function verdictOf(refusal, actor) {
+  if (refusal.error === "AccountTakedown") return "suspended";
+  // The last label of a handle cannot begin with a digit, so no account has such a name.
+  const isImpossible = !isDID(actor) && /\.\d[^.]*$/.test(actor);
+  const isMissing = refusal.error === "InvalidRequest" && (isImpossible || /(profile|actor) not found/i.test(refusal.message));
+  return isMissing || refusal.error === "AccountDeactivated" ? "nonexistent" : undefined;
+}
+
+const hasProfiles = body => Array.isArray(body.profiles);
 
 export class Bluesky {
   constructor(base, signal, onStatus) {
     Object.assign(this, { base, signal, onStatus });
   }
 
-  /** Returns one result for each of at most `usersPerRequest` users, under the names that were leased. */
+  /**
+   * Returns the results for at most `usersPerRequest` users, under the names that were leased. A user about whom Bluesky
+   * says nothing gets none.
+   */
   async check(users) {
     const query = users.map(user => ["actors", actorOf(user)]);
+    const body = await this.#get("getProfiles", query, hasProfiles, users.length > 1 ? 1 : strikesPerAccount);
+    if (!body) {
+      // One account makes the request fail. Halving finds it.
+      const half = users.length >> 1;
+      return half === 0 ? [] : [...await this.check(users.slice(0, half)), ...await this.check(users.slice(half))];
+    }
     // One malformed name makes Bluesky refuse the whole request. Then each user is looked up alone.
-    const { profiles = [] } = await this.#get("getProfiles", query, body => Array.isArray(body.profiles));
+    const { profiles = [] } = body;
     const results = [];
     for (const user of users) {
       const actor = actorOf(user);
       const profile = profiles.find(found => found?.did === actor || found?.handle?.toLowerCase() === actor);
-      results.push({ screenName: user.screenName, ...(profile ? resultOf(profile) : await this.#checkAlone(actor)) });
+      const result = profile ? resultOf(profile) : await this.#checkAlone(actor);
+      if (result) results.push({ screenName: user.screenName, ...result });
     }
     return results;
   }
 
   /** Only this call tells why an account is missing. */
   async #checkAlone(actor) {
-    const body = await this.#get("getProfile", { actor }, profile => profile.did);
-    if (body.did) return resultOf(body);
-    if (body.error === "AccountTakedown") return { verdict: "suspended" };
-    const isGone = body.error === "AccountDeactivated" || /not found/i.test(body.message);
-    return { verdict: isGone ? "nonexistent" : "unknown" };
+    const body = await this.#get("getProfile", { actor }, profile => profile.did, strikesPerAccount);
+    if (body?.did) return resultOf(body);
+    const verdict = body && verdictOf(body, actor);
+    return verdict && { verdict };
   }
 
-  /** Returns a valid body, or the error body of a 400. Anything else is tried again, and never becomes a verdict. */
-  async #get(method, query, isValid) {
+  /**
+   * Returns a valid body, or the error body of a 400. Anything else is tried again, and never becomes a verdict.
+   * Returns undefined after `strikes` answers of 500 to this request alone.
+   */
+  async #get(method, query, isValid, strikes = Infinity) {
     const url = `${this.base}/xrpc/app.bsky.actor.${method}?${new URLSearchParams(query)}`;
     for (let failures = 0, refusals = 0; ;) {
       await this.#waitForTurn();
@@ -81,7 +111,12 @@ export class Bluesky {
         return body;
       }
       if (status === 429) {
-        pause(requestedPause(headers) || Math.min(10 * 2 ** refusals++, 300));
+        // A stated time that was too short once is not believed again.
+        const doubled = Math.min(10 * 2 ** refusals, 300);
+        pause(Math.max(requestedPause(headers) || doubled, refusals++ > 0 ? doubled : 0));
+      } else if (status === 500 && strikes < Infinity) {
+        await this.#get("getProfiles", { actors: witness }, hasProfiles);
+        if (--strikes === 0) return undefined;
       } else {
         if (++failures === maximumFailures) throw new Error("This browser cannot reach Bluesky. Please try again later.");
         this.onStatus("waiting", "Bluesky does not answer. Trying again shortly.");

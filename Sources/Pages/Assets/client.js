@@ -90,13 +90,14 @@ export class Client {
       const users = [...lease.users];
       while (users.length > 0) {
         const results = await this.bluesky.check(users.splice(0, usersPerRequest));
+        if (results.length === 0) continue;
         // An older node rejects a row with flags.
         if (!lease.takesFlags) for (const result of results) delete result.flags;
         const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
         this.page.onResults(results, receipt.accepted + receipt.replayed);
         if (receipt.state !== "open") return;
       }
-      // The node rejected some rows. Another volunteer gets those users.
+      // Some users have no result, or the node rejected it. Another volunteer gets those users.
       await this.#call("DELETE", `leases/${lease.id}`);
     } catch (error) {
       if (error.slug !== "lease-gone") throw error;

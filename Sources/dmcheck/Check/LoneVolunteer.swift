@@ -39,7 +39,8 @@ final class LoneVolunteer: Sendable {
             try PlatformConnection(
                 base: addresses[platform], proxies: addresses.proxies,
                 seconds: Self.answerSeconds))
-        let base: any Checker = platform.checker(api: api, tokenFile: command.checkerTokenFile)
+        let base: any Checker = platform.checker(
+            api: api, tokenFile: command.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform))
         terms = platform.definition.terms
         limit = terms.centsPerUser > 0 ? command.limit : nil
         checker = PersistentChecker(base, terms: terms) { api.hasAnswered }

@@ -44,8 +44,10 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
         case .platform(let platform):
             // A bad file should show before a lease is taken.
             if let tokenFile { _ = try XTokenFile(path: tokenFile).read() }
-            let api: PlatformConnection = try PlatformConnection(base: addresses[platform], proxies: addresses.proxies)
-            return platform.checker(api: api, tokenFile: tokenFile)
+            let api = WatchedPlatform(try PlatformConnection(base: addresses[platform], proxies: addresses.proxies))
+            let base: any Checker = platform.checker(
+                api: api, tokenFile: tokenFile, requestsPerSecond: try addresses.rate(of: platform))
+            return PersistentChecker(base, terms: platform.definition.terms, isAlone: false) { api.hasAnswered }
         case .demo: return DemoChecker()
         case .exec(let command): return ExecChecker(command: command)
         case .http(let url): return try HTTPChecker(url: url, proxies: addresses.proxies)
@@ -61,6 +63,16 @@ struct PlatformAddresses {
     /// Where a browser logs in.
     var xSite: String { replacement(for: .x) ?? "https://x.com" }
     var proxies: ProxySettings { ProxySettings(environment: environment, exceptLoopback: true) }
+
+    /// The requests a second that a host of one's own allows; `nil` for the platform's published limit.
+    func rate(of platform: Platform) throws(CommandFailure) -> Int? {
+        let name: String = "DMCHECK_\(platform.rawValue.uppercased())_RATE"
+        guard let text = environment[name], !text.isEmpty else { return nil }
+        guard let rate = Int(text), (1...1_000_000).contains(rate) else {
+            throw CommandFailure("\(name) is '\(text)'; write the requests a second, from 1 to 1000000")
+        }
+        return rate
+    }
 
     private func replacement(for platform: Platform) -> String? {
         guard let text = environment["DMCHECK_\(platform.rawValue.uppercased())_URL"], !text.isEmpty else { return nil }

@@ -43,7 +43,7 @@ struct CheckRun {
         try sheet.write(to: input)
         let environment = [
             "DMCHECK_BLUESKY_URL=\(address)", "DMCHECK_X_URL=\(address)", "XDG_STATE_HOME=\(run.folder)/state",
-            "no_proxy=127.0.0.1",
+            "DMCHECK_BLUESKY_RATE=1000000", "no_proxy=127.0.0.1",
         ]
         let command = try await FinishedCommand(["check", input, "-o", table], environment: environment, in: run)
         try sheet.compare(withTable: table) { BlueskyStandIn.Account($0).truth }

@@ -25,10 +25,12 @@ struct PersistentCheckerTests {
             lines.withLock { $0.compactMap { if case .result(let result) = $0 { result } else { nil } } }
         }
 
-        func checker(_ terms: PlatformTerms = .bluesky, isReached: Bool = true) -> PersistentChecker {
+        func checker(_ terms: PlatformTerms = .bluesky, isReached: Bool = true, isAlone: Bool = true)
+            -> PersistentChecker
+        {
             let clock = PersistentChecker.Stopwatch(
                 now: { self.now }, sleep: { span in self.time.withLock { $0 += span } })
-            return PersistentChecker(self, terms: terms, clock: clock) { isReached }
+            return PersistentChecker(self, terms: terms, isAlone: isAlone, clock: clock) { isReached }
         }
 
         func run(_ checker: PersistentChecker, _ names: [String]) async throws {
@@ -63,6 +65,19 @@ struct PersistentCheckerTests {
         #expect(await checker.failed == bad)
         #expect(world.results.map(\.screenName).sorted() == names.dropLast(count).sorted())
         #expect(world.now < .seconds(60))
+    }
+
+    @Test("among other volunteers it splits too, but leaves outages and conditional results to the cluster")
+    func inCrew() async throws {
+        let world = World { names, now in names.contains("user7") || now > .seconds(3600) ? .temporary("500") : nil }
+        let checker = world.checker(isAlone: false)
+        try await world.run(checker, names + ["friend"])
+        #expect(await checker.failed == ["user7"] && world.results.count == names.count)
+        #expect(world.results.filter { $0.followsChecker == true }.map(\.screenName) == ["friend"])
+        world.time.withLock { $0 += .seconds(3600) }
+        let before = world.requests.withLock { $0 }
+        await #expect(throws: PlatformFailure.temporary("500")) { try await world.run(checker, ["a", "b", "c"]) }
+        #expect(await checker.failed == ["user7"] && world.requests.withLock { $0 } == before + 2)
     }
 
     @Test("accounts whose requests hang are set aside, and the others are checked", arguments: [1, 3])

@@ -67,6 +67,19 @@ final class PlatformListTests: Sendable {
         #expect(lists.world.outcome == .stopped && lists.world.volunteer.totals.checked == 73)
     }
 
+    @Test("a daily limit is not spent on look-ups for lists that it cannot afford", arguments: [(50, 2), (500, 4)])
+    func dailyLimit(size: Int, lookups: Int) async throws {
+        let names = (1...4).map { "list\(size + $0)" }
+        var lists = ListWorld("list60", names[0], names[1], names[2], names[3], on: .x, perDay: 100)
+        try await lists.work(checker)
+        #expect(lists.rows.map(\.screenName) == ["list60"] && lists.isReleased)
+        #expect(await x.lookups == lookups)
+        lists.world.pass(86399)
+        #expect(lists.world.leaseRequests.isEmpty)
+        lists.world.pass(1)
+        #expect(lists.world.leaseRequests.count == 1)
+    }
+
     @Test(
         "a broken page is read again, and never ends the list",
         arguments: [

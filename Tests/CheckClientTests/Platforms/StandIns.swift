@@ -16,13 +16,20 @@ actor XStandIn: PlatformAPI {
     private(set) var listed = 0
     /// Tokens issued so far. Only `access-N` and `refresh-N` of the latest are valid, and the app's token `app`.
     private(set) var generation = 0
+    /// How often it was asked who is signed in. That has a rate limit of its own, and meets no fault.
+    private(set) var viewerRequests = 0
+    private let viewer: String
     private var isExpired = false
     private var remaining: Int
     private var faults: [PlatformResponse]
     private var authorization: [String: String] = [:]
 
     /// - Parameter faults: The answers to the first requests.
-    init(remaining: Int = 900, faults: [PlatformResponse] = []) {
+    init(
+        remaining: Int = 900, faults: [PlatformResponse] = [],
+        viewer: String = #"{"data":{"id":"1","username":"me","verified":false}}"#
+    ) {
+        self.viewer = viewer
         self.remaining = remaining
         self.faults = faults
     }
@@ -42,6 +49,10 @@ actor XStandIn: PlatformAPI {
     func close() {}
 
     func send(_ request: PlatformRequest) -> PlatformResponse {
+        if request.target == "/2/users/me?user.fields=verified" {
+            viewerRequests += 1
+            return PlatformResponse(status: 200, body: viewer)
+        }
         if !faults.isEmpty { return faults.removeFirst() }
         if request.target == "/2/oauth2/token", let form = request.form {
             return issueToken(queryFields("?" + form).compactMapValues(\.first))
@@ -131,7 +142,8 @@ actor XStandIn: PlatformAPI {
 /// Bluesky's profiles and lists, modelled on their lexicons.
 ///
 /// The account `NAME.example` has the DID `did:plc:NAME`, and its name says what kind of account it is. Each has 350
-/// followers and follows 2. The first entry of a list has a broken handle, and the second hundred is hidden.
+/// followers and follows 2. The first entry of a list has a broken handle, and the second hundred is hidden
+/// and mostly not counted.
 actor BlueskyStandIn: PlatformAPI {
     private(set) var requests = 0
     private let faults: [Int: PlatformResponse]
@@ -192,7 +204,7 @@ actor BlueskyStandIn: PlatformAPI {
         guard ["all", "none", "following", "plain", "broken"].contains(name) else { return nil }
         let (handle, allowed) = name == "broken" ? ("handle.invalid", "all") : ("\(name).example", name)
         let chat = name == "plain" ? "" : #","associated":{"chat":{"allowIncoming":"\#(allowed)"}}"#
-        return #"{"did":"did:plc:\#(name)","handle":"\#(handle)","followersCount":350,"followsCount":2\#(chat)}"#
+        return #"{"did":"did:plc:\#(name)","handle":"\#(handle)","followersCount":260,"followsCount":2\#(chat)}"#
     }
 
     private func refusal(_ error: String, _ message: String) -> PlatformResponse {

@@ -29,6 +29,31 @@ final class XCheckerTests: Sendable {
         #expect(await x.lookups == 1)
     }
 
+    @Test(
+        "unless X says that the volunteer is not verified, dm is conditional; X is asked once",
+        arguments: [#"{"data":{"id":"1","username":"me","verified":true}}"#, "{}"])
+    func verified(viewer: String) async throws {
+        let x = XStandIn(viewer: viewer)
+        let checker = try checker(x)
+        for _ in 0..<2 {
+            let run = try await PlatformRun(checker, "open", "shut", "locked")
+            #expect(run.verdicts == [.dm, .nonDM, .protected])
+            #expect(run.results.map(\.followsChecker) == [true, nil, nil])
+        }
+        #expect(await x.viewerRequests == 1)
+    }
+
+    @Test("an app without a plan, and one of the wrong type, each get their remedy")
+    func remedies() async throws {
+        let unpaid = PlatformResponse(
+            status: 403, body: #"{"title":"Client Forbidden","reason":"client-not-enrolled"}"#)
+        let first = try await PlatformRun(checker(XStandIn(faults: [unpaid])), "open")
+        #expect(first.finalReason.contains("project") && !first.finalReason.contains("dmcheck login"))
+        let secretive = PlatformResponse(status: 401, body: #"{"error":"unauthorized_client"}"#)
+        let second = try await PlatformRun(checker(XStandIn(faults: [secretive]), token: Self.login, now: 100), "open")
+        #expect(second.finalReason.contains("Native App"))
+    }
+
     @Test("an error or a missing field inside a good answer is no verdict")
     func partialErrors() async throws {
         let checker = try checker(XStandIn())

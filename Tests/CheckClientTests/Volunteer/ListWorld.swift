@@ -14,23 +14,25 @@ struct ListWorld {
     init(
         _ names: String..., on platform: PlatformTerms? = nil, service: String = "followers",
         direction: ListDirection? = nil, accountID: String? = nil, maxConnections: Int = 100_000,
-        nextParts: [String: Int] = [:], limit: Int? = nil, saved: SavedWork = SavedWork(leases: ["a"])
+        nextParts: [String: Int] = [:], limit: Int? = nil, perDay: Int? = nil,
+        saved: SavedWork = SavedWork(leases: ["a"])
     ) {
         users = names.count
         world.volunteer = Volunteer(
             VolunteerConfiguration(
                 service: service, keyPrefix: "run", seed: 1, saved: saved, platform: platform, limit: limit,
-                direction: direction))
+                limitPerDay: perDay, direction: direction))
         world.give(.start)
         world.answer(.registered)
         if let platform {
             world.answer(.services([OfferedService(name: service, schema: "users", platform: platform.name)]))
         }
         let now = Date(timeIntervalSince1970: world.now)
-        let lease = Lease(
+        var lease = Lease(
             id: "a", service: service, grantedAt: now, deadline: now + 300,
             users: names.map { UserReference(screenName: $0, accountID: accountID) }, maxConnections: maxConnections,
             nextParts: nextParts)
+        lease.takesFlags = true
         world.answer(.leases([lease]))
     }
 

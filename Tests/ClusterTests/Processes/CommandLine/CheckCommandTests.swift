@@ -50,7 +50,10 @@ extension RealNodes {
                 let base = "http://127.0.0.1:\(port)"
                 return try CommandRun.Started(
                     ["check"] + words, scratch: folder,
-                    environment: ["DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "XDG_STATE_HOME": path("state")])
+                    environment: [
+                        "DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "DMCHECK_BLUESKY_RATE": "1000",
+                        "XDG_STATE_HOME": path("state"),
+                    ])
             }
 
             @discardableResult
