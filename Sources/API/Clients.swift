@@ -116,7 +116,9 @@ public struct Registration: Model {
     /// What the client can do.
     public var capability: Capability?
     /// An invite, if the cluster requires one.
-    @Field(.length(1...4096), note: "the invite or its whole link; needed where enrollment is invite")
+    @Field(
+        .length(1...CommonLimits.inviteLinkBytes),
+        note: "the invite or its whole link; needed where enrollment is invite")
     public var invite: String? = nil
 
     package init() {}

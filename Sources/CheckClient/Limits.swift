@@ -24,8 +24,6 @@ package enum Limits {
     package static let patienceSeconds = 10.0
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
-    /// An invite link: five addresses with the longest host names need less than half of it.
-    static let inviteLinkBytes = 4096
     /// Bytes of one piece of a streamed body.
     package static let pieceBytes = 64 << 10
 

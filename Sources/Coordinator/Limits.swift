@@ -121,8 +121,6 @@ package enum Limits {
     /// Entries of the registry's log kept before they are compacted.
     static let registryEntriesKept: UInt64 = 64
 
-    /// Replicas per shard: the ring's maximum.
-    static let replicasPerShard = 7
     /// Members of a cluster, including joining ones: twice the largest tested cluster.
     static let members = 400
     /// Removed nodes that are remembered and refused. Far more than ever leave a cluster.

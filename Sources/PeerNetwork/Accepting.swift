@@ -40,7 +40,7 @@ extension PeerConnections {
         let names = SNIHandler { name in
             channel.eventLoop.makeCompletedFuture {
                 try self.assumeIsolated { peerConnections in
-                    peerConnections.evict(peerConnections.unidentified.hasStartedHandshake(channel))
+                    peerConnections.evict(peerConnections.unidentified.moveToHandshakes(channel))
                     if name == .hostname(PeerCertificates.joinServerName) {
                         try peerConnections.acceptJoinConnection(channel)
                     } else {
@@ -219,7 +219,7 @@ struct UnidentifiedConnections {
     /// Records that the connection has started its handshake.
     ///
     /// - Returns: the evicted connection, which the caller must close.
-    mutating func hasStartedHandshake(_ channel: any Channel) -> (any Channel)? {
+    mutating func moveToHandshakes(_ channel: any Channel) -> (any Channel)? {
         place(channel, hasStartedHandshake: true)
     }
 

@@ -64,8 +64,8 @@ package struct ClusterSetting: Sendable {
     package var group: Group?
     package let name: String
     package let form: Form
-    /// The ``StateVersion`` that a value other than the default needs.
-    package var since: UInt32 = 1
+    /// The ``StateVersion`` that a value other than the default needs. A new setting needs a new one.
+    package let since: UInt32
     /// For the reader of the OpenAPI document.
     package var note: String = ""
 
@@ -85,27 +85,32 @@ package struct ClusterSetting: Sendable {
     package static let all: [ClusterSetting] = [
         Self(
             number: 1, name: "enrollment",
-            form: .word(\.enrollmentWord, ClusterSettings.Enrollment.allCases.map(\.rawValue))),
+            form: .word(\.enrollmentWord, ClusterSettings.Enrollment.allCases.map(\.rawValue)), since: 1),
         Self(
             number: 2, name: "registrationsPerMinutePerSource",
-            form: .integer(\.registrationsPerMinutePerSource, 1...1_000_000)),
+            form: .integer(\.registrationsPerMinutePerSource, 1...1_000_000), since: 1),
         Self(
             number: 9, name: "unreportedUsersPerSource", form: .integer(\.unreportedUsersPerSource, 1...1_000_000_000),
+            since: 1,
             note:
                 "users that one network may be shown within an hour without reporting them, besides twice what it reports"
         ),
         Self(
-            number: 3, name: "requestsPerSecondPerClient", form: .integer(\.requestsPerSecondPerClient, 1...1_000_000)),
-        Self(number: 4, name: "replaceAfterSeconds", form: .integer(\.replaceAfterSeconds, positive)),
+            number: 3, name: "requestsPerSecondPerClient", form: .integer(\.requestsPerSecondPerClient, 1...1_000_000),
+            since: 1),
+        Self(number: 4, name: "replaceAfterSeconds", form: .integer(\.replaceAfterSeconds, positive), since: 1),
         Self(
             number: 10, name: "publicPage", form: .flag(\.publicPage), since: StateVersion.bluesky,
             note: "whether the page for volunteers and its figures are open to anyone"),
-        Self(number: 5, group: .malfunction, name: "enabled", form: .flag(\.malfunction.enabled)),
-        Self(number: 6, group: .malfunction, name: "deadShare", form: .share(\.malfunction.deadShareThousandths)),
+        Self(number: 5, group: .malfunction, name: "enabled", form: .flag(\.malfunction.enabled), since: 1),
+        Self(
+            number: 6, group: .malfunction, name: "deadShare", form: .share(\.malfunction.deadShareThousandths),
+            since: 1),
         Self(
             number: 7, group: .malfunction, name: "minimumBuckets",
-            form: .integer(\.malfunction.minimumBuckets, positive)),
+            form: .integer(\.malfunction.minimumBuckets, positive), since: 1),
         Self(
-            number: 8, group: .malfunction, name: "windowFactor", form: .integer(\.malfunction.windowFactor, positive)),
+            number: 8, group: .malfunction, name: "windowFactor", form: .integer(\.malfunction.windowFactor, positive),
+            since: 1),
     ]
 }

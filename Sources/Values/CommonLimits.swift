@@ -20,6 +20,10 @@ package enum CommonLimits {
 
     /// Uses of one invite. The registry stores the client of each use.
     package static let usesPerInvite: Int = 10_000
+    /// An invite's link, with the addresses of the nodes.
+    package static let inviteLinkBytes: Int = 4096
+    /// The length of a client's secret. The shortest is 32 bytes in base64url.
+    package static let secretLengths: ClosedRange<Int> = 43...128
     package static let usesPerJoinToken: Int = 1000
     /// How long an invite or a join token lasts at most: a year.
     package static let tokenSeconds: Int = 365 * 86_400
@@ -32,6 +36,7 @@ package enum CommonLimits {
     package static let accountIDBytes: Int = Platform.allCases.map { $0.definition.longestID }.max() ?? 0
 
     package static let shardCounts: ClosedRange<Int> = 1...Limits.shards
+    package static let replicaCounts: ClosedRange<Int> = 1...Limits.replicas
     /// A node's share of the shards, relative to others.
     package static let weights: ClosedRange<Int> = Limits.weights
 }

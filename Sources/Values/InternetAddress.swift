@@ -56,13 +56,16 @@ package struct InternetAddress: Hashable, Sendable, CustomStringConvertible {
             .joined(separator: ":")
     }
 
-    package var isLoopback: Bool { ipv4.map { $0 >> 24 == 127 } ?? (high == 0 && low == 1) }
+    /// A translated address never is: packets to it leave the machine.
+    package var isLoopback: Bool { high == 0 && (ipv4.map { $0 >> 24 == 127 } ?? (low == 1)) }
 
     /// Whether the host of a URL or of an option is this machine: `localhost`, or a loopback address, with or without
     /// brackets. Any other name can resolve to anything.
     package static func isLoopback(host: some StringProtocol) -> Bool {
         let bare: String =
             host.hasPrefix("[") && host.hasSuffix("]") ? String(host.dropFirst().dropLast()) : String(host)
+        // Only an IPv6 address has a zone. In any other host, `%` begins an escape.
+        guard bare.contains(":") || !bare.contains("%") else { return false }
         return bare.lowercased() == "localhost" || InternetAddress(bare)?.isLoopback == true
     }
 }

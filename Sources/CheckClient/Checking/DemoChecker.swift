@@ -1,3 +1,5 @@
+import struct Values.ScreenName
+
 /// An offline checker with deterministic verdicts and lists (``DemoGraph``).
 ///
 /// The verdict is derived from the 64-bit FNV-1a hash of the lower-case name, modulo 1000.
@@ -73,7 +75,7 @@ package struct DemoGraph: Sendable {
     /// Bluesky handle has handles: `demo-7.example`.
     package func result(for screenName: String, _ direction: ListDirection) -> CheckResult {
         let folded = screenName.lowercased()
-        func name(_ account: Int) -> String { folded.contains(".") ? "demo-\(account).example" : "demo_\(account)" }
+        let name: (Int) -> String = (ScreenName(screenName)?.platform ?? .first).definition.madeUpName
         let hash = DemoChecker.hash(folded)
         let member = Int(folded.filter(\.isNumber)).flatMap { $0 < Self.size && name($0) == folded ? $0 : nil }
         let account = member ?? Int(hash % UInt64(Self.size))

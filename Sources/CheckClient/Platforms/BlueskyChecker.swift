@@ -1,5 +1,6 @@
 import Foundation
 
+import enum Values.BlueskyPlatform
 import enum Values.CommonLimits
 
 /// Looks accounts up at Bluesky's public API, which needs no account.
@@ -128,7 +129,7 @@ extension UserReference {
     fileprivate var actor: String? {
         if let accountID, accountID.hasPrefix("did:") { return accountID }
         let handle = screenName.lowercased()
-        return handle == "handle.invalid" ? nil : handle
+        return handle == BlueskyPlatform.brokenHandle ? nil : handle
     }
 }
 
@@ -156,7 +157,7 @@ private struct ActorProfile: Decodable {
 
     /// The account as an entry of a list; `nil` if its handle is broken, or if it has opted out.
     var reference: UserReference? {
-        hasOptedOut || handle.lowercased() == "handle.invalid"
+        hasOptedOut || handle.lowercased() == BlueskyPlatform.brokenHandle
             ? nil : UserReference(screenName: handle, accountID: accountID)
     }
 

@@ -1,6 +1,8 @@
 import Cryptography
 import Foundation
 
+import enum Values.CommonLimits
+
 /// What `dmcheck invite create` prints: `https://HOST:PORT/volunteer#invite=CODE,ca=FINGERPRINT,node=HOST:PORT,...`.
 ///
 /// Unknown fields are ignored. Errors never repeat the link, because the invite is a secret.
@@ -15,7 +17,7 @@ package struct InviteLink: Hashable, Sendable {
         func invalid(_ reason: String) -> ClientError {
             .badInput("the invite link \(reason); copy the whole line that dmcheck invite create prints")
         }
-        guard text.utf8.count <= Limits.inviteLinkBytes else { throw invalid("is too long") }
+        guard text.utf8.count <= CommonLimits.inviteLinkBytes else { throw invalid("is too long") }
         let halves = text.trimmingCharacters(in: .whitespacesAndNewlines).components(separatedBy: "/volunteer#")
         guard halves.count == 2, let scheme = ["https://", "http://"].first(where: { halves[0].hasPrefix($0) }) else {
             throw invalid("does not have the form https://HOST:PORT/volunteer#invite=...")

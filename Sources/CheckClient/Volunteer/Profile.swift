@@ -1,6 +1,8 @@
 import Cryptography
 import Foundation
 
+import enum Values.CommonLimits
+
 /// A volunteer's identity, stored in its profile file. Anyone with the file can act as the volunteer.
 package struct Profile: Codable, Hashable, Sendable {
     /// The account id: 1-19 digits without a leading zero.
@@ -35,8 +37,9 @@ package struct Profile: Codable, Hashable, Sendable {
             return "id must be 1-19 digits without a leading zero"
         }
         let allowed = secret.utf8.allSatisfy { Self.isWord($0) || $0 == UInt8(ascii: "-") }
-        return allowed && (43...128).contains(secret.utf8.count)
-            ? nil : "secret must be 43-128 characters of A-Z a-z 0-9 - _"
+        let lengths: ClosedRange<Int> = CommonLimits.secretLengths
+        return allowed && lengths.contains(secret.utf8.count)
+            ? nil : "secret must be \(lengths.lowerBound)-\(lengths.upperBound) characters of A-Z a-z 0-9 - _"
     }
 
     /// Derives a screen name from a file name: its first 15 valid characters.

@@ -16,7 +16,7 @@ package struct Page: Hashable, Sendable, NumberedRecord {
         try Self(after: coder.field(1, \.after), limit: coder.field(2, \.limit))
     }
 
-    /// Decodes the cursor. The caller's node has refused an invalid one (``ListingPlan/isCursor``).
+    /// Decodes the cursor. The caller's node has refused an invalid one.
     func cursor<Cursor: Coded>(_ type: Cursor.Type) -> Cursor? { after.flatMap { try? Cursor(encoded: $0) } }
 }
 

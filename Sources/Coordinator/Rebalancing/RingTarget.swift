@@ -1,3 +1,4 @@
+import Values
 import HashRing
 
 /// The target placement of every group. Recomputed when the members change.
@@ -28,7 +29,7 @@ struct RingTarget: Sendable {
             ? nil
             : try? HashRing(
                 members: members, shardCount: registry.shardCount,
-                replicationFactor: min(max(registry.replicationFactor, 1), Limits.replicasPerShard))
+                replicationFactor: min(max(registry.replicationFactor, 1), CommonLimits.replicaCounts.upperBound))
         // Members that are lost count: a failure never lowers the number of voters.
         let counted = registry.members.count { ($0.state == .active || $0.state == .lost) && !$0.isLeaving }
         voterCount = Self.odd(min(registry.replicationFactor, max(counted, 1)))

@@ -14,7 +14,7 @@ package enum OwnedNode {
     case running(OwnerSocket)
     case stopped(StoppedNode)
 
-    /// Finds the node of a data folder. Root acts as the user that runs it from then on.
+    /// Finds the node of a data folder. When run as root, switches to the owner of the data folder.
     ///
     /// - Throws: an error whose `description` is the one line to print.
     package static func find(_ path: String) throws -> OwnedNode {

@@ -64,7 +64,7 @@ extension Endpoints {
                 "one connection each; an offline client needs only a row"
             ),
             ("nodes", 400, "members", "twice the largest size at which placement was measured"),
-            ("replicas", 7, "replicas of a shard", "a write waits for a majority"),
+            ("replicas", CommonLimits.replicaCounts.upperBound, "replicas of a shard", "a write waits for a majority"),
             ("bucketSize", service.bucketSize, "users", "platform: 180 look-ups in 15 minutes"),
             ("maxOutstanding", service.maxOutstanding, "leases", "service default: two and a half hours of windows"),
             (

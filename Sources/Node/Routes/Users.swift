@@ -18,15 +18,12 @@ extension Endpoints {
                 return Page(try await listing.page(call.page), UserRow.init)
             },
             Route(ShowUser.self) { operation, call in
-                let name = operation.screenName
-
-                return API.UserRecord(
+                API.UserRecord(
                     try await call.run(
-                        UserCall(name: name, asOf: operation.asOf, allowsPartial: operation.partial)))
+                        UserCall(name: operation.screenName, asOf: operation.asOf, allowsPartial: operation.partial)))
             },
             Route(ListUserEvents.self) { operation, call in
-                let name = operation.screenName
-                let page = try await call.list(.events(of: name))
+                let page = try await call.list(.events(of: operation.screenName))
                 return Page(page, API.Event.init)
             },
             Route(ListRelations.self) { operation, call in

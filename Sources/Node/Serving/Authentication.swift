@@ -32,9 +32,9 @@ extension Caller {
 
 /// An unsalted, fast hash is enough, because a secret has at least 43 random characters and cannot be guessed.
 extension SecretHash {
-    /// Returns `nil` unless the secret has 43 to 128 characters of `A-Z a-z 0-9 - _`.
+    /// Returns `nil` unless the secret has a valid length, and only characters of `A-Z a-z 0-9 - _`.
     package init?(ofSecret secret: some Collection<UInt8>) {
-        guard (43...128).contains(secret.count), secret.allSatisfy(Self.isURLSafe) else { return nil }
+        guard CommonLimits.secretLengths.contains(secret.count), secret.allSatisfy(Self.isURLSafe) else { return nil }
         self.init(SHA256.hash(Array(secret)))
     }
 

@@ -130,7 +130,10 @@ extension JSONStringRule {
 
     static let operatorName = JSONStringRule("1 to 32 of a-z 0-9 -, not - first", pattern: "^[a-z0-9][a-z0-9-]{0,31}$")
     { Registry.Operator.isName($0) }
-    fileprivate static let secret = JSONStringRule("43 to 128 of A-Z a-z 0-9 - _", pattern: "^[A-Za-z0-9_-]{43,128}$") {
+    fileprivate static let secret = JSONStringRule(
+        "\(CommonLimits.secretLengths.lowerBound) to \(CommonLimits.secretLengths.upperBound) of A-Z a-z 0-9 - _",
+        pattern: "^[A-Za-z0-9_-]{\(CommonLimits.secretLengths.lowerBound),\(CommonLimits.secretLengths.upperBound)}$"
+    ) {
         SecretHash(ofSecret: $0.utf8) != nil
     }
 }

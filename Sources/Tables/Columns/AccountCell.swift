@@ -70,6 +70,6 @@ package enum AccountCell {
         {
             return true
         }
-        return [".com/i/user/", ".com/intent/user?user_id="].contains { plain.contains($0) }
+        return Platform.allCases.contains { $0.definition.pagesByID.contains { plain.contains($0) } }
     }
 }

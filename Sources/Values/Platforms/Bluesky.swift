@@ -10,7 +10,7 @@ package enum BlueskyPlatform: PlatformDefinition {
     /// The longest label of a domain name (RFC 1035, section 2.3.4).
     private static let longestLabel: Int = 63
     /// Bluesky shows this for every account whose handle is broken, so it identifies nobody.
-    private static let brokenHandle: String = "handle.invalid"
+    package static let brokenHandle: String = "handle.invalid"
     package static let nameSigns: String = ".-"
     package static let nameFormat: TextFormat = TextFormat(
         meaning: "a Bluesky handle (a domain name of at most \(longestName) characters)",
@@ -73,6 +73,8 @@ package enum BlueskyPlatform: PlatformDefinition {
         hosts.contains(host) && path.first == "profile" ? path.dropFirst().first?.withoutQuery ?? "" : nil
     }
 
+    package static let pagesByID: [String] = []
+
     // MARK: In the cluster
 
     package static var stateVersion: UInt32 { StateVersion.bluesky }
@@ -86,5 +88,6 @@ package enum BlueskyPlatform: PlatformDefinition {
     package static let terms: PlatformTerms = PlatformTerms(
         platform: .bluesky, address: "https://public.api.bsky.app", needsToken: false, usersPerRequest: 25,
         usersPerPage: 100, requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0)
+    package static func madeUpName(_ number: Int) -> String { "demo-\(number).example" }
     package static let browserScript: String? = "bluesky.js"
 }

@@ -71,6 +71,8 @@ package protocol PlatformDefinition: Sendable {
     static var certainEndings: [String] { get }
     /// Words by which a heading names the platform.
     static var headingWords: [Substring] { get }
+    /// What marks the address of a profile that has an id where ``owner(ofPage:at:)`` finds none.
+    static var pagesByID: [String] { get }
     /// The owner's name or id in the address of a profile; `nil` for any other address.
     ///
     /// - Parameter path: the first few parts of the path, the last one with its query.
@@ -91,6 +93,8 @@ package protocol PlatformDefinition: Sendable {
     // MARK: For volunteers
 
     static var terms: PlatformTerms { get }
+    /// A name for the lists that the demo checker invents.
+    static func madeUpName(_ number: Int) -> String
     /// The file of the public pages with which a browser looks accounts up; `nil` if a browser cannot.
     static var browserScript: String? { get }
 }

@@ -58,6 +58,8 @@ package enum XPlatform: PlatformDefinition {
         return ownPages.contains(owner.lowercased()) ? nil : owner
     }
 
+    package static let pagesByID: [String] = [".com/i/user/", ".com/intent/user?user_id="]
+
     /// Reserved paths of the platform that look like profiles.
     private static let ownPages: Set<String> = [
         "compose", "explore", "hashtag", "home", "i", "intent", "login", "messages", "notifications", "search",
@@ -76,5 +78,6 @@ package enum XPlatform: PlatformDefinition {
     package static let terms: PlatformTerms = PlatformTerms(
         platform: .x, address: "https://api.x.com", needsToken: true, usersPerRequest: 100, usersPerPage: 1000,
         requestsPerWindow: 900, windowSeconds: 900, centsPerUser: 1)
+    package static func madeUpName(_ number: Int) -> String { "demo_\(number)" }
     package static let browserScript: String? = nil
 }

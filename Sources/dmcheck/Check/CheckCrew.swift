@@ -4,9 +4,9 @@ import Foundation
 import Values
 
 import struct Checks.DatasetProgress
-import enum Checks.Platform
-import enum Checks.Question
-import struct Checks.ScreenName
+import enum Values.Platform
+import enum Values.Question
+import struct Values.ScreenName
 
 /// The volunteers of a check, one for each platform that has work. They use the node's API like any volunteer.
 struct CheckCrew: Sendable {

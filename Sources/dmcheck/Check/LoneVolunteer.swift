@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 import Values
 
-import enum Checks.Platform
+import enum Values.Platform
 
 /// A check's volunteer for one platform. It is new in every run, so it also gets what an earlier one gave back.
 final class LoneVolunteer: Sendable {

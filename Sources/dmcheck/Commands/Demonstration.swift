@@ -4,8 +4,8 @@ import Foundation
 import LocalCluster
 import Node
 
-import enum Checks.Platform
-import enum Checks.Question
+import enum Values.Platform
+import enum Values.Question
 
 /// The work of `Scripts/run` on a new local cluster: adds a file as a dataset, has volunteers check it, shows the
 /// outcome and writes the answer table.

@@ -5,7 +5,7 @@ struct CountsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "counts", abstract: "Count users by state and by verdict.")
 
-    @Option(help: "The service (the question dm on both platforms).")
+    @Option(help: "The service (the question dm on every platform).")
     var service: String?
 
     @OptionGroup var cluster: ClusterOptions

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CheckClient
 
-import enum Checks.Question
+import enum Values.Question
 
 struct UsersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -119,7 +119,7 @@ struct StartCommand: AsyncParsableCommand {
         if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(StartSettings.labelRule).") }
         for (option, value, range) in [
             ("--weight", weight, CommonLimits.weights), ("--shards", shards, CommonLimits.shardCounts),
-            ("--replicas", replicas, StartSettings.replicaCounts),
+            ("--replicas", replicas, CommonLimits.replicaCounts),
         ] {
             if let value, !range.contains(value) {
                 throw ValidationError("\(option) is \(range.lowerBound) to \(range.upperBound).")

@@ -31,7 +31,6 @@ package struct StartSettings: Hashable, Sendable {
     package var trustedProxies: [String]
     package var protectPages: Bool
 
-    static let replicaCounts = 1...7
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey",
@@ -66,7 +65,7 @@ package struct StartSettings: Hashable, Sendable {
         zone = try await reader.text("zone") ?? ""
         weight = try await reader.number("weight", in: CommonLimits.weights) ?? 1
         shards = try await reader.number("shards", in: CommonLimits.shardCounts) ?? 16
-        replicas = try await reader.number("replicas", in: Self.replicaCounts) ?? 3
+        replicas = try await reader.number("replicas", in: CommonLimits.replicaCounts) ?? 3
         blueskyURL = try await reader.text("blueskyURL")
         insecureHTTP = try await reader.flag("insecureHTTP") ?? false
         join = try await reader.texts("join") ?? []

@@ -30,6 +30,7 @@ struct SharedRuleTests {
             ("127.0.0.1", true), ("127.200.3.4", true), ("localhost", true), ("LOCALHOST", true), ("[::1]", true),
             ("[0:0:0:0:0:0:0:1]", true), ("127.example.org", false), ("127.0.0.1.example.org", false),
             ("localhost.example.org", false), ("128.0.0.1", false), ("[::2]", false),
+            ("[::ffff:127.0.0.1]", true), ("[64:ff9b::127.0.0.1]", false), ("127.0.0.1%25.example.org", false),
         ])
     func loopback(host: String, isLoopback: Bool) throws {
         let proxies = ProxySettings(environment: ["https_proxy": "http://proxy.example:3128"], exceptLoopback: true)
