@@ -1,18 +1,20 @@
 /// A fixed-size table of token buckets that evicts the least recently used key. The caller supplies the time. An
 /// evicted key starts again with a full bucket, as it would after a long idle time.
+@usableFromInline
 package struct RateLimiter<Key: Hashable & Sendable>: Sendable {
-    private struct Entry {
+    @usableFromInline
+    struct Entry: Sendable {
         var key: Key
-        var bucket: TokenBucket
+        @usableFromInline var bucket: TokenBucket
         var newer: Int
         var older: Int
     }
 
     private static var none: Int { -1 }
     private let limit: Int
-    private var entries: [Entry] = []
-    private var places: [Key: Int] = [:]
-    private var newest = -1
+    @usableFromInline var entries: [Entry] = []
+    @usableFromInline var places: [Key: Int] = [:]
+    @usableFromInline var newest = -1
     private var oldest = -1
 
     /// - Parameter limit: keys remembered at a time.
@@ -23,10 +25,11 @@ package struct RateLimiter<Key: Hashable & Sendable>: Sendable {
     package var count: Int { entries.count }
 
     /// Takes a token of the key's bucket, in constant time.
+    @inlinable
     package mutating func take(
         _ key: Key, policy: TokenBucket.Policy, at milliseconds: Int64
     ) -> TokenBucket.Verdict {
-        let place = place(of: key, policy, milliseconds)
+        let place = places[key] ?? add(key, policy, milliseconds)
         if place != newest {
             unlink(place)
             linkAsNewest(place)
@@ -34,8 +37,8 @@ package struct RateLimiter<Key: Hashable & Sendable>: Sendable {
         return entries[place].bucket.take(policy, at: milliseconds)
     }
 
-    private mutating func place(of key: Key, _ policy: TokenBucket.Policy, _ milliseconds: Int64) -> Int {
-        if let place = places[key] { return place }
+    @usableFromInline
+    mutating func add(_ key: Key, _ policy: TokenBucket.Policy, _ milliseconds: Int64) -> Int {
         let entry = Entry(
             key: key, bucket: TokenBucket(full: policy, at: milliseconds), newer: Self.none, older: Self.none)
         let place: Int
@@ -53,13 +56,15 @@ package struct RateLimiter<Key: Hashable & Sendable>: Sendable {
         return place
     }
 
-    private mutating func unlink(_ place: Int) {
+    @usableFromInline
+    mutating func unlink(_ place: Int) {
         let (newer, older) = (entries[place].newer, entries[place].older)
         if newer == Self.none { newest = older } else { entries[newer].older = older }
         if older == Self.none { oldest = newer } else { entries[older].newer = newer }
     }
 
-    private mutating func linkAsNewest(_ place: Int) {
+    @usableFromInline
+    mutating func linkAsNewest(_ place: Int) {
         entries[place].newer = Self.none
         entries[place].older = newest
         if newest != Self.none { entries[newest].newer = place }
@@ -69,8 +74,10 @@ package struct RateLimiter<Key: Hashable & Sendable>: Sendable {
 }
 
 /// A token bucket that refills at a steady rate. Each request takes one token; the capacity limits bursts.
+@usableFromInline
 package struct TokenBucket: Equatable, Sendable {
     /// Capacity and refill rate.
+    @usableFromInline
     package struct Policy: Hashable, Sendable {
         /// Tokens of a full bucket; at least 1.
         package var capacity: Int
@@ -84,6 +91,7 @@ package struct TokenBucket: Equatable, Sendable {
     }
 
     /// The decision for one request.
+    @usableFromInline
     package struct Verdict: Equatable, Sendable {
         package var isAllowed: Bool
         package var remaining: Int
@@ -102,6 +110,7 @@ package struct TokenBucket: Equatable, Sendable {
     }
 
     /// Takes a token if there is one. A clock that moved backwards counts as no elapsed time.
+    @usableFromInline
     package mutating func take(_ policy: Policy, at milliseconds: Int64) -> Verdict {
         let full = Int64(policy.capacity) * policy.windowMilliseconds
         let elapsed = min(max(0, milliseconds - updated), policy.windowMilliseconds)

@@ -1,5 +1,6 @@
 /// A fixed number of slots with a quota per owner. When no slot is free, the holder that has been idle longest is
 /// evicted. Idle time is measured by the order of calls, not by a clock.
+@usableFromInline
 package struct SlotPool<Holder: Hashable & Sendable, Owner: Hashable & Sendable>: Sendable {
     package enum Entry: Hashable, Sendable {
         case free
@@ -9,17 +10,18 @@ package struct SlotPool<Holder: Hashable & Sendable, Owner: Hashable & Sendable>
         case full
     }
 
-    private struct Place {
+    @usableFromInline
+    struct Place: Sendable {
         var owner: Owner?
         /// `nil` while the holder is busy.
-        var idleSince: UInt64?
+        @usableFromInline var idleSince: UInt64?
     }
 
     private let limit: Int
     private let share: Int
-    private var places: [Holder: Place] = [:]
+    @usableFromInline var places: [Holder: Place] = [:]
     private var taken: [Owner: Int] = [:]
-    private var turn: UInt64 = 0
+    @usableFromInline var turn: UInt64 = 0
 
     /// - Parameters:
     ///   - limit: The total number of slots.
@@ -50,6 +52,7 @@ package struct SlotPool<Holder: Hashable & Sendable, Owner: Hashable & Sendable>
     }
 
     /// Marks a holder as idle or busy. Ignores a holder without a slot.
+    @inlinable
     package mutating func set(_ holder: Holder, isIdle: Bool) {
         turn += 1
         places[holder]?.idleSince = isIdle ? turn : nil

@@ -3,9 +3,10 @@ import Coding
 /// The key of a user: its name on a platform, folded to lower case. The form of the name tells the platform.
 ///
 /// A value that exists is valid.
+@usableFromInline
 package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The folded name.
-    package let ascii: ShortText
+    @usableFromInline package let ascii: ShortText
     package var folded: String { ascii.string }
 
     /// The longest name of any platform, in bytes.
@@ -15,7 +16,10 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
 
     /// Folds and checks `text`; `nil` when it is a name on no platform. O(length).
     package init?(_ text: ShortText) {
-        guard let name = Platform(ofName: text).definition.folded(text) else { return nil }
+        // This runs for every row of every report. A name of the first platform bears no mark, so it needs no search for one.
+        guard let name = Platform.first.definition.folded(text) ?? Platform(ofName: text).definition.folded(text) else {
+            return nil
+        }
         ascii = name
     }
 
@@ -34,14 +38,19 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
         ascii = stored
     }
 
+    /// Unlike the derived comparison, this one is inlined into the loops over rows.
+    @inlinable @inline(__always)
+    package static func == (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.ascii == rhs.ascii }
     /// By folded name.
+    @usableFromInline
     package static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.ascii < rhs.ascii }
     /// The name in lower case.
-    package var description: String { folded }
+    @usableFromInline package var description: String { folded }
 }
 
 extension ScreenName: CodedByProxy {
-    package var proxy: String { folded }
+    @usableFromInline package var proxy: String { folded }
+    @usableFromInline
     package init?(proxy: String) { self.init(proxy) }
 }
 

@@ -1,6 +1,7 @@
 import Coding
 
 /// The result of one look-up. The raw values are stored in buckets: never renumber them.
+@usableFromInline
 package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
     /// The account accepts direct messages from the checker.
     case dm = 1
@@ -57,9 +58,11 @@ extension Verdict {
     }
 
     /// A `dm` from someone the user follows says nothing about others (N14).
+    @inlinable
     package func isConditional(followsChecker: Bool) -> Bool { self == .dm && followsChecker }
 
     /// Whether the result answers the question. `unknown` does not, and a conditional `dm` leaves it to another client.
+    @inlinable
     package func isConclusive(followsChecker: Bool) -> Bool {
         self != .unknown && !isConditional(followsChecker: followsChecker)
     }

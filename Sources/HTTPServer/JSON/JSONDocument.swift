@@ -7,9 +7,10 @@ import Foundation
 /// Foundation's decoder is unsuitable for untrusted input. It accepts duplicate keys, has no configurable depth limit
 /// and loses the path of an error. Here a value is a 16-byte node that points into the text.
 /// Parsing allocates one array, and strings are built on demand.
+@usableFromInline
 package final class JSONDocument: Sendable {
-    let bytes: [UInt8]
-    let nodes: [JSONNode]
+    @usableFromInline let bytes: [UInt8]
+    @usableFromInline let nodes: [JSONNode]
 
     /// Parses a whole text in linear time.
     ///
@@ -25,19 +26,21 @@ package final class JSONDocument: Sendable {
 }
 
 /// One value, or the key of a member, which is a string node directly before its value.
-struct JSONNode {
-    var kind: JSONKind
+@usableFromInline
+struct JSONNode: Sendable {
+    @usableFromInline var kind: JSONKind
     /// Whether a string contains an escape, so that its text is not its value.
-    var isEscaped: Bool
+    @usableFromInline var isEscaped: Bool
     /// Offset of the text: after the opening quote for a string.
-    var start: UInt32
+    @usableFromInline var start: UInt32
     /// The byte length without quotes. For an array or object, the number of elements or members.
-    var length: UInt32
+    @usableFromInline var length: UInt32
     /// Index of the first node after this value and everything in it.
-    var end: UInt32
+    @usableFromInline var end: UInt32
 }
 
 /// The type of a JSON value.
+@usableFromInline
 package enum JSONKind: UInt8, Sendable {
     case null, `false`, `true`, number, string, array, object
 
@@ -65,12 +68,18 @@ package enum JSONLimits {
 }
 
 /// A value in a ``JSONDocument``; as cheap to pass around as two words.
+@usableFromInline
 package struct ParsedJSON: Sendable {
-    let document: JSONDocument
-    let index: Int
+    @usableFromInline let document: JSONDocument
+    @usableFromInline let index: Int
 
+    @inlinable
+    init(document: JSONDocument, index: Int) { (self.document, self.index) = (document, index) }
+
+    @inlinable
     var node: JSONNode { document.nodes[index] }
 
+    @inlinable
     package var kind: JSONKind { node.kind }
 
     /// The text of a string, escapes resolved; `nil` for anything else. Up to 15 bytes need no allocation.
@@ -80,13 +89,15 @@ package struct ParsedJSON: Sendable {
     }
 
     /// The text of a string, for a name, an id or a word; `nil` for anything else.
-    @inline(__always)
+    @inlinable @inline(__always)
     package var shortText: ShortText? {
         let node = node
         guard node.kind == .string else { return nil }
-        guard !node.isEscaped else { return string.map { ShortText($0) } }
+        guard !node.isEscaped else { return escapedText }
         return document.withText(of: node) { ShortText($0) }
     }
+
+    @usableFromInline var escapedText: ShortText? { string.map { ShortText($0) } }
 
     package var boolean: Bool? {
         switch node.kind {
@@ -118,6 +129,7 @@ package struct ParsedJSON: Sendable {
     }
 
     /// The members of an object in document order; empty for other types.
+    @inlinable
     package var members: JSONMembers {
         let holds = node.kind == .object ? Int(node.length) : 0
         return JSONMembers(document: document, position: index + 1, remaining: holds)
@@ -140,17 +152,17 @@ package struct ParsedJSON: Sendable {
 
 extension JSONDocument {
     /// Passes the bytes of a string or a number as they were written.
-    @inline(__always)
+    @inlinable @inline(__always)
     func withText<Result>(of node: JSONNode, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
         bytes.withUnsafeBytes { body(.init(rebasing: $0[Int(node.start)..<Int(node.start) + Int(node.length)])) }
     }
 
-    @inline(__always)
+    @inlinable @inline(__always)
     func key(at index: Int, equals key: StaticString) -> Bool {
         self.key(at: index, equals: UnsafeRawBufferPointer(start: key.utf8Start, count: key.utf8CodeUnitCount))
     }
 
-    @inline(__always)
+    @inlinable @inline(__always)
     func key(at index: Int, equals key: UnsafeRawBufferPointer) -> Bool {
         let node = nodes[index]
         guard !node.isEscaped else { return escapedKey(node, equals: key) }
@@ -159,19 +171,22 @@ extension JSONDocument {
     }
 
     /// An escape takes at most six bytes (`\u0041`). A longer key cannot match, so it is not decoded.
-    private func escapedKey(_ node: JSONNode, equals key: UnsafeRawBufferPointer) -> Bool {
+    @usableFromInline
+    func escapedKey(_ node: JSONNode, equals key: UnsafeRawBufferPointer) -> Bool {
         Int(node.length) <= 6 * key.count
             && bytes.withUnsafeBufferPointer { JSONText.decoded(node, in: $0) }.utf8.elementsEqual(key)
     }
 }
 
+@usableFromInline
 package struct JSONElements: Sequence, IteratorProtocol, Sendable {
-    let document: JSONDocument
-    var position: Int
-    var remaining: Int
+    @usableFromInline let document: JSONDocument
+    @usableFromInline var position: Int
+    @usableFromInline var remaining: Int
 
-    package var underestimatedCount: Int { remaining }
+    @usableFromInline package var underestimatedCount: Int { remaining }
 
+    @inlinable
     package mutating func next() -> ParsedJSON? {
         guard remaining > 0 else { return nil }
         remaining -= 1
@@ -180,11 +195,18 @@ package struct JSONElements: Sequence, IteratorProtocol, Sendable {
     }
 }
 
+@usableFromInline
 package struct JSONMembers: Sequence, IteratorProtocol, Sendable {
-    let document: JSONDocument
-    var position: Int
-    var remaining: Int
+    @usableFromInline let document: JSONDocument
+    @usableFromInline var position: Int
+    @usableFromInline var remaining: Int
 
+    @inlinable
+    init(document: JSONDocument, position: Int, remaining: Int) {
+        (self.document, self.position, self.remaining) = (document, position, remaining)
+    }
+
+    @inlinable
     package mutating func next() -> (key: JSONKey, value: ParsedJSON)? {
         guard remaining > 0 else { return nil }
         remaining -= 1
@@ -194,15 +216,19 @@ package struct JSONMembers: Sequence, IteratorProtocol, Sendable {
 }
 
 /// The key of a member; compared in place.
+@usableFromInline
 package struct JSONKey: Sendable {
-    let document: JSONDocument
-    let index: Int
+    @usableFromInline let document: JSONDocument
+    @usableFromInline let index: Int
+
+    @inlinable
+    init(document: JSONDocument, index: Int) { (self.document, self.index) = (document, index) }
 
     package var text: String { ParsedJSON(document: document, index: index).string ?? "" }
 
     package func equals(_ name: String) -> Bool { name.withBytes { document.key(at: index, equals: $0) } }
 
-    @inline(__always)
+    @inlinable @inline(__always)
     package static func == (key: JSONKey, text: StaticString) -> Bool {
         key.document.key(at: key.index, equals: text)
     }

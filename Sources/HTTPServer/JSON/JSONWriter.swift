@@ -10,14 +10,16 @@ import Values
 ///     $0.array("leases") { for lease in leases { write(lease, to: &$0) } }
 /// }
 /// ```
+@usableFromInline
 package struct JSONWriter: ~Copyable {
-    private var output: ByteWriter
-    private var needsComma = false
+    @usableFromInline var output: ByteWriter
+    @usableFromInline var needsComma = false
 
     package init(capacity: Int = 512) { output = ByteWriter(capacity: capacity) }
 
     package var bytes: [UInt8] { output.bytes }
 
+    @inlinable
     package mutating func object(_ body: (inout JSONWriter) throws -> Void) rethrows {
         open(UInt8(ascii: "{"))
         try body(&self)
@@ -30,7 +32,7 @@ package struct JSONWriter: ~Copyable {
         close(UInt8(ascii: "]"))
     }
 
-    @inline(__always)
+    @inlinable @inline(__always)
     package mutating func key(_ name: StaticString) {
         comma()
         output.byte(UInt8(ascii: "\""))
@@ -82,7 +84,7 @@ package struct JSONWriter: ~Copyable {
     }
 
     /// Writes a name or an id, which needs no escaping.
-    @inline(__always)
+    @inlinable @inline(__always)
     package mutating func field(_ name: StaticString, plain text: ShortText) {
         key(name)
         output.byte(UInt8(ascii: "\""))
@@ -104,18 +106,21 @@ package struct JSONWriter: ~Copyable {
         needsComma = false
     }
 
+    @inlinable
     mutating func open(_ bracket: UInt8) {
         comma()
         output.byte(bracket)
         needsComma = false
     }
 
+    @inlinable
     mutating func close(_ bracket: UInt8) {
         output.byte(bracket)
         needsComma = true
     }
 
-    private mutating func comma() {
+    @inlinable
+    mutating func comma() {
         if needsComma { output.byte(UInt8(ascii: ",")) }
     }
 
