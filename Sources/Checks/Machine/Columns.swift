@@ -60,9 +60,11 @@ extension SecretHash: ColumnValue {
 }
 
 extension ScreenName: ColumnValue {
+    @usableFromInline
     package func bind(to parameters: inout StatementParameters) { folded.bind(to: &parameters) }
 
     /// Checks only the characters of a usual name. A grant reads every name, and the full rule for a handle allocates.
+    @usableFromInline
     package static func read(_ column: StoredColumn) -> ScreenName? {
         let text: ShortText = ShortText(column.bytes)
         let others: Int =

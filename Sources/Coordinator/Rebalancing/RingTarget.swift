@@ -1,5 +1,5 @@
-import Values
 import HashRing
+import Values
 
 /// The target placement of every group. Recomputed when the members change.
 struct RingTarget: Sendable {
