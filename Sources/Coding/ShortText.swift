@@ -54,15 +54,16 @@ package struct ShortText: Hashable, Comparable, Sendable {
         guard case .inline(let first, let second, let third, _) = storage else {
             return withBytes { $0.count { low.value <= $0 && $0 <= high.value } }
         }
-        // Compares eight bytes at once: an addition carries into a byte's high bit if the byte reaches the bound.
-        let ones: UInt64 = 0x0101_0101_0101_0101
-        func matches(_ word: UInt64) -> UInt64 {
-            let bits = word & (ones &* 0x7F)
-            let reachesLow = bits &+ ones &* UInt64(0x80 &- low.value)
-            let exceedsHigh = bits &+ ones &* UInt64(0x7F &- high.value)
-            return (reachesLow & ~exceedsHigh & ~word) >> 7 & ones
-        }
-        return Int(truncatingIfNeeded: ((matches(first) &+ matches(second) &+ matches(UInt64(third))) &* ones) >> 56)
+        return (first.marks(low, high) &+ second.marks(low, high) &+ UInt64(third).marks(low, high)).sumOfBytes
+    }
+
+    /// Whether it has 1 to 15 bytes, all of `a-z 0-9 _`. Most names are like that, and this test is the fastest.
+    @inlinable @inline(__always)
+    package var isShortWord: Bool {
+        guard case .inline(let first, let second, _, let count) = storage, count &- 1 < 15 else { return false }
+        let marks: UInt64 = first.marks("a", "z") | first.marks("0", "9") | first.marks("_", "_")
+        guard count > 8 else { return marks.sumOfBytes == count }
+        return (marks &+ (second.marks("a", "z") | second.marks("0", "9") | second.marks("_", "_"))).sumOfBytes == count
     }
 
     /// Unlike the derived comparison, this one is inlined into the loops over rows.
@@ -79,6 +80,24 @@ package struct ShortText: Hashable, Comparable, Sendable {
     package static func < (lhs: Self, rhs: Self) -> Bool {
         lhs.withBytes { left in rhs.withBytes { left.lexicographicallyPrecedes($0) } }
     }
+}
+
+extension UInt64 {
+    @inlinable @inline(__always)
+    static var ones: UInt64 { 0x0101_0101_0101_0101 }
+
+    /// A 1 in each byte that lies from `low` through `high`.
+    @inlinable @inline(__always)
+    func marks(_ low: Unicode.Scalar, _ high: Unicode.Scalar) -> UInt64 {
+        // Compares eight bytes at once: an addition carries into a byte's high bit if the byte reaches the bound.
+        let bits: UInt64 = self & (.ones &* 0x7F)
+        let reachesLow: UInt64 = bits &+ .ones &* UInt64(0x80 &- low.value)
+        let exceedsHigh: UInt64 = bits &+ .ones &* UInt64(0x7F &- high.value)
+        return (reachesLow & ~exceedsHigh & ~self) >> 7 & .ones
+    }
+
+    @inlinable @inline(__always)
+    var sumOfBytes: Int { Int(truncatingIfNeeded: (self &* .ones) >> 56) }
 }
 
 extension String {

@@ -15,13 +15,15 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     package var platform: Platform { Platform(ofName: ascii) }
 
     /// Folds and checks `text`; `nil` when it is a name on no platform. O(length).
+    @inlinable @inline(__always)
     package init?(_ text: ShortText) {
-        // This runs for every row of every report. A name of the first platform bears no mark, so it needs no search for one.
-        guard let name = Platform.first.definition.folded(text) ?? Platform(ofName: text).definition.folded(text) else {
-            return nil
-        }
+        // This runs for every row of every report. A short word is a folded name of the first platform.
+        guard let name = text.isShortWord ? text : Self.folded(text) else { return nil }
         ascii = name
     }
+
+    @usableFromInline
+    static func folded(_ text: ShortText) -> ShortText? { Platform(ofName: text).definition.folded(text) }
 
     package init?(_ text: String) { self.init(ShortText(text)) }
     package init?(_ text: Substring) { self.init(String(text)) }
@@ -33,6 +35,7 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     /// Takes a name that was folded and checked before it was stored.
+    @inlinable @inline(__always)
     package init(stored: ShortText) {
         assert(ScreenName(stored)?.ascii == stored, "a stored screen name is valid and folded")
         ascii = stored

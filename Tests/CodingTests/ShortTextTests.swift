@@ -35,6 +35,21 @@ struct ShortTextTests {
         #expect(wrong.isEmpty)
     }
 
+    @Test("a short word has 1 to 15 small letters, digits and underscores", arguments: 0...21)
+    func shortWords(length: Int) {
+        let allowed = Set("abcdefghijklmnopqrstuvwxyz0123456789_".utf8)
+        let word = [UInt8](repeating: UInt8(ascii: "q"), count: length)
+        #expect(Self.text(word).isShortWord == (1...15).contains(length))
+        for position in word.indices {
+            let accepted = (UInt8.min...UInt8.max).filter { byte in
+                var bytes = word
+                bytes[position] = byte
+                return Self.text(bytes).isShortWord
+            }
+            #expect(Set(accepted) == (length <= 15 ? allowed : []))
+        }
+    }
+
     @Test("texts sort like their strings")
     func order() {
         let strings =

@@ -67,10 +67,11 @@ extension ScreenName: ColumnValue {
     @usableFromInline
     package static func read(_ column: StoredColumn) -> ScreenName? {
         let text: ShortText = ShortText(column.bytes)
+        if text.isShortWord { return ScreenName(stored: text) }
         let others: Int =
             text.count - text.count(from: "a", through: "z") - text.count(from: "0", through: "9")
         guard text.count > 0,
-            others == 0 || others == text.count(from: "_", through: "_") + text.count(from: "-", through: ".")
+            others == text.count(from: "_", through: "_") + text.count(from: "-", through: ".")
         else { return ScreenName(text).flatMap { $0.ascii == text ? $0 : nil } }
         return ScreenName(stored: text)
     }

@@ -15,7 +15,6 @@ package enum XPlatform: PlatformDefinition {
 
     package static func folded(_ text: ShortText) -> ShortText? {
         guard (1...longestName).contains(text.count) else { return nil }
-        // This runs for every row of every report, and those names are folded already.
         let valid: Int =
             text.count(from: "a", through: "z") + text.count(from: "0", through: "9")
             + text.count(from: "_", through: "_")
