@@ -110,7 +110,7 @@ extension Call {
 /// The body of a registration.
 public struct Registration: Model {
     /// The volunteer's own screen name.
-    @Field(.valid(.screenName)) public var screenName = ""
+    @Field(.valid(.plainName)) public var screenName = ""
     /// The secret that the client made: 43-128 characters of base64url. The cluster keeps its SHA-256.
     @Field(.valid(.secret), note: "made by the client: at least 32 random bytes in base64url") public var secret = ""
     /// What the client can do.
@@ -144,9 +144,13 @@ public struct Capability: Model {
     @Field(.range(1...1_000_000), note: "the service's maxOutstanding if not given") public var maxBuckets: Int? = nil
     /// The services it works for.
     @Field(.each(.valid(.serviceName), atMost: 64), note: "all if not given") public var services: [String]? = nil
+    /// Whether it looks accounts up by their ids where a lease has them, and keeps the entries of lists that have no name.
+    /// Only then does it get accounts without a name, as `id:ID`. An older node refuses the field.
+    public var byID: Bool?
 
     package static let schemaNote =
-        "maxBuckets: absent if the service's maxOutstanding applies; services: absent means all"
+        "maxBuckets: absent if the service's maxOutstanding applies; services: absent means all; "
+        + "byID: it asks by id, and takes names of the form id:ID"
     package init() {}
 
     /// Creates a capability.

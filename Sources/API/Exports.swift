@@ -69,6 +69,8 @@ package struct ExportedUser: Model {
     /// Words, separated by spaces.
     @Always package var flags: String? = nil
     @Nullable(.valid(.verdict)) package var unconfirmedVerdict: String? = nil
+    /// With the flag `renamed`.
+    package var currentName: String?
 
     package init() {}
 }

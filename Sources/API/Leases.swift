@@ -98,7 +98,7 @@ public struct Grant: Model {
 public struct Lease: Model {
     /// A user that is still to be reported.
     public struct User: Model {
-        /// An X screen name, or a Bluesky handle. Only a handle has a dot.
+        /// An X screen name, or a Bluesky handle. Only a handle has a dot. With ``Capability/byID`` also `id:ID`.
         public var screenName = ""
         /// The account's id, 1-19 digits (X) or a DID (Bluesky), where it is known.
         public var accountID: String?
@@ -138,11 +138,13 @@ public struct Lease: Model {
     @Field(.listDirection) public var direction: String? = nil
     /// Set if results may carry ``CheckResult/flags``. They may once all nodes of the cluster know them.
     public var takesFlags: Bool?
+    /// Set if results may carry ``CheckResult/currentName`` and `listSize`, and lists may have entries without a name.
+    public var takesIDs: Bool?
 
     package static let schemaNote =
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
         + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list; "
-        + "takesFlags: results may carry flags"
+        + "takesFlags: results may carry flags; takesIDs: also currentName, listSize and entries without a name"
     package init() {}
 }
 

@@ -202,9 +202,12 @@ public struct DiscoveryCounts: Model {
     public var discovered = 0
     /// Names that were not marked, by reason.
     @Field(.valid(.discoveryStop)) public var leftOut: [String: Int] = [:]
+    /// The entries of the lists that `maxConnections` has skipped; `nil` if there are none.
+    public var skippedRelations: Int?
 
     package static let schemaName = "Discovery"
     package static let schemaNote =
-        "underWay: unfinished lists and names of all services; leftOut: entries of this service's lists"
+        "underWay: unfinished lists and names of all services; leftOut: entries of this service's lists; "
+        + "skippedRelations: entries of the lists over maxConnections"
     package init() {}
 }

@@ -37,6 +37,9 @@ public struct CheckResult: Hashable, Sendable {
     @Field(.valid(.screenName)) public var screenName = ""
     /// The account that was found under the name.
     @Field(.valid(.accountID)) public var accountID: String? = nil
+    /// The name that the account has now. Send it only under a lease with ``Lease/takesIDs``.
+    @Field(note: "a text that is no valid name is ignored; only under a lease with takesIDs")
+    public var currentName: String? = nil
     /// What was found: the row's `verdict`, or its `outcome` for the schema `users`.
     @Field(.valid(.verdictOf(schema: "verdict"))) public var verdict = Verdict.unknown
     /// Whether the user follows the checking account. If so, a `dm` verdict may not hold for other senders.
@@ -60,7 +63,11 @@ public struct CheckResult: Hashable, Sendable {
     /// ```
     ///
     /// The shape is a text, an integer, a number, a flag or a time. The node then validates, stores and shows the field.
-    package static let detailFields: [FieldDescription] = []
+    package static let detailFields: [FieldDescription] = [
+        FieldDescription(
+            "listSize", .optional(.integer), .range(0...Int(Int32.max)),
+            note: "the length of a skipped list, by the account's profile; only under a lease with takesIDs")
+    ]
 
     /// The maximum size of a note.
     package static let noteBytes = 200
@@ -91,6 +98,13 @@ public struct CheckResult: Hashable, Sendable {
         return row
     }
 
+    /// The same row with this ``currentName``.
+    package func named(_ name: String?) -> CheckResult {
+        var row: CheckResult = self
+        row.currentName = name
+        return row
+    }
+
     /// Whether no further row follows for this user.
     package var isFinal: Bool { list?.isLast ?? true }
 
@@ -101,6 +115,7 @@ public struct CheckResult: Hashable, Sendable {
 extension CheckResult: Codable {
     private enum CodingKeys: String, CodingKey {
         case screenName, accountID, verdict, followsChecker, checkedAt, note, outcome, related, part, complete, flags
+        case currentName
     }
 
     /// Reads a row of either schema. A bare name is an error, because an empty list would close all its relations.
@@ -110,7 +125,7 @@ extension CheckResult: Codable {
         let id = try row.decodeIfPresent(String.self, forKey: .accountID)
         if !row.contains(.verdict), [CodingKeys.outcome, .related, .complete, .part].contains(where: row.contains) {
             let list = try ListPart(
-                row.contains(.related) ? row.decode([UserReference].self, forKey: .related) : [],
+                row.contains(.related) ? row.decode([RelatedUser].self, forKey: .related).map(\.reference) : [],
                 number: row.decodeIfPresent(Int.self, forKey: .part),
                 isLast: row.decodeIfPresent(Bool.self, forKey: .complete) ?? true)
             let outcome = try row.decodeIfPresent(Verdict.self, forKey: .outcome) ?? .listed
@@ -127,6 +142,7 @@ extension CheckResult: Codable {
         } else {
             flags = try row.decodeIfPresent([String].self, forKey: .flags) ?? []
         }
+        currentName = try row.decodeIfPresent(String.self, forKey: .currentName)
         details = try [String: JSONValue](Self.detailFields, from: decoder)
     }
 
@@ -135,6 +151,7 @@ extension CheckResult: Codable {
         var row = encoder.container(keyedBy: CodingKeys.self)
         try row.encode(screenName, forKey: .screenName)
         try row.encodeIfPresent(accountID, forKey: .accountID)
+        try row.encodeIfPresent(currentName, forKey: .currentName)
         if !flags.isEmpty { try row.encode(flags, forKey: .flags) }
         try details.encodeSorted(to: encoder)
         if let list {
@@ -191,7 +208,7 @@ extension Verdict: Shaped { package static var shape: Shape { .text } }
 
 /// A list of users, or a part of one.
 public struct ListPart: Hashable, Sendable {
-    /// The users in this part.
+    /// The users in this part. One without a name has the name `id:ID`.
     public var related: [UserReference]
     /// The part's number, from 0. A list in one piece needs none.
     public var number: Int?
@@ -205,7 +222,7 @@ public struct ListPart: Hashable, Sendable {
     /// The JSON fields of a part.
     fileprivate static let fields = [
         FieldDescription("outcome", .optional(.text), .valid(.verdictOf(schema: "users")), note: "listed if not given"),
-        FieldDescription("related", .optional(.list(UserReference.shape))),
+        FieldDescription("related", .optional(.list(RelatedUser.shape))),
         FieldDescription("part", .optional(.integer), .range(numbers), note: "0 if not given; parts come in order"),
         FieldDescription("complete", .flag, note: "true if not given; false in every part but the last"),
     ]
@@ -224,6 +241,18 @@ public struct ListPart: Hashable, Sendable {
             let end = min(start + Self.maximumUsers, related.count)
             return ListPart(Array(related[start..<end]), number: first + index, isLast: isLast && end == related.count)
         }
+    }
+}
+
+/// An entry of a list as it is sent.
+struct RelatedUser: Model {
+    var screenName: String?
+    @Field(.valid(.accountID)) var accountID: String? = nil
+
+    static let schemaNote: String = "an entry has a name, an id or both; a name that is not valid is ignored"
+
+    var reference: UserReference {
+        UserReference(screenName: screenName ?? accountID.map { "id:" + $0 } ?? "", accountID: accountID)
     }
 }
 

@@ -9,7 +9,8 @@ package struct ListUsers: APIOperation {
     @QueryItem package var state: TaskState? = nil
     @QueryItem package var priority: Lane? = nil
     @QueryItem(.valid(.namePrefix)) package var prefix: String? = nil
-    @QueryItem(note: "true: only users for whom a client reported another account id") package var possiblyRenamed =
+    @QueryItem(note: "true: only users for whom a client reported another account id, or whose id others have too")
+    package var possiblyRenamed =
         false
 }
 
@@ -156,6 +157,8 @@ public struct UserRecord: Model {
     public var screenName = ""
     /// The account id, if known.
     public var accountID: String?
+    /// The name that the last check found, if it is another one.
+    public var currentName: String?
     /// When it was added.
     public var addedAt = Date.distantPast
     /// Whether a client found another account under the name.

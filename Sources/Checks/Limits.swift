@@ -101,6 +101,15 @@ package enum Limits {
     /// Bytes of rows at which one step or one answer ends.
     static let datasetBytesPerStep: Int = 256 * 1024
 
+    // MARK: Accounts
+
+    /// Users with the same id that one user exchanges news with. There are more only if a client has invented the id.
+    static let twinsPerUser: Int = 16
+    /// News in one event: 80 KiB with the longest names.
+    static let newsPerEvent: Int = 100
+    /// Undelivered events toward one shard at which the ids of further users wait.
+    static let pointerWindow: UInt64 = 64
+
     // MARK: Lists
 
     /// Related users in one log entry; a page of X's API. Longer parts are cut into several entries.
@@ -118,13 +127,22 @@ package enum Limits {
     static let listAgreementPercent = 95
     /// The earlier lists of a user with which a new one is compared, besides as many as `redundancy`.
     static let comparedLists = 32
-    /// Names in one row of text: about 300 bytes, so pages fill well and erasing one name rewrites little.
+    /// Entries in one chunk: below 1,000 bytes with ids, so pages fill well and erasing one name rewrites little.
     static let namesPerChunk = 32
+    /// Keys in one segment of the index of lists: 2.5 MB, which a shard's cache holds. Finding who lists an account takes
+    /// one search in each segment.
+    static let keysPerSegment: Int = 1 << 17
+    /// Ids that are tried for one name without an id in an owner's lists. Further ones get entries of their own.
+    static let formsPerEntry: Int = 8
+    /// The newest chunks of an owner that are searched for a name.
+    static let chunksPerKey: Int = 4
     /// Rows read for one page of relations before a partial page is returned, and what reading one check counts.
     static let relationsPerScan = 2000
     static let rowsPerListHistory = 7
     /// Names that one shard's discovery has under way. It bounds the outboxes, their cache and the candidates.
     package static let discoveryWindow = 2000
+    /// How long after midnight discovery takes up what the budget left out, in seconds. The clocks of shards differ.
+    static let resumingSeconds: Int = 60
     /// With this many waiting tasks in a shard, clients do not run out of work while discovery waits for a second.
     static let amplePendingTasks = 64
 }

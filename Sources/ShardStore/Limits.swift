@@ -13,7 +13,7 @@ enum Limits {
     /// The highest log index. Its 47 bits share a signed integer with the 16 bits of the log number.
     static let logIndex: UInt64 = (1 << 47) - 1
 
-    /// The page cache of a shard file. 16 shards use 32 MiB, and one bucket touches only a few dozen pages.
+    /// The page cache of a shard file that no running node has opened. A node divides its memory among its shards.
     static let shardCacheKiB = 2048
 
     /// The page cache of the log file. Appends touch only the last pages of each log.

@@ -101,6 +101,11 @@ package final class ShardFile {
         }
     }
 
+    /// Sets the size of the page cache. A transaction that changes more pages than fit writes some of them twice.
+    package func limitCache(toKiB size: Int) throws(StoreError) {
+        try connection.execute("PRAGMA cache_size = -\(size)")
+    }
+
     /// Assigns the file to another cluster when a backup is restored. Durable with the next checkpoint.
     package func adopt(by cluster: String) throws(StoreError) {
         try sql.run("UPDATE position SET cluster = ?", cluster)

@@ -45,15 +45,10 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
         tooLarge("line \(line) has too many columns: the limit is \(TableLimits.columns); remove some")
     }
 
-    static func idsOnly(_ what: String, _ purpose: ReadingOptions.Purpose) -> TableError {
-        let cause = "it has only account ids (\(what)) and no names"
-        return switch purpose {
-        case .users:
-            TableError(
-                "\(cause), and users are added by name; add a column of names "
-                    + "(such files are meant for \"dmcheck dataset add\", which cannot look up ids yet)")
-        case .dataset: TableError("\(cause), and accounts cannot be looked up by id yet; add a column of names")
-        }
+    static func idsOnly(_ what: String) -> TableError {
+        TableError(
+            "it has only account ids (\(what)) and no names, and users are added by name; add a column of names, "
+                + "or use \"dmcheck dataset add\"")
     }
 
     /// Some of the user's texts for a message: short, and on one line.

@@ -35,6 +35,11 @@ package struct AccountID: Hashable, Sendable, CustomStringConvertible {
     /// The id.
     package var description: String { text }
 
+    /// Whether it is long, and ends in a zero that rounding may have left.
+    package var mayBeRounded: Bool {
+        platform.definition.idsAreNumbers && ascii.count > 15 && text.hasSuffix("0")
+    }
+
     /// Whether this is `exact` with its last digits lost: spreadsheets and JavaScript keep 15 to 17 of them and write
     /// zeros.
     ///

@@ -38,5 +38,8 @@ package enum CommonLimits {
     package static let shardCounts: ClosedRange<Int> = 1...Limits.shards
     package static let replicaCounts: ClosedRange<Int> = 1...Limits.replicas
     /// A node's share of the shards, relative to others.
+    /// The memory that a node aims to stay within, in MiB.
+    package static let memoryBudgets: ClosedRange<Int> = 128...1_048_576
+    package static let usualMemoryBudget: Int = 256
     package static let weights: ClosedRange<Int> = Limits.weights
 }

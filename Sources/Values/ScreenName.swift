@@ -2,7 +2,7 @@ import Coding
 
 /// The key of a user: its name on a platform, folded to lower case. The form of the name tells the platform.
 ///
-/// A value that exists is valid.
+/// An account without a name of its own has the key `id:ID`. A value that exists is valid.
 @usableFromInline
 package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The folded name.
@@ -12,7 +12,7 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     /// The longest name of any platform, in bytes.
     package static let maximumLength: Int = Platform.allCases.map { $0.definition.longestName }.max() ?? 0
 
-    package var platform: Platform { Platform(ofName: ascii) }
+    package var platform: Platform { id?.platform ?? Platform(ofName: ascii) }
 
     /// Folds and checks `text`; `nil` when it is a name on no platform. O(length).
     @inlinable @inline(__always)
@@ -23,7 +23,10 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     @usableFromInline
-    static func folded(_ text: ShortText) -> ShortText? { Platform(ofName: text).definition.folded(text) }
+    static func folded(_ text: ShortText) -> ShortText? {
+        guard hasIDPrefix(text) else { return Platform(ofName: text).definition.folded(text) }
+        return id(in: text) == nil ? nil : text
+    }
 
     package init?(_ text: String) { self.init(ShortText(text)) }
     package init?(_ text: Substring) { self.init(String(text)) }
@@ -49,6 +52,43 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     package static func < (lhs: ScreenName, rhs: ScreenName) -> Bool { lhs.ascii < rhs.ascii }
     /// The name in lower case.
     @usableFromInline package var description: String { folded }
+}
+
+/// Keys of the form `id:ID`.
+///
+/// A user stays in its shard when it gives up its name. It then takes a variant, `id:ID~N`, that belongs to that shard.
+extension ScreenName {
+    private static let idPrefix: String = "id:"
+    private static let longestVariant: Int = 7
+    package static let idFormat: TextFormat = TextFormat(
+        meaning: "id:ID for an account without a name", pattern: "id:[A-Za-z0-9._:%~-]+")
+
+    package init(id: AccountID, variant: Int = 0) {
+        ascii = ShortText(Self.idPrefix + id.text + (variant == 0 ? "" : "~\(variant)"))
+    }
+
+    @inlinable @inline(__always)
+    package var isID: Bool { Self.hasIDPrefix(ascii) }
+    /// The id in the key; `nil` for a name.
+    package var id: AccountID? { isID ? Self.id(in: ascii) : nil }
+    /// The key as it is shown.
+    package var withoutVariant: ScreenName { id.map { ScreenName(id: $0) } ?? self }
+
+    @inlinable @inline(__always)
+    static func hasIDPrefix(_ text: ShortText) -> Bool { text.withBytes { $0.count > 3 && $0[2] == UInt8(ascii: ":") } }
+
+    private static func id(in text: ShortText) -> AccountID? {
+        text.withBytes { bytes in
+            guard bytes.starts(with: idPrefix.utf8) else { return nil }
+            let id: Slice<UnsafeRawBufferPointer> = bytes.dropFirst(3).prefix { $0 != UInt8(ascii: "~") }
+            let variant: Slice<UnsafeRawBufferPointer> = bytes[id.endIndex...].dropFirst()
+            let isNumber: Bool = variant.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+            guard id.endIndex == bytes.count || isNumber && (1...longestVariant).contains(variant.count) else {
+                return nil
+            }
+            return AccountID(ShortText(UnsafeRawBufferPointer(rebasing: id)))
+        }
+    }
 }
 
 extension ScreenName: CodedByProxy {

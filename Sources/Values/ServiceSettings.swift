@@ -26,6 +26,8 @@ package struct ServiceSettings: Hashable, Sendable {
     package var maxDepth = 2
     /// Users that discovery may add in a day.
     package var dailyBudget = 100_000
+    /// Whether discovery takes up each day what `dailyBudget` has left out.
+    package var resumeDaily: Bool = false
     /// Accounts with more connections are skipped.
     package var maxConnections = 1000
     /// The services that discovered users are marked for; `nil`: the service itself.
@@ -73,13 +75,18 @@ package struct ServiceSettings: Hashable, Sendable {
         get { distinctNetworks ? 1 : 0 }
         set { distinctNetworks = newValue == 1 }
     }
+
+    fileprivate var storedResumeDaily: Int {
+        get { resumeDaily ? 1 : 0 }
+        set { resumeDaily = newValue == 1 }
+    }
 }
 
 /// The settings that are stored as one number each. Their order is stored too: only append.
 package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
     case bucketSize, leaseSeconds, graceSeconds, maxLeaseSeconds, maxOutstanding, maxAttempts, maxWaitSeconds
     case epochSeconds, coolDownSeconds, redundancy, maxDepth, dailyBudget, maxConnections
-    case trust, trustAfter, spotCheckShare, minimumAgreement, distinctNetworks
+    case trust, trustAfter, spotCheckShare, minimumAgreement, distinctNetworks, resumeDaily
 
     /// How the stored number appears in the interface.
     package enum Form: Sendable {
@@ -130,6 +137,7 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
         case .spotCheckShare: (\.spotCheckShare, .share, 3)
         case .minimumAgreement: (\.minimumAgreement, .share, 3)
         case .distinctNetworks: (\.storedDistinctNetworks, .flag, 3)
+        case .resumeDaily: (\.storedResumeDaily, .flag, StateVersion.accounts)
         }
     }
 }

@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 6
+    package static let newest: UInt32 = 7
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -20,4 +20,6 @@ package enum StateVersion {
     package static let datasets: UInt32 = 5
     /// Added the streaks of equal results and the progress of jobs. Revoked services no longer count against the limit.
     package static let longHistories: UInt32 = 6
+    /// Added found ids and names, keys of the form `id:ID`, lists with ids and the setting `resumeDaily`.
+    package static let accounts: UInt32 = 7
 }

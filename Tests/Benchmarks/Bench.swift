@@ -68,8 +68,9 @@ struct Bench: AsyncParsableCommand {
             )
         }
         if shardMegabytes != nil, !cluster { throw ValidationError("--shard-megabytes goes with --cluster") }
-        if quick && (relations || trust || instructions || history || shardMegabytes != nil) {
-            throw ValidationError("--quick goes only with the default measurement, --cluster, --check and --dataset")
+        if quick && (trust || instructions || history || shardMegabytes != nil) {
+            throw ValidationError(
+                "--quick goes only with the default measurement, --cluster, --relations, --check and --dataset")
         }
         if check, users != nil { throw ValidationError("--check has fixed sizes; leave --users out") }
         let minimum = relations ? 5000 : 50_000
@@ -104,7 +105,7 @@ struct Bench: AsyncParsableCommand {
             try show(measured.figures, outcome)
         } else if relations {
             var measured = RelationsRun(run: run)
-            let outcome = await outcome { try await measured.measure() }
+            let outcome = await outcome { try await measured.measure(quick: quick) }
             try show(measured.figures, outcome)
         } else if instructions {
             try show(await InstructionsRun(run: run).measure(), .success(()))

@@ -122,15 +122,9 @@ struct DamagedRowTests {
     private static let lists = [
         Damage("UPDATE lists SET state = 9", relationsOut),
         Damage("UPDATE list_owners SET lists = -1", relationsOut),
-        Damage("UPDATE related_names SET names = x'ffff'", relationsOut),
-        Damage("UPDATE related_names SET names = x'01'", relationsOut),
-        Damage("UPDATE relations SET lists = x'0100'", relationsIn),
-        Damage(
-            """
-            UPDATE lists SET progress = CAST(substr(progress, 1, 1) || x'01' || substr(progress, 3) AS BLOB);
-            INSERT INTO related_accounts SELECT owner, name, 1, 'none' FROM relations;
-            INSERT INTO graph_jobs SELECT 6, owner, number, 0 FROM lists
-            """, .command(.jobStep)),
+        Damage("UPDATE list_chunks SET entries = x'ffff'", relationsOut),
+        Damage("UPDATE list_chunks SET entries = x'00000101'", relationsIn),
+        Damage("UPDATE list_chunks SET segment = 9", relationsOut),
         Damage("INSERT INTO graph_jobs VALUES(99, 0, 0, 0)"),
         Damage("UPDATE deleted_names SET deleted = 2", .command(.graph(.block(name("gone"), true)))),
         Damage("UPDATE discovery_stops SET reason = 99", .query(.events(name("owner"), page))),
@@ -142,9 +136,22 @@ struct DamagedRowTests {
         Damage("UPDATE dataset_catalog SET record = x'ff'", .query(.dataset(.all(after: "", limit: 9)))),
     ]
 
+    /// Relations that were stored by name.
+    private static let namedRelations = [
+        Damage("UPDATE related_names SET names = x'ffff'", relationsOut),
+        Damage("UPDATE related_names SET names = x'01'", relationsOut),
+        Damage("UPDATE relations SET lists = x'0100'", relationsIn),
+        Damage(
+            """
+            UPDATE lists SET progress = CAST(substr(progress, 1, 1) || x'01' || substr(progress, 3) AS BLOB);
+            INSERT INTO related_accounts SELECT owner, name, 1, 'none' FROM relations;
+            INSERT INTO graph_jobs SELECT 6, owner, number, 0 FROM lists
+            """, .command(.jobStep)),
+    ]
+
     /// A shard with rows in most tables.
-    private static func makeShard() throws -> Shards {
-        let crawl = try Crawl(shards: 1)
+    private static func makeShard(stateVersion: UInt32 = StateVersion.newest) throws -> Shards {
+        let crawl = try Crawl(shards: 1, stateVersion: stateVersion)
         let shards = crawl.shards
         try shards.add(["done"])
         for key in ["key", "again"] {
@@ -191,6 +198,11 @@ struct DamagedRowTests {
 
     @Test("is damage, in every table", arguments: work + users + clients + trust + lists)
     func isDamage(_ damage: Damage) throws { try Self.requireError(for: damage, in: Self.makeShard()) }
+
+    @Test("is damage in the earlier layout of relations", arguments: namedRelations)
+    func earlierLayout(_ damage: Damage) throws {
+        try Self.requireError(for: damage, in: Self.makeShard(stateVersion: StateVersion.accounts - 1))
+    }
 
     @Test(
         "is damage among the candidates of discovery",

@@ -15,6 +15,10 @@ struct UserChecker {
 
     mutating func observe(_ entry: AppliedEntry) {
         switch (entry.command, entry.outcome) {
+        // The workload of accounts has an audit of its own.
+        case (.addUsers(let references, _, _), _) where references.allSatisfy({ SimulatedPlatform.has($0.screenName) }):
+            break
+        case (.deleteUser(let name), _) where SimulatedPlatform.has(name): break
         case (.addUsers(let references, _, _), .added(let counts)):
             let new = Set(references.map(\.screenName)).subtracting(present)
             if counts.added < new.count {

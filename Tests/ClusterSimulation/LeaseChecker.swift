@@ -7,11 +7,18 @@ struct LeaseChecker {
     private struct HeldUser: Hashable {
         let service: ServiceName
         let name: ScreenName
+        /// A name can pass to another account's user.
+        let account: AccountID?
+
+        init(_ user: UserReference, in lease: LeaseRecord) {
+            (service, name) = (lease.service, user.screenName)
+            account = lease.service == SimulatedAccounts.service ? user.accountID : nil
+        }
     }
 
     private struct Lease {
         let order: GrantOrder
-        let users: Set<ScreenName>
+        let users: [ScreenName: HeldUser]
         var deadline: Timestamp
         /// The number of seconds in which one leader wrote entries but did not end this overdue lease.
         var overdueFor: (term: Term, seconds: Int) = (.none, 0)
@@ -75,15 +82,16 @@ struct LeaseChecker {
     /// No user of a new lease may be in another live lease of the same service.
     private mutating func grant(_ order: GrantOrder, _ record: LeaseRecord) {
         guard leases[record.id] == nil else { return }
-        for name in record.users.map(\.screenName) {
-            let user = HeldUser(service: record.service, name: name)
+        let users = record.users.map { ($0.screenName, HeldUser($0, in: record)) }
+        // Twins are different users, and a lease may show each as `id:ID`.
+        for (name, user) in users where !name.isID {
             if let other = holder[user] {
                 findings.report("I1: \(name) is leased as \(record.id) while \(other) lives")
             }
             holder[user] = record.id
         }
         leases[record.id] = Lease(
-            order: order, users: Set(record.users.map(\.screenName)), deadline: record.deadline)
+            order: order, users: Dictionary(users) { first, _ in first }, deadline: record.deadline)
         live.insert(record.id)
     }
 
@@ -132,14 +140,12 @@ struct LeaseChecker {
     }
 
     private mutating func free(_ name: ScreenName, of lease: LeaseID) {
-        guard let order = leases[lease]?.order else { return }
-        let user = HeldUser(service: order.service, name: name)
-        if holder[user] == lease { holder[user] = nil }
+        if let user = leases[lease]?.users[name], holder[user] == lease { holder[user] = nil }
     }
 
     private mutating func end(_ lease: LeaseID) {
         guard live.remove(lease) != nil else { return }
-        for name in leases[lease]?.users ?? [] { free(name, of: lease) }
+        for (name, _) in leases[lease]?.users ?? [:] { free(name, of: lease) }
     }
 
     // MARK: I3: only the holder counts
@@ -163,7 +169,7 @@ struct LeaseChecker {
         for (position, row) in rows.enumerated() {
             if refused[position] == nil {
                 free(row.screenName, of: lease)
-            } else if refused[position] == .notInBucket, leases[lease]?.users.contains(row.screenName) == true {
+            } else if refused[position] == .notInBucket, leases[lease]?.users[row.screenName] != nil {
                 findings.report("I5: \(row.screenName) was in \(lease), but was rejected as not in the bucket")
             }
         }

@@ -19,6 +19,8 @@ package struct Scenario {
     package var crawls = false
     /// Whether datasets are added, replaced, exported, rechecked and deleted, next to the other work.
     package var hasDatasets = false
+    /// Whether accounts change their names during a crawl, next to the other work.
+    package var hasAccounts = false
     /// The duration of the phase with new work and failures.
     package var length = Duration.seconds(60)
     package var failures = FailureMix()
@@ -245,6 +247,15 @@ extension Scenario {
         var scenario = Scenario.rough
         scenario.hasDatasets = true
         scenario.volunteers = 3
+        scenario.users = 20
+        return scenario
+    }
+
+    /// Accounts that change their names, under the same failures.
+    package static var accounts: Scenario {
+        var scenario = Scenario.rough
+        scenario.hasAccounts = true
+        scenario.volunteers = 1
         scenario.users = 20
         return scenario
     }

@@ -18,6 +18,7 @@ final class ScenarioRun {
     private let volunteers: [Volunteer]
     private let crawl: SimulatedCrawl?
     private let datasets: SimulatedDatasets?
+    private let accounts: SimulatedAccounts?
     private let caller: Caller
 
     init(_ scenario: Scenario, seed: UInt64) throws {
@@ -48,6 +49,7 @@ final class ScenarioRun {
         reader = Reader(caller: caller, userOperator: userOperator, findings: findings)
         crawl = scenario.crawls ? SimulatedCrawl(caller: caller, seed: seed) : nil
         datasets = scenario.hasDatasets ? SimulatedDatasets(caller: caller, cluster: cluster) : nil
+        accounts = scenario.hasAccounts ? SimulatedAccounts(caller: caller, cluster: cluster, seed: seed) : nil
         auditor.watch(cluster)
         scenario.trace?.follow(cluster)
         scenario.fingerprint?.follow(cluster)
@@ -77,6 +79,7 @@ final class ScenarioRun {
         settings.replaceAfterSeconds = 60
         _ = try cluster.answer(to: RegistryCall(.putSettings(settings)).by(caller))
         if scenario.samplesTrust { try prepareTrust() }
+        try accounts?.prepare()
     }
 
     /// Honest volunteers become trusted early in the run. The last two share a network.
@@ -104,6 +107,7 @@ final class ScenarioRun {
         cluster.add(adversary)
         crawl?.start(in: cluster)
         datasets?.start()
+        accounts?.start()
         if scenario.failures.flood > 0 { cluster.add(flood) }
         let clients = volunteers.map(\.id)
         let end = cluster.time + scenario.length
@@ -131,6 +135,7 @@ final class ScenarioRun {
         try awaitBalance()
         try crawl?.finish(in: cluster, within: scenario.settling)
         try datasets?.finish(within: scenario.settling)
+        try accounts?.finish(within: scenario.settling)
         let isOver = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
             auditor.auditExpiry(at: cluster.time)

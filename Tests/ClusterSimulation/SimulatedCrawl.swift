@@ -60,8 +60,8 @@ final class SimulatedCrawl {
 
 // MARK: Requests
 
-private func valid<Value>(_ value: Value?) -> Value {
-    guard let value else { preconditionFailure("the crawl uses only valid names and ids") }
+func valid<Value>(_ value: Value?) -> Value {
+    guard let value else { preconditionFailure("the workloads use only valid names and ids") }
     return value
 }
 

@@ -95,6 +95,19 @@ package enum PlantedFault: String, CaseIterable, Sendable {
 
     /// A shard stores only the first half of the rows of a command.
     case loseRows
+
+    // Accounts
+
+    /// An entry without a name is dropped from its list.
+    case dropNameless
+    /// The list of an older client ends relations that have ids.
+    case trustOlderLists
+    /// The name that a check finds is thrown away.
+    case forgetNewNames
+    /// The other shards do not learn that an account is deleted.
+    case deleteOneName
+    /// A revert leaves the ids that the client has found.
+    case keepRevertedIDs
 }
 
 extension PlantedFault {

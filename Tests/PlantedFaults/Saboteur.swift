@@ -35,6 +35,14 @@ struct Saboteur {
             return .revert(work)
         case (.loseRows, .dataset(.store(let id, let rows))):
             return .dataset(.store(id, rows.dropLast(rows.count / 2)))
+        case (.dropNameless, .report(let lease, let client, let secret, var rows, let release)):
+            for index in rows.indices {
+                rows[index].list = rows[index].list.map { ListPart(related: $0.related.filter { !$0.screenName.isID }) }
+            }
+            return .report(lease, client, secret, rows: rows, release: release)
+        case (.forgetNewNames, .report(let lease, let client, let secret, var rows, let release)):
+            for index in rows.indices { rows[index].foundName = nil }
+            return .report(lease, client, secret, rows: rows, release: release)
         case (_, .inbox(let source, let first, let events)):
             return .inbox(source: source, first: first, events: events.map(change))
         default: return command
@@ -49,6 +57,7 @@ struct Saboteur {
         switch (fault, entry.command) {
         case (.forgetCancel, .cancel(let id, _)): if try lease(id) == nil { return .fenced(granted: nil) }
         case (.deleteInOneShard, .graph(.adopt)): return .done
+        case (.deleteOneName, .adoptDeletion): return .done
         case (.ignoreUndo, .undoRevert(let id)):
             if case .audit(.revert(let record)) = try machine.answer(.audit(.revert(id))) { return .revert(record) }
         case (.endLaterRegistrations, .finishUnregister(let client, let generation)):
@@ -78,6 +87,9 @@ struct Saboteur {
         case (.forgetKeys, .reserve, _): try tables().execute("DELETE FROM keys")
         case (.forgetTombstone, .deleteUser, _): try tables().execute("DELETE FROM tombstones")
         case (.forgetHistory, .recheck, _): try tables().execute("UPDATE tasks SET previous = NULL")
+        case (.trustOlderLists, .report, _): try tables().execute("UPDATE leases SET proven = proven | 2")
+        case (.keepRevertedIDs, .report, _), (.keepRevertedIDs, .jobStep, _), (.keepRevertedIDs, .inbox, _):
+            try tables().execute("UPDATE users SET flags = flags & ~2")
         case (.omitLastSlot, _, _):
             guard let home: [UInt8] = try sql().value("SELECT value FROM state WHERE key = 'home'") else { break }
             // The row begins with the last slot's number, as a varint.
@@ -119,6 +131,7 @@ struct Saboteur {
     private func change(_ event: OutboxEvent) -> OutboxEvent {
         switch (fault, event) {
         case (.deleteInOneShard, .graph(.names)): return .graph(.names([]))
+        case (.deleteOneName, .account(.deleted)): return .account(.pointers([]))
         case (.loseDiscoveries, .graph(.budgetGranted(let claim, _))) where machine.shard.index % 4 == 1:
             return .graph(.budgetGranted(claim, allowed: 0))
         case (.forgetDepth, .graph(.found(var findings))):

@@ -173,7 +173,6 @@ struct ColumnTests {
         ("Name,City\nAnn,Oslo\nBob,Paris", "--column"),
         ("Name,Age\nAnn Smith,4\nBob Jones,5\nCher,6", "--column"),
         ("Name\nAnn Smith\nBob Jones", "--column"),
-        ("name,accountID\nJack,12\nBiz,13", "--column"),
         ("Name,Website\nAnn Smith,ann.example\nBob Jones,bob.example", "--column"),
         ("Website\nann.example\nbob.example", "--column"),
         ("Name,url\nAcme,acme.com\nInitech,initech.com", "--column"),
@@ -182,17 +181,6 @@ struct ColumnTests {
         ("Ann,a.example\nBob,b.example", "--column"),
         ("Paris,2024\nOslo,2023", "--column"),
         ("party,seats won\ngreen,5\nblue,6", "--column"),
-        ("783214\n48934800", "only account ids"),
-        ("user_id\n783214", "only account ids"),
-        ("id\n783214", "only account ids"),
-        ("did\ndid:plc:a", "only account ids"),
-        ("did:plc:a\ndid:plc:b", "only account ids"),
-        ("url\nhttps://bsky.app/profile/did:plc:a", "only account ids"),
-        ("Name,did\nAnn,did:plc:a\nBob,did:plc:b", "only account ids"),
-        ("Name,user_id\nAnn Smith,12", "only account ids"),
-        ("handle\ndid:plc:a", "only account ids"),
-        ("window.YTD.following.part0 = [\n{\"following\":{\"accountId\":\"1\"}}]", "only account ids"),
-        (#"{"accountID":"12"}"#, "only account ids"),
         ("old_gate, wet_stone, lone_pine", "--column"),
         (#"{"name":"Ann Smith","city":"Oslo"}"#, "--column"),
         (#"[{"handle":"old_gate"},{"handle":"wet"#, "cut off"),
@@ -207,6 +195,33 @@ struct ColumnTests {
             let error = await #expect(throws: TableError.self) { try await Table(text, purpose) }
             #expect(error?.description.contains(words) == true, "\(String(describing: error))")
         }
+    }
+
+    private static let filesOfIDs: [(String, [String])] = [
+        ("783214\n48934800", ["783214", "48934800"]),
+        ("user_id\n783214", ["783214"]),
+        ("id\n783214", ["783214"]),
+        ("did\ndid:plc:a", ["did:plc:a"]),
+        ("did:plc:a\ndid:plc:b", ["did:plc:a", "did:plc:b"]),
+        ("url\nhttps://bsky.app/profile/did:plc:a", ["did:plc:a"]),
+        ("Name,did\nAnn,did:plc:a\nBob,did:plc:b", ["did:plc:a", "did:plc:b"]),
+        ("Name,user_id\nAnn Smith,12", ["12"]),
+        ("name,accountID\nJack,12\nBiz,13", ["12", "13"]),
+        ("handle\ndid:plc:a", ["did:plc:a"]),
+        ("handle,did\nhandle.invalid,did:plc:a", ["did:plc:a"]),
+        ("window.YTD.following.part0 = [\n{\"following\":{\"accountId\":\"1\"}}]", ["1"]),
+        (#"{"accountID":"12"}"#, ["12"]),
+    ]
+
+    @Test("ids are enough for a dataset", arguments: ColumnTests.filesOfIDs)
+    func ids(text: String, ids: [String]) async throws {
+        #expect(try await Table(text).accounts == ids.map { "id:\($0):\($0)" }.joined(separator: " "))
+    }
+
+    @Test("an import of users needs names", arguments: ["user_id\n783214", "did:plc:a\ndid:plc:b"])
+    func idsForUsers(text: String) async throws {
+        let error = await #expect(throws: TableError.self) { try await Table(text, .users) }
+        #expect(error?.description.contains("only account ids") == true)
     }
 
     @Test("a column that does not exist is refused with a list of those that do", arguments: ["Konto", "0", "3"])

@@ -79,7 +79,7 @@ public indirect enum Rule: Sendable {
 
     /// Names and words that the node's own types define, so that they are not repeated here.
     public enum Term: Sendable {
-        case screenName, namePrefix, accountID, serviceName, operatorName, nodeName, leaseID, secret, time
+        case screenName, plainName, namePrefix, accountID, serviceName, operatorName, nodeName, leaseID, secret, time
         case priority, taskState, taskFailure, clientState, serviceState, schema, platform, direction
         case verdict, knownVerdict, observationStatus, discoveryStop, invalidRowReason
         /// A verdict that a result of this schema may have.

@@ -1,3 +1,5 @@
+import Values
+
 /// Looks up users on a platform.
 package protocol Checker: Sendable {
     /// Checks users of one lease and passes each result to `say` as soon as it is known.
@@ -133,8 +135,27 @@ package struct ListJob: Hashable, Sendable {
 
 /// What one request to a platform has found out about a list.
 package enum ListStep: Hashable, Sendable {
-    /// The list can be read. `size` is its length according to the account's profile.
-    case account(id: String, size: Int?)
-    /// `read` also counts entries without a valid name. `next` is `nil` on the last page.
+    /// The list can be read. `size` is its length according to the account's profile, and `name` its name now.
+    case account(id: String, size: Int?, name: String? = nil)
+    /// `read` also counts the entries that are left out. `next` is `nil` on the last page.
     case page([UserReference], read: Int, next: String?)
+}
+
+extension UserReference {
+    /// An entry of a list. Without a valid name it goes by its id; `nil` if it has neither.
+    init?(listed name: String?, id: String?, on platform: Platform) {
+        let account: AccountID? = id.flatMap { AccountID($0) }.flatMap { $0.platform == platform ? $0 : nil }
+        guard let shown = platform.validName(name) ?? account.map({ ScreenName(id: $0).folded }) else { return nil }
+        self.init(screenName: shown, accountID: account?.text)
+    }
+
+    /// The id to ask for, since names change.
+    var knownID: AccountID? { accountID.flatMap { AccountID($0) } ?? ScreenName(screenName)?.id }
+}
+
+extension Platform {
+    /// The text, if it is a name on this platform.
+    func validName(_ text: String?) -> String? {
+        text.flatMap { ScreenName($0) }.flatMap { $0.platform == self && !$0.isID ? text : nil }
+    }
 }

@@ -1,7 +1,10 @@
 import Foundation
 
+import struct Values.AccountID
 import enum Values.BlueskyPlatform
 import enum Values.CommonLimits
+import enum Values.Platform
+import struct Values.ScreenName
 
 /// Looks accounts up at Bluesky's public API, which needs no account.
 ///
@@ -21,7 +24,7 @@ package actor BlueskyChecker: Checker {
     package func close() async { await api.close() }
 
     package func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {
-        if let name = users.first(where: { !$0.screenName.contains(".") }) {
+        if let name = users.first(where: { !$0.screenName.contains(".") && $0.knownID?.platform != .bluesky }) {
             throw PlatformFailure.permanent("\(name.screenName) is not a Bluesky handle; use --checker x")
         }
         pause = nil
@@ -75,10 +78,10 @@ package actor BlueskyChecker: Checker {
             guard let profile = response.decoded(as: ActorProfile.self) else { throw Self.unreadable }
             guard !profile.hasOptedOut else {
                 let result = CheckResult(screenName: user.screenName, accountID: profile.accountID, outcome: .protected)
-                return await say(.result(result.flagged(["optedOut"])))
+                return await say(.result(result.flagged(["optedOut"]).named(profile.name)))
             }
             let size = isFollowers ? profile.followersCount : profile.followsCount
-            await say(.step(.account(id: profile.did, size: size)))
+            await say(.step(.account(id: profile.did, size: size, name: profile.name)))
         } else {
             guard let page = response.decoded(as: GraphPage.self),
                 let actors = isFollowers ? page.followers : page.follows
@@ -128,6 +131,7 @@ extension UserReference {
     /// What to ask for: the DID if it is known, since handles change. `handle.invalid` stands for every broken handle.
     fileprivate var actor: String? {
         if let accountID, accountID.hasPrefix("did:") { return accountID }
+        if let id = ScreenName(screenName)?.id { return id.text }
         let handle = screenName.lowercased()
         return handle == BlueskyPlatform.brokenHandle ? nil : handle
     }
@@ -155,22 +159,21 @@ private struct ActorProfile: Decodable {
     /// Whether the account asks not to be shown to viewers who are logged out, as this checker is.
     var hasOptedOut: Bool { labels?.contains { $0.val == "!no-unauthenticated" && $0.neg != true } ?? false }
 
-    /// The account as an entry of a list; `nil` if its handle is broken, or if it has opted out.
-    var reference: UserReference? {
-        hasOptedOut || handle.lowercased() == BlueskyPlatform.brokenHandle
-            ? nil : UserReference(screenName: handle, accountID: accountID)
-    }
+    /// `nil` while the handle is broken.
+    var name: String? { Platform.bluesky.validName(handle) }
+
+    /// The account as an entry of a list; `nil` if it has opted out.
+    var reference: UserReference? { hasOptedOut ? nil : UserReference(listed: handle, id: did, on: .bluesky) }
 
     /// The result has the leased name, whatever the handle is now.
     func result(for user: UserReference) -> CheckResult {
         guard !hasOptedOut else {
-            return CheckResult(screenName: user.screenName, accountID: accountID, verdict: .protected).flagged([
-                "optedOut"
-            ])
+            return CheckResult(screenName: user.screenName, accountID: accountID, verdict: .protected)
+                .flagged(["optedOut"]).named(name)
         }
         let senders = associated?.chat?.allowIncoming ?? "following"
         return CheckResult(screenName: user.screenName, accountID: accountID, verdict: senders == "all" ? .dm : .nonDM)
-            .flagged(senders == "following" ? ["followingOnly"] : [])
+            .flagged(senders == "following" ? ["followingOnly"] : []).named(name)
     }
 }
 

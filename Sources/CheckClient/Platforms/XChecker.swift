@@ -1,7 +1,10 @@
 import Foundation
 
-/// Looks accounts up at X with the volunteer's own token. One run is one request: for up to 100 names, or for one
-/// page of a list.
+import struct Values.AccountID
+import enum Values.Platform
+
+/// Looks accounts up at X with the volunteer's own token. One run is for up to 100 users, with one request for those
+/// with an id and one for the others, or for one page of a list.
 package actor XChecker: Checker {
     private let api: any PlatformAPI
     private let tokens: XTokenFile
@@ -26,13 +29,27 @@ package actor XChecker: Checker {
             throw PlatformFailure.permanent("\(handle.screenName) is not a name on X; use --checker bluesky")
         }
         let isVerified: Bool = try await isViewerVerified()
-        let names = users.map(\.screenName.percentEncoded).joined(separator: ",")
-        let response = try await get(
-            "/2/users/by?usernames=\(names)&user.fields=protected,receives_your_dm,connection_status")
-        if let pause = try pause(after: response) { say(.pause(seconds: pause)) }
-        let answer = try Lookup(response)
-        try requireField(in: answer)
-        answer.lines(for: users, byVerified: isVerified).forEach(say)
+        var byName: [UserReference] = users.filter { $0.knownID == nil }
+        var wait: Double?
+        for isByID in [true, false] {
+            let batch: [UserReference] = isByID ? users.filter { $0.knownID != nil } : byName
+            guard !batch.isEmpty else { continue }
+            if let wait { throw PlatformFailure.wait(seconds: wait) }
+            let response = try await get(
+                Self.target(of: batch, byID: isByID) + "&user.fields=protected,receives_your_dm,connection_status")
+            wait = try pause(after: response)
+            if let wait { say(.pause(seconds: wait)) }
+            let answer = try Lookup(response)
+            try requireField(in: answer)
+            for (user, line) in answer.lines(for: batch, byID: isByID, byVerified: isVerified) {
+                if isByID, user.needsName(after: line) { byName.append(user) } else { say(line) }
+            }
+        }
+    }
+
+    private static func target(of users: [UserReference], byID: Bool) -> String {
+        (byID ? "/2/users?ids=" : "/2/users/by?usernames=")
+            + users.map { $0.key(byID: byID).percentEncoded }.joined(separator: ",")
     }
 
     /// Asks X once. Unless it says no, the answer is yes: a conditional result is safe.
@@ -43,22 +60,33 @@ package actor XChecker: Checker {
         if response.status == 429 { _ = try pause(after: response) }
         guard response.status < 500 else { throw PlatformFailure.temporary("X answers \(response.status)") }
         // The look-up gets the same refusal, and explains it.
-        let found: Bool = response.decoded(as: Answer.self)?.data?.verified ?? true
-        isVerified = found
-        return found
+        guard response.status == 200 else { return true }
+        let answer: Bool = response.decoded(as: Answer.self)?.data?.verified ?? true
+        isVerified = answer
+        return answer
     }
 
     package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
-        guard let name = job.users.first?.screenName else { return }
-        let direction = job.service.direction
+        guard let user = job.users.first else { return }
+        try await read(job, of: user, byID: user.knownID != nil, say: say)
+    }
+
+    private func read(_ job: ListJob, of user: UserReference, byID: Bool, say: @Sendable (CheckerLine) async -> Void)
+        async throws
+    {
+        let (name, direction) = (user.screenName, job.service.direction)
         let response = try await get(
             job.page.map { Self.target(of: $0, direction) }
-                ?? "/2/users/by?usernames=\(name.percentEncoded)&user.fields=protected,public_metrics")
+                ?? Self.target(of: [user], byID: byID) + "&user.fields=protected,public_metrics")
         if job.page != nil, let line = Self.refusal(ofList: name, in: response) { return await say(line) }
         if let pause = try pause(after: response, scope: "follows.read") { await say(.pause(seconds: pause)) }
         let answer = try Lookup(response)
-        let line = try job.page.map { try answer.page(of: name, id: $0.accountID) } ?? answer.account(name, direction)
-        if let line { await say(line) }
+        let line =
+            try job.page.map { try answer.page(of: name, id: $0.accountID) }
+            ?? answer.account(user, byID: byID, direction)
+        guard let line else { return }
+        guard job.page == nil, byID, user.needsName(after: line) else { return await say(line) }
+        try await read(job, of: user, byID: false, say: say)
     }
 
     private static func target(of page: ListJob.Page, _ direction: ListDirection) -> String {
@@ -134,7 +162,18 @@ package actor XChecker: Checker {
     }
 }
 
-/// The answer to `GET /2/users/by`, or a page of a list.
+extension UserReference {
+    /// What a request asks for.
+    fileprivate func key(byID: Bool) -> String { (byID ? knownID?.text : nil) ?? screenName }
+
+    /// Whether its id was not found, and may be one that a spreadsheet has rounded.
+    fileprivate func needsName(after line: CheckerLine) -> Bool {
+        guard case .result(let result) = line, result.verdict == .nonexistent else { return false }
+        return knownID?.mayBeRounded == true && Platform.x.validName(screenName) != nil
+    }
+}
+
+/// The answer to `GET /2/users` or `/2/users/by`, or a page of a list.
 private struct Lookup: Decodable {
     struct Meta: Decodable {
         let next: String?
@@ -159,14 +198,15 @@ private struct Lookup: Decodable {
     }
 
     /// Whether a user's list can be read. A protected list is never read, even if the volunteer may see it.
-    func account(_ name: String, _ direction: ListDirection) -> CheckerLine? {
-        guard let account = data?.first(where: { $0.username?.lowercased() == name.lowercased() }), let id = account.id
+    func account(_ user: UserReference, byID: Bool, _ direction: ListDirection) -> CheckerLine? {
+        let (name, key) = (user.screenName, user.key(byID: byID).lowercased())
+        guard let account = data?.first(where: { $0.key(byID: byID) == key }), let id = account.id
         else { return outcome(of: name) }
         guard account.protected != true else {
-            return .result(CheckResult(screenName: name, accountID: id, outcome: .protected))
+            return .result(CheckResult(screenName: name, accountID: id, outcome: .protected).named(account.name))
         }
         let size = direction == .followers ? account.metrics?.followers : account.metrics?.followings
-        return .step(.account(id: id, size: size))
+        return .step(.account(id: id, size: size, name: account.name))
     }
 
     /// X omits `data` on an empty page. A failure must not be taken for one: it would end the list early.
@@ -182,8 +222,8 @@ private struct Lookup: Decodable {
             else { throw .temporary("X answers without the page of the list of \(name)") }
         }
         // Some very old accounts have names that are no longer valid.
-        let users = accounts.map { UserReference(screenName: $0.username ?? "", accountID: $0.id) }
-        return .step(.page(users.filter { Profile.isScreenName($0.screenName) }, read: accounts.count, next: next))
+        let users: [UserReference] = accounts.compactMap { UserReference(listed: $0.username, id: $0.id, on: .x) }
+        return .step(.page(users, read: accounts.count, next: next))
     }
 
     private func outcome(of name: String) -> CheckerLine? {
@@ -193,15 +233,15 @@ private struct Lookup: Decodable {
     /// A user that the answer does not explain gets no line, and is asked about again.
     ///
     /// - Parameter byVerified: whether the viewer is verified. An account may accept messages from such users alone.
-    func lines(for users: [UserReference], byVerified: Bool) -> [CheckerLine] {
-        let accounts = Dictionary(grouping: data ?? []) { $0.username?.lowercased() }
+    func lines(for users: [UserReference], byID: Bool, byVerified: Bool) -> [(UserReference, CheckerLine)] {
+        let accounts = Dictionary(grouping: data ?? []) { $0.key(byID: byID) }
         let problems = Dictionary(grouping: errors ?? []) { ($0.value ?? $0.resourceID)?.lowercased() }
         // X also leaves this field out if there is no connection, so only an error tells that it is not known.
         let lacksConnections = errors?.contains { $0.field == "connection_status" } ?? false
-        return users.compactMap { user -> CheckerLine? in
-            let name = user.screenName
-            guard let account = accounts[name.lowercased()]?.first else {
-                let verdict = problems[name.lowercased()]?.compactMap(\.verdict).first
+        func line(for user: UserReference) -> CheckerLine? {
+            let (name, key) = (user.screenName, user.key(byID: byID).lowercased())
+            guard let account = accounts[key]?.first else {
+                let verdict = problems[key]?.compactMap(\.verdict).first
                 return verdict.map { .result(CheckResult(screenName: name, verdict: $0)) }
             }
             guard let isOpen = account.receivesYourDM, !(isOpen && lacksConnections && account.connections == nil)
@@ -214,8 +254,10 @@ private struct Lookup: Decodable {
                 CheckResult(
                     screenName: name, accountID: account.id, verdict: verdict,
                     followsChecker: isConditional ? true : nil,
-                    note: isConditional && !follows ? "the volunteer is verified" : nil))
+                    note: isConditional && !follows ? "the volunteer is verified" : nil
+                ).named(account.name))
         }
+        return users.compactMap { user in line(for: user).map { (user, $0) } }
     }
 }
 
@@ -237,6 +279,10 @@ private struct Account: Decodable {
     let receivesYourDM: Bool?
     let connections: [String]?
     let metrics: Metrics?
+
+    var name: String? { Platform.x.validName(username) }
+
+    func key(byID: Bool) -> String? { byID ? id : username?.lowercased() }
 
     enum CodingKeys: String, CodingKey {
         case id, username, protected, verified

@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 /// A lease that a volunteer holds. Each user is waiting, being checked, checked, being reported, or unanswered.
 struct HeldLease: Sendable {
@@ -22,6 +23,7 @@ struct HeldLease: Sendable {
     let listService: ListService?
     /// Whether every node that may get its reports knows flags.
     private let takesFlags: Bool
+    private let takesIDs: Bool
     /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
     /// The deadline, by the volunteer's clock.
@@ -58,6 +60,7 @@ struct HeldLease: Sendable {
         id = lease.id
         service = lease.service
         takesFlags = lease.takesFlags == true
+        takesIDs = lease.takesIDs == true
         listService = lease.maxConnections.map {
             ListService(name: lease.service, direction: direction, maxConnections: Int($0))
         }
@@ -78,7 +81,15 @@ struct HeldLease: Sendable {
     }
 
     /// The results of the report that is being sent, in the form that the cluster takes.
-    var reportedResults: [CheckResult] { reporting.map { takesFlags ? $0.result : $0.result.flagged([]) } }
+    var reportedResults: [CheckResult] {
+        reporting.map { row in
+            var result: CheckResult = takesFlags ? row.result : row.result.flagged([])
+            guard !takesIDs else { return result }
+            (result.currentName, result.details["listSize"]) = (nil, nil)
+            result.list?.related.removeAll { $0.accountID != nil && ScreenName($0.screenName)?.isID != false }
+            return result
+        }
+    }
 
     /// Requeues the rows of a failed report.
     mutating func takeBackRows() {

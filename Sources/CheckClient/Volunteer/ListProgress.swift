@@ -5,6 +5,8 @@ struct ListProgress: Codable, Hashable, Sendable {
         let accountID: String
         /// The list's length according to the account's profile.
         let size: Int
+        /// The account's name now.
+        var name: String?
         var cursor: String?
         /// Empty pages in a row.
         var emptyPages = 0
@@ -57,12 +59,12 @@ struct ListProgress: Codable, Hashable, Sendable {
         guard list.number ?? partsRead == partsRead else { return nil }
         partsRead += 1
         // The cluster does not count repeated names, or the user's own, toward `maxConnections`.
-        var names: Set = [result.screenName.lowercased()]
-        list.related = list.related.filter { names.insert($0.screenName.lowercased()).inserted }
+        var seen: Set = [result.screenName.lowercased(), result.accountID ?? ""]
+        list.related = list.related.filter { seen.insert($0.accountID ?? $0.screenName.lowercased()).inserted }
         count += list.related.count
         guard count <= maxConnections else {
             let skipped = CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .skipped)
-            return [skipped.flagged(result.flags)]
+            return [skipped.flagged(result.flags).named(result.currentName).sized(max(count, position?.size ?? 0))]
         }
         let parts = list.split(from: nextPart)
         nextPart += parts.count
@@ -71,6 +73,15 @@ struct ListProgress: Codable, Hashable, Sendable {
             row.list = part
             return row
         }
+    }
+}
+
+extension CheckResult {
+    /// The same row, with the length of the list that it skips.
+    func sized(_ size: Int) -> CheckResult {
+        var row: CheckResult = self
+        row.details["listSize"] = .integer(Int64(Int32(clamping: size)))
+        return row
     }
 }
 

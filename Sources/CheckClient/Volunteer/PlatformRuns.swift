@@ -133,8 +133,10 @@ extension Volunteer {
         else { return }
         checker.succeeded()
         switch step {
-        case .account(let id, let size):
-            beginList(of: user, ListProgress.Position(accountID: id, size: max(0, size ?? 0)), at: place, now: now)
+        case .account(let id, let size, let name):
+            let position: ListProgress.Position = ListProgress.Position(
+                accountID: id, size: max(0, size ?? 0), name: name)
+            beginList(of: user, position, at: place, now: now)
         case .page(let users, let read, let next): addPage(users, read: read, next: next, of: user, at: place, now: now)
         }
         if leases[place].beingChecked.removeValue(forKey: user.screenName.lowercased()) != nil {
@@ -153,7 +155,7 @@ extension Volunteer {
             // The cluster rejects this row, and flags the user as possibly renamed.
             handle(position.row(for: user, .unknown), of: lease.id, now: now)
         } else if position.size > lease.listService?.maxConnections ?? 0 {
-            handle(position.row(for: user, .skipped), of: lease.id, now: now)
+            handle(position.row(for: user, .skipped).sized(position.size), of: lease.id, now: now)
         } else if isPaying, !budget.admit(needed + position.size, now: now) {
             leases[place].giveUpList(of: user.screenName)
             say(.listGivenBack(screenName: user.screenName, "its \(position.size) users would exceed your limit"))
@@ -186,7 +188,8 @@ extension Volunteer {
         guard readsAgain, let first = leases[place].lists[user.screenName] else { return }
         var second: ListProgress = ListProgress(nextPart: first.nextPart)
         second.position = ListProgress.Position(
-            accountID: position.accountID, size: position.size, reading: ListProgress.Reading(isRepeated: true))
+            accountID: position.accountID, size: position.size, name: position.name,
+            reading: ListProgress.Reading(isRepeated: true))
         leases[place].lists[user.screenName] = second
     }
 }
@@ -194,6 +197,6 @@ extension Volunteer {
 extension ListProgress.Position {
     fileprivate func row(for user: UserReference, _ outcome: Verdict, _ list: ListPart = ListPart()) -> CheckResult {
         let id = accountID.utf8.count <= CommonLimits.accountIDBytes ? accountID : nil
-        return CheckResult(screenName: user.screenName, accountID: id, outcome: outcome, list: list)
+        return CheckResult(screenName: user.screenName, accountID: id, outcome: outcome, list: list).named(name)
     }
 }

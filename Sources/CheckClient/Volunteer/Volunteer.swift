@@ -25,6 +25,8 @@ package struct VolunteerConfiguration: Sendable {
     package var direction: ListDirection?
     /// What it registers with; `nil`: the rate limit of its platform.
     package var capability: Capability?
+    /// Whether its checker asks by id. Those of the platforms do.
+    package var isByID: Bool
 
     package init(
         workers: Int = 1, speed: Double = 1, service: String? = nil, keyPrefix: String, seed: UInt64,
@@ -41,6 +43,7 @@ package struct VolunteerConfiguration: Sendable {
         self.limit = limit
         self.limitPerDay = limitPerDay
         self.direction = direction
+        isByID = platform != nil
     }
 
     /// - Parameter stated: What the cluster says. An older node says nothing.

@@ -6,7 +6,7 @@ package struct VolunteerRun: Sendable {
     /// A client with the volunteer's credential. It must not wait and retry, because the volunteer schedules retries.
     let client: ClusterClient
     let profile: Profile
-    let registration: Registration
+    private let enrolment: Enrolment
     let checker: any Checker
     let configuration: VolunteerConfiguration
     /// Saves the state for the next start. Returns whether that succeeded.
@@ -20,11 +20,12 @@ package struct VolunteerRun: Sendable {
     ) {
         self.client = client
         self.profile = profile
-        registration = Registration(
+        let registration: Registration = Registration(
             screenName: profile.screenName, secret: profile.secret,
             capability: configuration.capability ?? configuration.platform?.capability
                 ?? .volunteer(speed: configuration.speed),
             invite: invite ?? profile.invite)
+        enrolment = Enrolment(registration, of: profile.id, isByID: configuration.isByID, at: client)
         self.checker = checker
         self.configuration = configuration
         self.save = save
@@ -81,9 +82,8 @@ package struct VolunteerRun: Sendable {
         do throws(ClientError) {
             switch call {
             case .register:
-                let reply = try await client.exchange(.register(profile.id, registration))
                 // The registration time is the node's current time.
-                return .answer(id, .registered, nodeTime: reply.answer.lastRegisteredAt)
+                return .answer(id, .registered, nodeTime: try await enrolment.register().lastRegisteredAt)
             case .listServices:
                 let page = try await client.send(
                     .services(offeredTo: profile.id).asking("limit", "\(CommonLimits.pageItems)"))
@@ -99,6 +99,7 @@ package struct VolunteerRun: Sendable {
                 return .answer(id, .leases(leases), nodeTime: page.nodeTime)
             case .lease(let request, let key):
                 let reply = try await client.exchange(.lease(request, key: key))
+                await enrolment.catchUp(with: reply.answer.leases)
                 return .answer(id, .granted(reply.answer), nodeTime: reply.nodeTime)
             case .renew(let lease):
                 let reply = try await client.exchange(.renew(lease))

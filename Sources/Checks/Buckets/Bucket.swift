@@ -25,6 +25,8 @@ struct Bucket {
     var hasEarlier: Bool
     /// Whether a waiting position already has an observation, in this bucket or in the one it was moved from.
     var observed = false
+    /// Whether it is known to have users without a name. It is then kept from clients that do not ask by id.
+    var needsID: Bool = false
     /// The first uid if the users have consecutive uids, otherwise 0.
     var uid: Int64
     /// When its epoch began. A closed bucket that a revert opens again joins the epoch of that time.
@@ -75,8 +77,23 @@ final class BucketUsers {
 
     let entries: [Entry]
     private var places: [ScreenName: Int]?
+    /// Keeps the result of ``BucketStore/formerNames(among:)``.
+    var formerNames: [ScreenName: Int]?
 
     init(_ entries: [Entry]) { self.entries = entries }
+
+    /// Shows `id:ID` for each variant of it, unless two users would then have the same name.
+    init(showing entries: [Entry]) {
+        var entries: [Entry] = entries
+        var taken: Set<ScreenName> = Set(entries.compactMap(\.user?.screenName))
+        for index in entries.indices {
+            guard let shown = entries[index].user?.screenName.withoutVariant, taken.insert(shown).inserted else {
+                continue
+            }
+            entries[index].user?.screenName = shown
+        }
+        self.entries = entries
+    }
 
     /// The position of a name. Reports usually follow the bucket's order, so `hint` is tried first. An index is built
     /// only when that fails.

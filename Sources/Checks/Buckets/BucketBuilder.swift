@@ -48,7 +48,9 @@ struct BucketBuilder {
         store.tasks.queues[bucket.queue].waiting = 0
         try store.table.add(bucket)
         store.offer(bucket)
-        if store.tasks.queues[bucket.queue].role == .mixed { store.keepNames(BucketUsers(users), in: bucket.first) }
+        if store.tasks.queues[bucket.queue].role == .mixed, !bucket.needsID {
+            store.keepNames(BucketUsers(users), in: bucket.first)
+        }
         return bucket
     }
 
@@ -57,6 +59,7 @@ struct BucketBuilder {
     ) throws -> TaskKey {
         users.append(BucketUsers.Entry(uid: uid, user: user))
         bucket.outcomes.append(outcome.byte)
+        if user?.screenName.isID == true { bucket.needsID = true }
         return try store.tasks.append(uid: uid, to: bucket.queue, previous: previous)
     }
 }

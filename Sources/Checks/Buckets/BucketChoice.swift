@@ -37,13 +37,15 @@ final class BucketChoice {
         // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
         // gets the bucket that an accomplice has made small (N12).
         let preferredSize = context.hasVersion3 ? Int.max : allowance
-        let hasNoExclusions = context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil
+        let hasNoExclusions =
+            try context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil
+            && (order.isByID || !buckets.users.hasNameless())
         let entry =
             hasNoExclusions
             ? buckets.ready[queue]?.choose(seed: context.choice)
             : buckets.ready[queue]?.choose(allowance: preferredSize, seed: context.choice) {
                 skipped.contains($0.first)
-                    || buckets.exclusions.excludes(order.client, $0.first, $0.count, at: context.now)
+                    || buckets.isBarred(order, from: $0)
             }
         guard let entry, let bucket = try buckets.table.bucket(at: entry.first) else { return nil }
         return entry.waiting <= allowance ? bucket : try split(bucket, keeping: allowance)
@@ -58,7 +60,7 @@ final class BucketChoice {
                 excluded: {
                     !order.isProven && isReserved($0, leaseSeconds: leaseSeconds)
                         || skipped.contains($0.first)
-                        || buckets.exclusions.excludes(order.client, $0.first, $0.count, at: context.now)
+                        || buckets.isBarred(order, from: $0)
                 }),
             let bucket = try buckets.table.bucket(at: entry.first)
         else { return nil }

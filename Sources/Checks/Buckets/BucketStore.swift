@@ -84,14 +84,37 @@ final class BucketStore {
     }
 
     func readUsers(from first: TaskKey, count: Int, neighboursFrom uid: Int64) throws -> BucketUsers {
-        if uid > 0 { return BucketUsers(try users.references(uid...uid + Int64(count) - 1)) }
-        return BucketUsers(
-            try tasks.table.tasks(from: first, count: count).map { task in
+        let entries: [BucketUsers.Entry] =
+            try uid > 0
+            ? users.references(uid...uid + Int64(count) - 1)
+            : tasks.table.tasks(from: first, count: count).map { task in
                 let user =
                     try task.uid < 0
                     ? trust.known.find(uid: task.uid)?.answer.user : users.find(uid: task.uid)?.reference
                 return BucketUsers.Entry(uid: task.uid, user: user)
-            })
+            }
+        return try users.hasNameless() ? BucketUsers(showing: entries) : BucketUsers(entries)
+    }
+
+    /// The name that a user without one has given up.
+    func formerName(of entry: BucketUsers.Entry) throws -> ScreenName? {
+        try entry.user?.screenName.isID == true ? users.find(uid: entry.uid)?.past.formerName : nil
+    }
+
+    /// The positions of the users that have given up their names, by those names.
+    func formerNames(among users: BucketUsers) throws -> [ScreenName: Int] {
+        if let known = users.formerNames { return known }
+        var found: [ScreenName: Int] = [:]
+        for (position, entry) in users.entries.enumerated() {
+            if let name = try formerName(of: entry) { found[name] = position }
+        }
+        users.formerNames = found
+        return found
+    }
+
+    /// Whether the client must not get the bucket.
+    func isBarred(_ order: GrantOrder, from entry: ReadyBuckets.Entry) -> Bool {
+        entry.needsID && !order.isByID || exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
     }
 
     /// Evicts every bucket that contains the user from the cache.

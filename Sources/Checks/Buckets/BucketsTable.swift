@@ -44,14 +44,17 @@ struct BucketsTable {
         try sql.all("SELECT * FROM buckets WHERE state = 1 ORDER BY epoch, first", read: bucket)
     }
 
-    private static func flags(_ bucket: Bucket) -> Int { (bucket.hasEarlier ? 1 : 0) | (bucket.observed ? 2 : 0) }
+    private static func flags(_ bucket: Bucket) -> Int {
+        (bucket.hasEarlier ? 1 : 0) | (bucket.observed ? 2 : 0) | (bucket.needsID ? 4 : 0)
+    }
 
     private func bucket(_ row: StoredRow) throws -> Bucket {
         let flags: Int = try row.count(7)
         let bucket: Bucket = try Bucket(
             first: queues.key(in: row, at: 0), state: row[2], attempts: row.count(4), unproven: row.count(12),
             returned: row.count(14), isolatedSince: row[13], rounds: row.count(5), redundancy: row.count(6),
-            hasEarlier: flags & 1 != 0, observed: flags & 2 != 0, uid: row[8], epoch: row[9], formed: row[10],
+            hasEarlier: flags & 1 != 0, observed: flags & 2 != 0, needsID: flags & 4 != 0, uid: row[8], epoch: row[9],
+            formed: row[10],
             outcomes: row[11])
         try row.require(0 <= bucket.uid && bucket.uid < 1 << 62, at: 8)
         try row.require(bucket.count == row.count(1) && PositionOutcome.areValid(bucket.outcomes), at: 11)

@@ -9,6 +9,7 @@ struct ReadyBuckets {
         var unproven: Int
         var isolatedSince: Timestamp?
         var isFresh: Bool
+        var needsID: Bool
     }
 
     private(set) var entries: [Entry] = []
@@ -39,7 +40,8 @@ struct ReadyBuckets {
     mutating func put(_ bucket: Bucket) {
         let entry = Entry(
             epoch: bucket.epoch.milliseconds, first: bucket.first, count: bucket.count, waiting: bucket.waiting,
-            unproven: bucket.unproven, isolatedSince: bucket.isolatedSince, isFresh: bucket.isFresh)
+            unproven: bucket.unproven, isolatedSince: bucket.isolatedSince, isFresh: bucket.isFresh,
+            needsID: bucket.needsID)
         let place = place(entry.epoch, entry.first)
         if place < entries.count, entries[place].first == entry.first {
             entries[place] = entry

@@ -2,7 +2,7 @@
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .graph, .revert, .datasetDropped: break
+        case .graph, .revert, .datasetDropped, .account: break
         case .trustChanged(let client, let status): try distrustAllies(of: client, status)
         case .leaseDead(_, let slot, let lease, _): try leaseDied(slot, lease)
         case .leaseEnded(_, let slot, let lease, let ending, let users, _):

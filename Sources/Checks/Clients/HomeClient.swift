@@ -172,6 +172,7 @@ extension HomeClient: PackedRecord {
         client.conduct.refusedFrom = try coder.next(\.conduct.refusedFrom)
         client.conduct.strikeAt = try coder.next(\.conduct.strikeAt)
         client.counters.conclusive = try coder.next(\.counters.conclusive)
+        client.capability.byID = try coder.trailing { $0.capability.byID ? true : nil } ?? false
         return client
     }
 }

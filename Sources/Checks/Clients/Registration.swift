@@ -40,6 +40,7 @@ package struct Registration: Hashable, Sendable, NumberedRecord {
                 windowSeconds: coder.field(2, \.value.windowSeconds), maxBuckets: coder.field(3, \.value.maxBuckets))
             let isRestricted = try coder.field(4) { $0.value.services != nil }
             if isRestricted { value.services = try coder.repeated(5) { $0.value.services ?? [] } }
+            value.byID = try coder.field(6, \.value.byID)
             return Self(value: value)
         }
     }
@@ -75,7 +76,8 @@ package enum EndingCause: Hashable, Sendable, NumberedRecord {
 extension ClientStore {
     func register(_ id: ClientID, _ registration: Registration) throws -> Outcome {
         if let refusal = try rejection(to: registration, of: id) { return .refused(refusal) }
-        let capability = registration.capability ?? Capability()
+        var capability = registration.capability ?? Capability()
+        if !context.hasAccounts { capability.byID = false }
         context.note(.registered(id, registration.secret))
         guard var client = try clients.find(id) else {
             let client = HomeClient(

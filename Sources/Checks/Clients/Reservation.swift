@@ -80,6 +80,8 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
     package var more = false
     /// The client has finished a bucket before.
     package var isProven = false
+    /// The client looks accounts up by their ids.
+    package var isByID: Bool = false
     /// For ``Query/mayLease(_:)``: the maximum number of users that would be reserved; 0 if no slot would be opened.
     package var users = 0
     /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
@@ -100,7 +102,7 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
             cap: coder.next(\.cap), outstanding: coder.next(\.outstanding), slots: coder.next(\.slots))
         answer.retryAfterSeconds = try coder.next(\.retryAfterSeconds)
         answer.more = try coder.next(\.more)
-        answer.isProven = try coder.next(\.isProven)
+        (answer.isProven, answer.isByID) = try coder.flags { ($0.isProven, $0.isByID) }
         answer.users = try coder.next(\.users)
         answer.replay = try coder.next(\.replay)
         return answer

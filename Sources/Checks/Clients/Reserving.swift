@@ -25,6 +25,7 @@ extension ClientStore {
         let cap = min(service.settings.maxOutstanding, client.capability.maxBuckets ?? service.settings.maxOutstanding)
         var answer = ReserveAnswer(cap: cap, outstanding: outstanding, slots: [])
         answer.isProven = client.isProven
+        answer.isByID = client.capability.byID
         if let key = reservation.key, let known = try earlierRequest(key, of: client.id) {
             guard !reservation.continues else { return try continuing(client, service, reservation, answer, open) }
             guard known.body == key.body else { return .refused(.idempotencyMismatch) }

@@ -98,6 +98,10 @@ package indirect enum Command: Hashable, Sendable {
     case deleteUser(ScreenName)
     case graph(GraphCommand)
     case dataset(DatasetCommand)
+    /// Deletes a user, or a name that is none, as the account with this id.
+    case deleteAccount(ScreenName, AccountID)
+    /// Takes the deletion of an account without waiting for its event.
+    case adoptDeletion(AccountDeletion)
     /// Grants a bucket under `lease`, idempotent by the id; refuses ids that were fenced, cancelled or answered `none`.
     case grant(GrantOrder)
     /// Refuses `lease` permanently unless it was granted. Never ends a granted lease.
@@ -116,6 +120,8 @@ package indirect enum Command: Hashable, Sendable {
 extension Command {
     package var needs: Needs {
         switch self {
+        case .register(_, let registration) where registration.capability?.byID == true:
+            Needs(version: StateVersion.accounts)
         case .register(_, let registration): .users([registration.screenName].compactMap { ScreenName($0) })
         case .report(_, _, _, let rows, _): rows.needs
         case .addUsers(let users, let mark, _):
@@ -127,10 +133,14 @@ extension Command {
         case .deleteUser(let name): .users([name])
         // The home shard must know of the client's latest results to tell a new order from a repeated one.
         case .revert, .undoRevert: Needs(version: StateVersion.relationsAndTrust, pendingEvents: true)
+        case .addKnown(let answers, let service) where answers.contains(where: \.user.screenName.isID):
+            Needs(version: StateVersion.accounts, service: service)
+        case .graph(.block(let name, _)) where name.isID: .users([name])
         case .addKnown(_, let service), .graph(.discover(let service)):
             Needs(version: StateVersion.relationsAndTrust, service: service)
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
         case .dataset: Needs(version: StateVersion.datasets)
+        case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
             .fault, .touch, .beginUnregister, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources,
             .grant, .fence, .cancel, .renew, .giveBack, .lapse, .release:
@@ -151,7 +161,8 @@ extension Command {
         case .beginUnregister, .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .ask, .granted,
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
-            .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob:
+            .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob, .deleteAccount,
+            .adoptDeletion:
             nil
         }
     }
@@ -194,6 +205,10 @@ extension ShardMachine {
             guard context.hasLongHistories else { return .refused(.notConfigured) }
             return try parts.jobs.start(moment.map { .recheck(olderThan: $0) } ?? .markUnmarked, marking, as: id)
         case .deleteUser(let name): return try parts.deleting.delete(name)
+        case .deleteAccount(let name, let account):
+            guard context.hasAccounts else { return .refused(.notConfigured) }
+            return try parts.deleting.delete(name, as: account)
+        case .adoptDeletion(let deletion): return try parts.accountWork.apply(deletion)
         case .graph(let command): return try parts.graphWork.apply(command)
         case .dataset(let command): return try parts.datasetCalls.apply(command)
         case .grant(let order): return try parts.granting.grant(order)
@@ -252,6 +267,7 @@ private struct CommandField: Numbered {
         case addUsers = 40, mark = 41, markUnmarked = 42, recheck = 43, recheckOlder = 44, deleteUser = 45
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
         case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
+        case deleteAccount = 110, adoptDeletion = 111
     }
 
     func write(to writer: inout ByteWriter) {
@@ -301,6 +317,8 @@ private struct CommandField: Numbered {
         case .recheckOlder(let moment, let marking): writer.message(Tag.recheckOlder, moment, marking)
         case .reportedJob(let id, let marking, let moment): writer.message(Tag.reportedJob, id, marking, moment)
         case .deleteUser(let name): writer.message(Tag.deleteUser, name)
+        case .deleteAccount(let name, let account): writer.message(Tag.deleteAccount, name, account)
+        case .adoptDeletion(let deletion): writer.value(Tag.adoptDeletion, deletion)
         case .graph(let command): writer.value(Tag.graph, command)
         case .dataset(let command): writer.value(Tag.dataset, command)
         case .grant(let order): writer.value(Tag.grant, order)
@@ -360,6 +378,8 @@ private struct CommandField: Numbered {
         case .recheckOlder: command = try .recheckOlder(than: payload.field(1), payload.field(2))
         case .reportedJob: command = try .reportedJob(payload.field(1), payload.field(2), olderThan: payload.field(3))
         case .deleteUser: command = try .deleteUser(payload.field(1))
+        case .deleteAccount: command = try .deleteAccount(payload.field(1), payload.field(2))
+        case .adoptDeletion: command = try .adoptDeletion(payload.value())
         case .graph: command = try .graph(payload.value())
         case .dataset: command = try .dataset(payload.value())
         case .grant: command = try .grant(payload.value())

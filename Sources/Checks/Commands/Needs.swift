@@ -18,7 +18,7 @@ package struct Needs: Sendable {
 
     /// What a call about these users needs.
     package static func users(_ names: some Sequence<ScreenName>, service: ServiceName? = nil) -> Needs {
-        Needs(version: names.reduce(1) { max($0, $1.platform.definition.stateVersion) }, service: service)
+        Needs(version: names.reduce(1) { max($0, $1.stateVersion) }, service: service)
     }
 }
 
@@ -31,10 +31,18 @@ extension [ReportedResult] {
             let schema = self[index].hasList ? .users : self[index].verdict.schema
             if schema != lastSchema { (lastSchema, version) = (schema, Swift.max(version, schema.stateVersion)) }
             if self[index].details.hasFields { version = Swift.max(version, StateVersion.resultFields) }
-            version = Swift.max(version, self[index].screenName.platform.definition.stateVersion)
+            version = Swift.max(version, self[index].screenName.stateVersion)
+            if self[index].foundName != nil || self[index].list?.related.contains(where: \.screenName.isID) == true {
+                version = Swift.max(version, StateVersion.accounts)
+            }
         }
         return Needs(version: version)
     }
 
     package var inconclusiveCount: Int { indices.count { !self[$0].isConclusive } }
+}
+
+extension ScreenName {
+    /// The state version that added names of this form.
+    fileprivate var stateVersion: UInt32 { isID ? StateVersion.accounts : platform.definition.stateVersion }
 }

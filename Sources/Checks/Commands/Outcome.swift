@@ -25,6 +25,8 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
     case rechecked(RecheckTally)
     /// A name was deleted that the lists of any shard may contain.
     case nameDeleted(NameState)
+    /// An account was deleted that any shard may know by its id or by another name.
+    case accountDeleted(AccountDeletion)
     case dataset(DatasetStep)
     /// The job's number in this shard.
     case jobStarted(UInt64)
@@ -41,7 +43,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case done = 1, refused = 2, digest = 3, jobStep = 4, inbox = 5, registered = 20, reserved = 21, asked = 22
         case ending = 23, added = 40, marked = 41, rechecked = 42, jobStarted = 43, granted = 44
         case nothingToGrant = 45, fenced = 46, reported = 47, renewed = 48, nameDeleted = 60, revert = 80
-        case dataset = 90
+        case dataset = 90, accountDeleted = 110
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -60,6 +62,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .marked(let tally): writer.value(Tag.marked, tally)
         case .rechecked(let tally): writer.value(Tag.rechecked, tally)
         case .nameDeleted(let state): writer.value(Tag.nameDeleted, state)
+        case .accountDeleted(let deletion): writer.value(Tag.accountDeleted, deletion)
         case .dataset(let step): writer.value(Tag.dataset, step)
         case .jobStarted(let number): writer.value(Tag.jobStarted, number)
         case .granted(let lease): writer.value(Tag.granted, lease)
@@ -87,6 +90,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .marked: self = try .marked(payload.value())
         case .rechecked: self = try .rechecked(payload.value())
         case .nameDeleted: self = try .nameDeleted(payload.value())
+        case .accountDeleted: self = try .accountDeleted(payload.value())
         case .dataset: self = try .dataset(payload.value())
         case .jobStarted: self = try .jobStarted(payload.value())
         case .granted: self = try .granted(payload.value())

@@ -63,6 +63,8 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
     package var number: Int
     /// `nil` if the row names no account.
     package var user: UserReference?
+    /// The name in the file, if the row's user is stored under another key. Only the row's shard sets and keeps it.
+    var writtenName: ScreenName?
     /// The owner's cells. A shard does not look into them.
     package var cells: [UInt8]
 

@@ -70,16 +70,19 @@ final class DatasetCalls {
     {
         let (rows, next) = try datasets.tables.rows(of: part.id, from: first, before: first + max(1, count))
         let answered: [AnsweredRow] = try rows.map { row in
-            let answer: AccountAnswer? = try row.user.map { try self.answer(toRowOf: $0, part.questions, asOf: asOf) }
+            let answer: AccountAnswer? = try row.user.map {
+                try self.answer(toRowOf: $0, writtenAs: row.writtenName, part.questions, asOf: asOf)
+            }
             return AnsweredRow(number: row.number, cells: row.cells, answer: answer)
         }
         return AnsweredPage(rows: answered, next: next)
     }
 
-    private func answer(toRowOf named: UserReference, _ questions: [Question], asOf: Timestamp?) throws -> AccountAnswer
-    {
+    private func answer(
+        toRowOf named: UserReference, writtenAs written: ScreenName?, _ questions: [Question], asOf: Timestamp?
+    ) throws -> AccountAnswer {
         guard let user = try users.find(named.screenName),
-            let answer = try answers.answer(about: user, to: questions, asOf: asOf)
+            let answer = try answers.answer(about: user, to: questions, writtenAs: written, asOf: asOf)
         else { return AccountAnswer(user: named, flags: [.notChecked]) }
         // The answer about one account is never given for another account of the same name.
         if let own = named.accountID, let stored = user.account, !own.isSameAccount(as: stored) {

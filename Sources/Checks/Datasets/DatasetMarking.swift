@@ -12,10 +12,12 @@ final class DatasetMarking {
     private let datasets: Datasets
     private let marker: TaskMarker
     private let adding: AddingUsers
+    private let keys: UserKeys
+    private let identities: Identities
 
     init(
         context: ShardContext, users: UsersTable, queues: TaskQueues, observations: ObservationStore, graph: Graph,
-        datasets: Datasets, marker: TaskMarker, adding: AddingUsers
+        datasets: Datasets, marker: TaskMarker, adding: AddingUsers, keys: UserKeys, identities: Identities
     ) {
         self.context = context
         self.users = users
@@ -25,6 +27,8 @@ final class DatasetMarking {
         self.datasets = datasets
         self.marker = marker
         self.adding = adding
+        self.keys = keys
+        self.identities = identities
     }
 
     private var tables: DatasetTables { datasets.tables }
@@ -35,26 +39,51 @@ final class DatasetMarking {
         guard part.state != .whole else { return DatasetStep() }
         part.questions = questions
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
-        let references: [UserReference] = rows.compactMap(\.user)
-        guard case .added(let tally) = try adding.add(references, mark: nil, replacingAccounts: false) else {
+        if context.hasAccounts {
+            // What a name means can depend on the row before.
+            for row in rows { try adopt([row], lane: lane, into: &part) }
+        } else {
+            try adopt(rows, lane: lane, into: &part)
+        }
+        (part.state, part.nextRow) = (next == nil ? .whole : .adopting, next ?? 0)
+        datasets.save(part)
+        return DatasetStep(next: next)
+    }
+
+    private func adopt(_ rows: [DatasetRow], lane: Lane, into part: inout DatasetPart) throws {
+        let valid: [(row: DatasetRow, named: UserReference)] = try rows.compactMap { row in
+            try row.user.map { (row, try keys.user(forRow: $0)) }
+        }
+        guard case .added(let tally) = try adding.add(valid.map(\.named), mark: nil, replacingAccounts: false) else {
             throw CheckRefusal.notConfigured
         }
         let (blocked, mismatched) = (Set(tally.blocked), Set(tally.accountMismatches))
-        for (position, row) in rows.filter({ $0.user != nil }).enumerated() {
-            guard !blocked.contains(position), let named = row.user, let user = try users.find(named.screenName)
-            else {
+        for (position, (row, named)) in valid.enumerated() {
+            guard !blocked.contains(position), let user = try users.find(named.screenName) else {
                 try tables.deleteRow(row.number, of: part.id, uid: nil)
                 part.progress.blocked += 1
                 continue
             }
+            if named != row.user { try tables.moveRow(row.number, of: part.id, to: named.screenName) }
             let otherID: String = mismatched.contains(position) ? named.accountID?.text ?? "" : ""
             try adopt(user, inRow: row.number, otherID: otherID, lane: lane, into: &part)
         }
-        part.progress.invalid += rows.count - references.count
-        part.progress.rows += rows.count - references.count
-        (part.state, part.nextRow) = (next == nil ? .whole : .adopting, next ?? 0)
-        datasets.save(part)
-        return DatasetStep(next: next)
+        part.progress.invalid += rows.count - valid.count
+        part.progress.rows += rows.count - valid.count
+    }
+
+    /// Makes the rows of one user stand for another one, which is then asked their questions.
+    func passRows(of user: UserRow, to other: UserRow) throws {
+        guard let key = other.name else { return }
+        let rows: [(dataset: DatasetID, number: Int)] = try tables.rows(ofUser: user.uid)
+        try tables.moveRows(ofUser: user.uid, to: key)
+        try datasets.uncount(user.uid)
+        for (id, number) in rows {
+            // The rows of a dataset that is being erased are gone soon.
+            guard var part = datasets.unlessDropped(id), let current = try users.find(key) else { continue }
+            try adopt(current, inRow: number, otherID: "", lane: .normal, into: &part)
+            datasets.save(part)
+        }
     }
 
     private func adopt(_ user: UserRow, inRow row: Int, otherID: String, lane: Lane, into part: inout DatasetPart)
@@ -72,6 +101,9 @@ final class DatasetMarking {
         try tables.save(
             DatasetAccount(uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing))
         part.progress.count(standing, 1)
+        guard user.marks.contains(.twins) else { return }
+        identities.noteChange(of: user.uid)
+        datasets.noteChange(ofUser: user.uid)
     }
 
     /// Checks the accounts of the next rows again, unless they have an answer since `moment`.

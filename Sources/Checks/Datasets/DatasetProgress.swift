@@ -9,6 +9,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         static let failed: Int = 0x20
         static let undecided: Int = 0x40
         static let otherAccount: Int = 0x80
+        static let countedElsewhere: Int = 0x800
 
         /// The first platform has no bit.
         static func of(_ platform: Platform) -> Int {
@@ -33,6 +34,9 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
 
     /// A row has another id than the one that is stored for its name. It can get no answer.
     static let otherAccount: Standing = Standing(proxy: Bit.failed | Bit.otherAccount)
+
+    /// A twin of the user is in the dataset too, and stands for the account.
+    static let countedElsewhere: Standing = Standing(proxy: Bit.countedElsewhere)
 
     init(of user: UserRow, questions: [Question], in store: ObservationStore) throws {
         var bits: Int = Bit.of(user.name?.platform ?? .first)
@@ -84,7 +88,7 @@ package struct DatasetProgress: Hashable, Sendable, PackedRecord {
     package init() {}
 
     package func accounts(where matches: (Standing) -> Bool = { _ in true }) -> Int {
-        standings.reduce(0) { $0 + (matches($1.key) ? $1.value : 0) }
+        standings.reduce(0) { $0 + ($1.key != .countedElsewhere && matches($1.key) ? $1.value : 0) }
     }
 
     package var byVerdict: [VerdictCount] {

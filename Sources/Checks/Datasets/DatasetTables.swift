@@ -36,11 +36,21 @@ struct DatasetPart: NumberedRecord {
 struct DatasetAccount {
     var uid: Int64
     var dataset: DatasetID
-    /// Empty, or the id of rows that have the user's name but another id.
+    /// Empty. Before state version 7 also the id of rows that have the user's name but another id.
     var otherID: String = ""
     /// The first row that names it.
     var firstRow: Int
     var standing: Standing
+}
+
+/// The column `user` of a row.
+private struct RowUser: PackedRecord {
+    var user: UserReference?
+    var writtenName: ScreenName?
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(user: coder.next(\.user), writtenName: coder.trailing(\.writtenName))
+    }
 }
 
 /// The rows of all datasets in this shard.
@@ -110,7 +120,9 @@ struct DatasetTables {
             guard number < end, rows.count < Limits.rowsPerEntry, bytes < Limits.datasetBytesPerStep else {
                 return number
             }
-            let row = try DatasetRow(number: number, user: UserReference?(encoded: found[1]), cells: found[2])
+            let stored: RowUser = try found.record(1)
+            var row = try DatasetRow(number: number, user: stored.user, cells: found[2])
+            row.writtenName = stored.writtenName
             rows.append(row)
             bytes += row.size
             return nil
@@ -121,7 +133,28 @@ struct DatasetTables {
     /// - Parameter uid: the row's user, if it may be noted as a member.
     func deleteRow(_ number: Int, of id: DatasetID, uid: Int64?) throws {
         try sql.run("DELETE FROM dataset_rows WHERE key = ?", Self.key(id, number))
-        if let uid { try sql.run("DELETE FROM dataset_members WHERE uid = ? AND key = ?", uid, Self.key(id, number)) }
+        if let uid { try removeMember(uid, row: number, of: id) }
+    }
+
+    /// Makes a row stand for the user with another key.
+    func moveRow(_ number: Int, of id: DatasetID, to key: ScreenName) throws {
+        let row: Int = Self.key(id, number)
+        guard
+            var stored: RowUser = try sql.first(
+                "SELECT user FROM dataset_rows WHERE key = ?", row, read: { try $0.record(0) })
+        else { return }
+        let written: ScreenName? = stored.writtenName ?? stored.user?.screenName
+        stored.user?.screenName = key
+        stored.writtenName = written == key ? nil : written
+        try sql.run("UPDATE dataset_rows SET user = ? WHERE key = ?", stored.encoded(), row)
+    }
+
+    func moveRows(ofUser uid: Int64, to key: ScreenName) throws {
+        for (id, number) in try rows(ofUser: uid) { try moveRow(number, of: id, to: key) }
+    }
+
+    func removeMember(_ uid: Int64, row: Int, of id: DatasetID) throws {
+        try sql.run("DELETE FROM dataset_members WHERE uid = ? AND key = ?", uid, Self.key(id, row))
     }
 
     func addMember(_ uid: Int64, row: Int, of id: DatasetID) throws {

@@ -12,6 +12,7 @@ final class Datasets {
     private let context: ShardContext
     private let channels: Channels
     private let users: UsersTable
+    private let identities: Identities
     /// The parts that are not erased.
     private var parts: [DatasetID: DatasetPart]
     /// What this log entry has changed.
@@ -19,11 +20,12 @@ final class Datasets {
     private var changedUsers: Set<Int64> = []
     private var changedTasks: [TaskKey] = []
 
-    init(_ context: ShardContext, channels: Channels, users: UsersTable) throws {
+    init(_ context: ShardContext, channels: Channels, users: UsersTable, identities: Identities) throws {
         let sql: StatementCache = context.sql
         self.context = context
         self.channels = channels
         self.users = users
+        self.identities = identities
         catalog = try DatasetCatalog(context, sql)
         tables = DatasetTables(sql: sql)
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
@@ -33,6 +35,8 @@ final class Datasets {
     var isInUse: Bool { !parts.isEmpty }
 
     func whole(_ id: DatasetID) -> DatasetPart? { parts[id].flatMap { $0.state == .whole ? $0 : nil } }
+
+    func unlessDropped(_ id: DatasetID) -> DatasetPart? { parts[id].flatMap { $0.isDropped ? nil : $0 } }
 
     /// The part of a dataset, or a new one.
     ///
@@ -82,7 +86,9 @@ final class Datasets {
             guard let part = parts[account.dataset], !part.isDropped, let user = try users.find(uid: uid) else {
                 continue
             }
-            let standing = try Standing(of: user, questions: part.questions, in: store)
+            let standing: Standing =
+                try identities.isCountedElsewhere(user, in: part.id)
+                ? .countedElsewhere : Standing(of: user, questions: part.questions, in: store)
             guard standing != account.standing else { continue }
             changeProgress(of: part.id) {
                 $0.count(account.standing, -1)
@@ -94,18 +100,29 @@ final class Datasets {
     }
 
     private func changeProgress(of id: DatasetID, _ change: (inout DatasetProgress) -> Void) {
-        guard var part = parts[id], !part.isDropped else { return }
+        guard var part = unlessDropped(id) else { return }
         change(&part.progress)
         save(part)
     }
 
     // MARK: Erasing
 
+    /// Counts the rows of a user that has turned out to be a blocked account.
+    func countAsBlocked(_ uid: Int64) throws {
+        for (id, _) in try tables.rows(ofUser: uid) { changeProgress(of: id) { $0.blocked += 1 } }
+    }
+
     /// Erases the rows of a deleted user.
     func userDeleted(_ uid: Int64) throws {
         guard isInUse else { return }
+        for (id, number) in try tables.rows(ofUser: uid) { try tables.deleteRow(number, of: id, uid: nil) }
+        try uncount(uid)
+    }
+
+    /// Takes a user out of all datasets and their counts. Its rows stay.
+    func uncount(_ uid: Int64) throws {
         for (id, number) in try tables.rows(ofUser: uid) {
-            try tables.deleteRow(number, of: id, uid: uid)
+            try tables.removeMember(uid, row: number, of: id)
             changeProgress(of: id) { $0.rows -= 1 }
         }
         for account in try tables.accounts(of: uid) {
@@ -134,7 +151,9 @@ final class Datasets {
         for row in rows {
             let uid: Int64? = try row.user.flatMap { try users.find($0.screenName)?.uid }
             try tables.deleteRow(row.number, of: id, uid: uid)
-            if let uid { try tables.deleteAccounts(of: uid, in: id) }
+            guard let uid else { continue }
+            try tables.deleteAccounts(of: uid, in: id)
+            identities.noteChange(of: uid)
         }
         if next == nil { save(DatasetPart(id: id, state: .erased)) }
         return DatasetStep(next: next)

@@ -22,10 +22,13 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
     package var isProven: Bool
     /// The ``Source/network`` that the client asks from.
     package var network: Source
+    /// Whether the client looks accounts up by their ids.
+    package var isByID: Bool
 
     package init(
         lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
-        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool, network: Source = .local
+        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool, network: Source = .local,
+        isByID: Bool = false
     ) {
         self.lease = lease
         self.client = client
@@ -38,6 +41,7 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
         self.notAfter = notAfter
         self.isProven = isProven
         self.network = network
+        self.isByID = isByID
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
@@ -45,7 +49,8 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
             lease: coder.field(1, \.lease), client: coder.field(2, \.client), secret: coder.field(3, \.secret),
             service: coder.field(4, \.service), lane: coder.field(5, \.lane), allowance: coder.field(6, \.allowance),
             home: coder.field(7, \.home), slot: coder.field(8, \.slot), notAfter: coder.field(9, \.notAfter),
-            isProven: coder.field(10, \.isProven), network: coder.field(70, \.network))
+            isProven: coder.field(10, \.isProven), network: coder.field(70, \.network),
+            isByID: coder.field(110, \.isByID))
     }
 }
 
@@ -89,7 +94,7 @@ final class Granting {
         if try refusals.contains(order.lease) { return .nothingToGrant }
         guard context.now <= order.notAfter, context.service(order.service)?.state == .active,
             let queue = tasks.queues.find(Marking(service: order.service, lane: order.lane)),
-            var bucket = try bucket(for: order, from: queue)
+            var bucket = try suitableBucket(for: order, from: queue)
         else {
             try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
             return .nothingToGrant
@@ -114,11 +119,35 @@ final class Granting {
                 deadline: context.now.adding(seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds)),
                 state: .live,
                 attempt: bucket.attempts + 1, userCount: waiting, reported: false,
-                positions: waiting == bucket.count ? nil : positions, isProven: order.isProven))
+                positions: waiting == bucket.count ? nil : positions, isProven: order.isProven,
+                isByID: order.isByID && context.hasAccounts))
         if settings.trust == .sampled {
             try trust.confirmations.setNetwork(order.network, of: lease, in: order.service)
         }
         return .granted(try leaseReader.record(lease, bucket: bucket))
+    }
+
+    /// Only a client that asks by id gets the users without a name. For another one they are set aside.
+    private func suitableBucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
+        guard !order.isByID, try users.hasNameless() else { return try bucket(for: order, from: queue) }
+        for _ in 0..<Limits.formingAttempts {
+            guard var bucket = try bucket(for: order, from: queue) else { return nil }
+            let entries: [BucketUsers.Entry] = try buckets.bucketUsers(bucket).entries
+            let nameless: [Int] = entries.indices.filter {
+                bucket[$0].isWaiting && entries[$0].user?.screenName.isID == true
+            }
+            if nameless.isEmpty { return bucket }
+            bucket.needsID = nameless.count == bucket.waiting
+            if !bucket.needsID {
+                var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
+                builder.bucket.inheritAttempts(of: bucket)
+                try builder.move(nameless, from: &bucket)
+                _ = try builder.finish()
+            }
+            try buckets.readyChanged(&bucket)
+            if !bucket.needsID { return bucket }
+        }
+        return nil
     }
 
     private func bucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {

@@ -39,6 +39,8 @@ struct Lease {
     var positions: [UInt8]?
     /// Its client had finished a bucket when it was granted.
     var isProven: Bool
+    /// Its client looks accounts up by their ids.
+    var isByID: Bool = false
 
     /// Whether the lease was marked dead at its current deadline.
     var isDead: Bool { dead.map { $0 >= deadline } ?? false }

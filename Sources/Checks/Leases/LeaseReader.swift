@@ -94,7 +94,11 @@ final class LeaseReader {
         users.reserveCapacity(bucket.count)
         var resumed: [Int64] = []
         for position in shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
-            guard let user = all[position].user else { continue }
+            guard var user = all[position].user else { continue }
+            // The user gave up its name after the grant.
+            if !lease.isByID, user.screenName.isID, let name = try buckets.formerName(of: all[position]) {
+                user.screenName = name
+            }
             users.append(user)
             if lease.reported { resumed.append(all[position].uid) }
         }

@@ -63,10 +63,12 @@ extension ScreenName: ColumnValue {
     @usableFromInline
     package func bind(to parameters: inout StatementParameters) { folded.bind(to: &parameters) }
 
-    /// Checks only the characters of a usual name. A grant reads every name, and the full rule for a handle allocates.
     @usableFromInline
-    package static func read(_ column: StoredColumn) -> ScreenName? {
-        let text: ShortText = ShortText(column.bytes)
+    package static func read(_ column: StoredColumn) -> ScreenName? { checking(stored: ShortText(column.bytes)) }
+
+    /// Checks only the characters of a usual name. A grant reads every name, and the full rule for a handle allocates.
+    @inline(__always)
+    static func checking(stored text: ShortText) -> ScreenName? {
         if text.isShortWord { return ScreenName(stored: text) }
         let others: Int =
             text.count - text.count(from: "a", through: "z") - text.count(from: "0", through: "9")
@@ -79,12 +81,14 @@ extension ScreenName: ColumnValue {
 
 /// A number where that keeps its digits, else text.
 extension AccountID: ColumnValue {
+    /// `nil` if a number would not keep its digits.
+    var number: Int64? {
+        let digits: String = text
+        return digits.utf8.first != UInt8(ascii: "0") || digits == "0" ? Int64(digits) : nil
+    }
+
     package func bind(to parameters: inout StatementParameters) {
-        if let number = Int64(text), text.utf8.first != UInt8(ascii: "0") || text == "0" {
-            number.bind(to: &parameters)
-        } else {
-            text.bind(to: &parameters)
-        }
+        if let number { number.bind(to: &parameters) } else { text.bind(to: &parameters) }
     }
 
     package static func read(_ column: StoredColumn) -> AccountID? {

@@ -12,6 +12,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     /// From the catalog to all shards: the rows of this dataset are to be erased.
     case datasetDropped(DatasetID)
     case revert(RevertEvent)
+    case account(AccountEvent)
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
     /// A live lease ended, so the home shard closes its slot. `users` is the number of users that were granted.
@@ -29,7 +30,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
 
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
-        case trustChanged = 71, revert = 80, datasetDropped = 90
+        case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -37,6 +38,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .graph(let event): writer.put(Tag.graph, event)
         case .datasetDropped(let id): writer.put(Tag.datasetDropped, id)
         case .revert(let event): writer.put(Tag.revert, event)
+        case .account(let event): writer.put(Tag.account, event)
         case .leaseDead(let client, let slot, let lease, let at): writer.put(Tag.leaseDead, client, slot, lease, at)
         case .leaseEnded(let client, let slot, let lease, let ending, let users, let at):
             writer.put(Tag.leaseEnded, client, slot, lease, ending, users, at)
@@ -54,6 +56,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .graph: self = try .graph(reader.take())
         case .datasetDropped: self = try .datasetDropped(reader.take())
         case .revert: self = try .revert(reader.take())
+        case .account: self = try .account(reader.take())
         case .leaseDead:
             self = try .leaseDead(client: reader.take(), slot: reader.take(), lease: reader.take(), at: reader.take())
         case .leaseEnded:
@@ -83,7 +86,15 @@ extension OutboxEvent {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults: true
         case .graph, .compared, .trustChanged, .revert: context.hasVersion3
         case .datasetDropped: context.hasDatasets
+        case .account: context.hasAccounts
         }
+    }
+
+    /// Whether nobody waits for it, so that its delivery can wait for other events.
+    package var isRoutine: Bool {
+        if case .compared(_, let evidence) = self { return evidence.isRoutine }
+        if case .account(.pointers(let pointers)) = self { return pointers.allSatisfy { $0.kind == .id } }
+        return false
     }
 }
 
@@ -107,6 +118,7 @@ extension ShardMachine {
             try parts.trust.statuses.set(status, of: client)
             try home.take(event)
         case .graph(let event): try parts.graphWork.take(event, from: source)
+        case .account(let event): try parts.accountWork.take(event, from: source)
         case .datasetDropped(let id): try parts.datasets.drop(id)
         case .revert(.order(let order)): try parts.revertJobs.start(order)
         case .revert(.distrust(let work)): try parts.revertJobs.distrust(work)

@@ -87,7 +87,7 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories].count { $0 }
+        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts].count { $0 }
         try ShardSchema.migrations.runDeferredSteps(steps, on: connection)
         try store("configuration", newer)
     }
@@ -107,6 +107,9 @@ final class ShardContext {
 
     /// Whether state version 6 is in force.
     var hasLongHistories: Bool { configuration.stateVersion >= StateVersion.longHistories }
+
+    /// Whether state version 7 is in force.
+    var hasAccounts: Bool { configuration.stateVersion >= StateVersion.accounts }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

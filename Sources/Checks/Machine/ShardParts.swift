@@ -25,6 +25,8 @@ final class ShardParts {
     let revertJobs: RevertJobs
     let graphWork: GraphWork
     let datasetCalls: DatasetCalls
+    let accountWork: AccountWork
+    private let discovery: Discovery
 
     // Queries
     let leaseReader: LeaseReader
@@ -33,6 +35,7 @@ final class ShardParts {
     let statisticsReader: StatisticsReader
     let workReader: WorkReader
     let originReader: OriginReader
+    let accountReader: AccountReader
     let lists: ListSource
 
     init(_ context: ShardContext, channels: Channels) throws {
@@ -42,7 +45,8 @@ final class ShardParts {
         leases = try LeasesTable(context.sql, shard: context.shard, queues: queues)
         refusals = Refusals(context.sql)
         graph = try Graph(context, channels: channels, queues: queues, tombstones: users.tombstones)
-        datasets = try Datasets(context, channels: channels, users: users)
+        let identities: Identities = try Identities(context, channels: channels, users: users)
+        datasets = try Datasets(context, channels: channels, users: users, identities: identities)
         trust = try TrustStore(context: context, queues: queues)
         let bucketsTable: BucketsTable = BucketsTable(sql: context.sql, queues: queues)
         let tasks: TaskStore = TaskStore(
@@ -55,16 +59,22 @@ final class ShardParts {
         let marker: TaskMarker = TaskMarker(users: users, tasks: tasks, buckets: buckets)
         let mismatches: MismatchRules = MismatchRules(
             context: context, users: users, tasks: tasks, buckets: buckets, leases: leases,
-            revertMarks: observations.revertMarks, marker: marker, datasets: datasets)
-        lists = ListSource(graph: graph, users: users, tasks: tasks, leases: leases, observations: observations)
-        let erasure: Erasure = Erasure(users: users, graph: graph)
-        let discovery: Discovery = Discovery(context: context, tasks: tasks, graph: graph, lists: lists)
+            revertMarks: observations.revertMarks, marker: marker, datasets: datasets, identities: identities)
+        let sightings: SightingReader = SightingReader(tasks: tasks, observations: observations, identities: identities)
+        let keys: UserKeys = UserKeys(
+            context: context, users: users, buckets: buckets, graph: graph, datasets: datasets, identities: identities,
+            sightings: sightings)
+        lists = ListSource(
+            graph: graph, users: users, tasks: tasks, leases: leases, observations: observations, sightings: sightings)
+        let erasure: Erasure = Erasure(context: context, users: users, graph: graph)
+        discovery = Discovery(context: context, tasks: tasks, graph: graph, lists: lists)
         adding = AddingUsers(
             context: context, users: users, tasks: tasks, buckets: buckets, trust: trust, graph: graph, marker: marker,
-            mismatches: mismatches, erasure: erasure, discovery: discovery)
+            mismatches: mismatches, erasure: erasure, discovery: discovery, keys: keys)
         deleting = DeletingUsers(
             context: context, users: users, tasks: tasks, buckets: buckets, observations: observations, trust: trust,
-            mismatches: mismatches, graph: graph, datasets: datasets, erasure: erasure)
+            mismatches: mismatches, graph: graph, datasets: datasets, erasure: erasure, identities: identities,
+            sightings: sightings)
         jobs = try UserJobs(context: context, users: users, tasks: tasks, observations: observations, marker: marker)
 
         // Leases
@@ -82,7 +92,8 @@ final class ShardParts {
             graph: graph, marker: marker, held: held)
         let judge: ReportJudge = ReportJudge(
             context: context, tasks: tasks, buckets: buckets, observations: observations, trust: trust,
-            tombstones: users.tombstones, graph: graph, leaseReader: leaseReader, mismatches: mismatches)
+            tombstones: users.tombstones, graph: graph, leaseReader: leaseReader, mismatches: mismatches,
+            identities: identities)
         granting = Granting(
             context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, refusals: refusals,
             observations: observations, trust: trust, leaseReader: leaseReader, choice: choice, held: held)
@@ -92,7 +103,7 @@ final class ShardParts {
         reporting = Reporting(
             context: context, channels: channels, users: users, tasks: tasks, buckets: buckets, leases: leases,
             observations: observations, datasets: datasets, leaseReader: leaseReader, mismatches: mismatches,
-            judge: judge, ending: ending)
+            judge: judge, ending: ending, identities: identities)
 
         // Reverts, lists and datasets
         workReader = WorkReader(
@@ -100,27 +111,40 @@ final class ShardParts {
             observations: observations)
         let redecision: Redecision = Redecision(
             context: context, users: users, tasks: tasks, buckets: buckets, observations: observations,
-            mismatches: mismatches, graph: graph, datasets: datasets)
+            mismatches: mismatches, graph: graph, datasets: datasets, identities: identities)
         revertJobs = try RevertJobs(
             context: context, channels: channels, tasks: tasks, revertMarks: observations.revertMarks, marker: marker,
             reader: workReader, redecision: redecision)
         let discovered: DiscoveredUsers = DiscoveredUsers(
             context: context, users: users, tasks: tasks, graph: graph, marker: marker, adding: adding,
-            discovery: discovery)
+            discovery: discovery, keys: keys)
         graphWork = GraphWork(
             context: context, users: users, queues: queues, graph: graph, erasure: erasure, discovery: discovery,
             discovered: discovered, deleting: deleting)
         let marking: DatasetMarking = DatasetMarking(
             context: context, users: users, queues: queues, observations: observations, graph: graph,
-            datasets: datasets, marker: marker, adding: adding)
-        let answers: AnswerReader = AnswerReader(users: users, tasks: tasks, observations: observations, graph: graph)
+            datasets: datasets, marker: marker, adding: adding, keys: keys, identities: identities)
+        let answers: AnswerReader = AnswerReader(
+            users: users, tasks: tasks, observations: observations, graph: graph, identities: identities,
+            sightings: sightings)
         datasetCalls = DatasetCalls(
             context: context, users: users, datasets: datasets, marking: marking, answers: answers, lists: lists)
+
+        // Accounts
+        let found: FoundIdentities = FoundIdentities(
+            context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, observations: observations,
+            datasets: datasets, identities: identities, sightings: sightings, keys: keys, marker: marker,
+            marking: marking)
+        accountWork = try AccountWork(
+            context: context, channels: channels, users: users, identities: identities, found: found,
+            sightings: sightings, answers: answers, datasets: datasets, graph: graph, graphWork: graphWork,
+            erasure: erasure, discovery: discovery, deleting: deleting)
+        accountReader = AccountReader(lists: lists, identities: identities)
 
         // Readers
         userReader = UserReader(
             context: context, users: users, tasks: tasks, observations: observations, mismatches: mismatches,
-            graph: graph, discovery: discovery)
+            graph: graph, discovery: discovery, sightings: sightings)
         traceReader = TraceReader(
             context: context, users: users, tasks: tasks, leases: leases, observations: observations,
             mismatches: mismatches, discovery: discovery)
@@ -131,10 +155,11 @@ final class ShardParts {
     }
 
     /// Whether a durable job waits.
-    var hasJobs: Bool { jobs.hasWork || graph.hasWork || revertJobs.hasWork || datasets.hasWork }
+    var hasJobs: Bool { jobs.hasWork || graph.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork }
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
+        try accountWork.finishEntry()
         try graphWork.finishEntry()
         try forming.formDue()
         try datasets.finishEntry(in: observations)
@@ -143,6 +168,7 @@ final class ShardParts {
     /// Writes pending in-memory changes to the tables.
     func flush() throws {
         try graph.ledger.flush()
+        try accountWork.flush()
         try queues.flush()
         try users.flush()
     }
@@ -152,13 +178,14 @@ final class ShardParts {
         [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
             buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), buckets.nextGivingUp,
-            graph.ledger.nextWakeUp,
+            graph.ledger.nextWakeUp, discovery.nextResumption,
         ].compactMap { $0 }.min()
     }
 
     /// Deletes expired refusals and exclusions, and fails users that were set apart for too long. The work is bounded.
     func purge() throws {
         try buckets.giveUpApart()
+        try discovery.resumeIfDue()
         try refusals.purge(before: context.now.adding(seconds: -Limits.refusalSeconds), limit: Limits.purgeRows)
         try buckets.exclusions.purge(at: context.now, limit: Limits.purgeRows)
     }

@@ -10,7 +10,10 @@ enum ShardSchema {
     static let migrations = Migrations(
         applicationID: 0x646D_6353,
         steps: [firstTables, ShardFile.clusterColumn],
-        deferredSteps: [version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table],
+        deferredSteps: [
+            version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table,
+            version7.joined(),
+        ],
         conversion: FirstReleaseShard.convert)
 
     /// Whether the programs of all state versions have this table.
@@ -27,6 +30,10 @@ enum ShardSchema {
 
         // Reverts
         RevertOrders.tables, RevertJobs.tables, RevertMarks.table,
+    ]
+
+    private static let version7: [String] = [
+        RelationsTable.tables, SkippedLists.table, DeletedNames.accountsTable, UsersTable.pastsTable, Identities.tables,
     ]
 
     private static let users = """

@@ -37,9 +37,16 @@ package struct ShardCounts: Hashable, Sendable, PackedRecord {
         counts.deleted = try coder.next(\.deleted)
         counts.possiblyRenamed = try coder.next(\.possiblyRenamed)
         counts.byVerdict = try coder.next(\.byVerdict)
-        let (isWaiting, hasLists) = try coder.flags { ($0.oldestWaiting != nil, $0.discovery != nil) }
-        counts.oldestWaiting = try coder.next(if: isWaiting, \.oldestWaiting)
-        counts.discovery = try coder.next(if: hasLists, \.discovery)
+        let (isWaiting, hasLists, hasSkipped): (UInt8, UInt8, UInt8) = (1, 2, 4)
+        let head: UInt8 = try coder.next {
+            isWaiting.when($0.oldestWaiting != nil) | hasLists.when($0.discovery != nil)
+                | hasSkipped.when($0.discovery?.skippedRelations ?? 0 > 0)
+        }
+        try coder.require(head < hasSkipped || head | isWaiting == 7, "flags")
+        counts.oldestWaiting = try coder.next(if: head.has(isWaiting), \.oldestWaiting)
+        counts.discovery = try coder.next(if: head.has(hasLists), \.discovery)
+        let skipped: Int? = try coder.next(if: head.has(hasSkipped), \.discovery?.skippedRelations)
+        counts.discovery?.skippedRelations = skipped ?? 0
         return counts
     }
 }

@@ -48,10 +48,9 @@ extension ShardMachine {
             try channels.events(head.target, after: head.first - 1, limit: .max).events.contains { event in
                 // A backup copies the catalog first, so the other shards must have heard from it by then.
                 if case .datasetDropped = event { return true }
+                if case .account(let event) = event { return event.concernsOtherUsers }
                 guard case .graph(.found(let findings)) = event else { return false }
-                return try findings.flatMap(\.users).contains {
-                    try parts.graph.deleted.hides(parts.graph.key($0.screenName))
-                }
+                return try findings.flatMap(\.users).contains { try parts.graph.hides($0.screenName, $0.accountID) }
             }
         }
     }
@@ -73,7 +72,7 @@ extension ShardMachine {
     ///   the events in between are lost. They carry client statistics and the ends of leases.
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
-    /// - They also carry deletions and discovered users. ``GraphWork`` repeats those.
+    /// - They also carry deletions, ids and discovered users. ``AccountWork`` and ``GraphWork`` repeat those.
     /// - A dataset that some shards do not hold whole is dropped.
     /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
@@ -93,7 +92,10 @@ extension ShardMachine {
             }
         }
         let parts: [ShardParts] = machines.sorted { $0.key < $1.key }.map(\.value.parts)
-        if losesEvents { try GraphWork.reconcile(parts.map(\.graphWork)) }
+        if losesEvents {
+            try AccountWork.reconcile(parts.map(\.accountWork))
+            try GraphWork.reconcile(parts.map(\.graphWork))
+        }
         try Datasets.reconcile(parts.map { ($0.datasets, $0.observations) })
         let orders = try machines.keys.sorted().flatMap { try machines[$0]?.parts.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {

@@ -58,7 +58,7 @@ package struct UserFilter: Hashable, Sendable, NumberedRecord {
     package var lane: Lane?
     /// A name prefix in lower case.
     package var prefix: String?
-    /// Only users with an account mismatch.
+    /// Only users with an account mismatch, or whose id another user has too.
     package var possiblyRenamed: Bool
 
     package init(
@@ -133,6 +133,8 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
     package var flags: Set<AnswerFlag> = []
     /// The result that waits for a second client, if `flags` says that there is one.
     package var unconfirmedVerdict: Verdict?
+    /// The new name, if `flags` says that there is one.
+    package var currentName: ScreenName?
 
     package init(
         user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
@@ -165,6 +167,7 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
         if head.has(hasFlags) {
             row.flags = try Set(coder.next(\.flags.inOrder))
             row.unconfirmedVerdict = try coder.next(\.unconfirmedVerdict)
+            row.currentName = try coder.next(if: row.flags.contains(.renamed), \.currentName)
         }
         return row
     }

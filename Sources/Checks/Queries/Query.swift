@@ -41,6 +41,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case export(ServiceName, Page)
     case dataset(DatasetQuery)
     case job(JobID)
+    case account(AccountQuery)
 
     // The whole shard
     case audit(AuditQuery)
@@ -53,7 +54,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case authenticate = 1, mayLease = 2, client = 3, clients = 4, activity = 5, slots = 6, openWork = 7
         case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
-        case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100
+        case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -97,6 +98,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .export(let service, let page): writer.message(Tag.export, service, page)
         case .dataset(let query): writer.value(Tag.dataset, query)
         case .job(let id): writer.value(Tag.job, id)
+        case .account(let query): writer.value(Tag.account, query)
         case .audit(let query): writer.value(Tag.audit, query)
         case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
         case .statistics: writer.message(Tag.statistics)
@@ -133,6 +135,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .dataset: self = try .dataset(payload.value())
         case .audit: self = try .audit(payload.value())
         case .job: self = try .job(payload.value())
+        case .account: self = try .account(payload.value())
         case .outbox: self = try .outbox(target: payload.field(1), after: payload.field(2), limit: payload.field(3))
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -166,6 +169,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case dataset(DatasetResult)
     /// `nil` if the shard has no job with the id.
     case job(JobProgress?)
+    case account(AccountMatches)
     case audit(AuditResult)
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
@@ -175,7 +179,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case refused = 1, authenticated = 2, mayLease = 3, client = 4, clients = 5, activity = 6, slots = 7
         case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
-        case audit = 80, dataset = 90, job = 100
+        case audit = 80, dataset = 90, job = 100, account = 110
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -200,6 +204,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .export(let listing): writer.value(Tag.export, listing)
         case .dataset(let result): writer.value(Tag.dataset, result)
         case .job(let progress): writer.message(Tag.job, progress)
+        case .account(let matches): writer.value(Tag.account, matches)
         case .audit(let result): writer.value(Tag.audit, result)
         case .outbox(let first, let events):
             writer.message(Tag.outbox) {
@@ -235,6 +240,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .dataset: self = try .dataset(payload.value())
         case .audit: self = try .audit(payload.value())
         case .job: self = try .job(payload.field(1))
+        case .account: self = try .account(payload.value())
         case .outbox: self = try .outbox(first: payload.field(1), events: payload.repeated(2))
         case .statistics: self = try .statistics(payload.value())
         case .digest: self = try .digest(payload.value())
@@ -251,6 +257,8 @@ extension Query {
         case .user(let name, _), .events(let name, _): .users([name])
         case .dataset(let query): Needs(version: StateVersion.datasets, service: query.service)
         case .job: Needs(version: StateVersion.longHistories)
+        case .account: Needs(version: StateVersion.accounts)
+        case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)
         case .audit(.origin(_, let service, _)): Needs(version: StateVersion.relationsAndTrust, service: service)
         case .audit(.revert), .audit(.reverts), .audit(.count), .audit(.observations), .relations:
             Needs(version: StateVersion.relationsAndTrust)
@@ -289,6 +297,7 @@ extension ShardMachine {
         case .leaseAsGranted(let lease, let client): return try parts.leaseReader.leaseAsGranted(lease, client)
         case .leases(let leases, let client): return try parts.leaseReader.leases(leases, client)
         case .job(let id): return .job(try parts.jobs.reports.progress(of: id))
+        case .account(let query): return .account(try parts.accountReader.answer(query))
         case .users(let filter, let page): return try parts.userReader.list(filter, page)
         case .user(let name, let asOf): return try parts.userReader.show(name, asOf: asOf)
         case .events(let name, let page): return try parts.traceReader.trace(name, page)

@@ -10,6 +10,8 @@ package struct Capability: Hashable, Sendable, PackedRecord {
     package var maxBuckets: Int?
     /// The services it works for; `nil`: all.
     package var services: [ServiceName]?
+    /// Whether it looks accounts up by their ids. The records that contain a capability store this bit themselves.
+    package var byID: Bool = false
 
     /// The defaults apply to fields that a registration omits.
     package init(
@@ -86,15 +88,18 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let (id, screenName) = try (coder.next(\.id), coder.next(\.screenName))
         let (hasReliability, isSecret): (UInt8, UInt8) = (0x80, 0x40)
+        let byID: UInt8 = 0x20
         let head = try coder.next {
             $0.state.position | hasReliability.when($0.reliability != nil) | isSecret.when($0.isAgreementSecret)
+                | byID.when($0.capability.byID)
         }
         var record = try Self(
-            id: id, screenName: screenName, state: ClientState(position: head & 0x3F), reason: coder.next(\.reason),
+            id: id, screenName: screenName, state: ClientState(position: head & 0x1F), reason: coder.next(\.reason),
             firstRegisteredAt: coder.next(\.firstRegisteredAt), lastRegisteredAt: coder.next(\.lastRegisteredAt),
             lastAccessAt: coder.next(\.lastAccessAt), capability: coder.next(\.capability),
             statistics: coder.next(\.statistics))
         record.isAgreementSecret = head.has(isSecret)
+        record.capability.byID = head.has(byID)
         record.reliability = try coder.next(if: head.has(hasReliability), \.reliability)
         return record
     }

@@ -10,10 +10,11 @@ final class DiscoveredUsers {
     private let marker: TaskMarker
     private let adding: AddingUsers
     private let discovery: Discovery
+    private let keys: UserKeys
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, graph: Graph, marker: TaskMarker,
-        adding: AddingUsers, discovery: Discovery
+        adding: AddingUsers, discovery: Discovery, keys: UserKeys
     ) {
         self.context = context
         self.users = users
@@ -22,6 +23,7 @@ final class DiscoveredUsers {
         self.marker = marker
         self.adding = adding
         self.discovery = discovery
+        self.keys = keys
     }
 
     private var ledger: DiscoveryLedger { graph.ledger }
@@ -32,8 +34,9 @@ final class DiscoveredUsers {
             let targets = targets(of: service)
             var claim = GraphEvent.BudgetClaim(service: service, first: try ledger.nextCandidateID(), count: 0)
             for finding in findings where finding.service == service {
-                for user in finding.users {
-                    let stop = try reach(user.screenName, at: finding.depth, for: targets)
+                for listed in finding.users {
+                    let user: UserReference = try keys.user(forListed: listed)
+                    let stop = try reach(user, at: finding.depth, for: targets)
                     if stop == nil, try ledger.addCandidate(user, of: finding, from: source) {
                         claim.count += 1
                     } else {
@@ -57,7 +60,7 @@ final class DiscoveredUsers {
                 continue
             }
             let stop =
-                try reach(user.screenName, at: candidate.depth, for: targets) ?? (allowed > 0 ? nil : .dailyBudget)
+                try reach(user, at: candidate.depth, for: targets) ?? (allowed > 0 ? nil : .dailyBudget)
             if stop == nil {
                 try add(user, at: candidate.depth, for: targets)
                 allowed -= 1
@@ -76,9 +79,10 @@ final class DiscoveredUsers {
     }
 
     /// Notes a path to a user. Returns why it leads to no new work, or `nil` if it does.
-    private func reach(_ name: ScreenName, at depth: Int, for targets: [ServiceName]) throws -> DiscoveryStop? {
+    private func reach(_ listed: UserReference, at depth: Int, for targets: [ServiceName]) throws -> DiscoveryStop? {
+        let name: ScreenName = listed.screenName
         guard let user = try users.find(name) else {
-            return try graph.deleted.hides(graph.key(name)) || users.tombstones.generation(of: name) > 0
+            return try graph.hides(name, listed.accountID) || users.tombstones.generation(of: name) > 0
                 ? .deleted : nil
         }
         let marked = try targets.filter { try tasks.latest(of: user, service: $0) != nil }

@@ -68,20 +68,16 @@ final class Discovery {
         _ job: GraphJob, into findings: inout [ShardID: [GraphEvent.Finding]], _ rows: inout Int
     ) throws -> Int64? {
         guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
-            let service = graph.service(of: owner.id)
+            let history = try ListHistory(owner, in: lists)
         else { return nil }
-        let witnesses = try list.hasAccounts && owner.lists > 1 ? ListHistory(owner, in: lists)?.witnesses() ?? 1 : 1
+        let service: Service = history.service
+        let witnesses: Int = try owner.lists > 1 ? history.witnesses() : 1
         var users: [ShardID: [UserReference]] = [:]
         let cursor = try graph.visitChunks(of: job, &rows) { chunk in
-            for case let name? in chunk.names {
-                let key = graph.key(name)
-                let account =
-                    list.hasAccounts ? try graph.relations.takeAccount(key, in: list.id, witnesses: witnesses) : nil
-                let isInList =
-                    try chunk.list == job.listNumber
-                    || graph.relations.row(key, of: owner.id)?.lists.contains(job.listNumber) == true
-                guard isInList else { continue }
-                users[context.shard(of: name), default: []].append(.init(screenName: name, accountID: account))
+            for entry in chunk.entries {
+                for user in try self.users(in: entry, of: list, history, witnesses: witnesses) {
+                    users[context.shard(of: user.screenName), default: []].append(user)
+                }
             }
         }
         let origin = GraphEvent.Origin(list: list.id, isRepeated: job.kind == .followListAgain)
@@ -91,6 +87,28 @@ final class Discovery {
             ledger.flow.inFlight += users.count
         }
         return cursor
+    }
+
+    /// The users that an entry of a list stands for. An id counts only if as many lists gave it as have agreed.
+    ///
+    /// A renamed account goes by its first name, under which it was discovered before.
+    private func users(in entry: ListEntry, of list: StoredList, _ history: ListHistory, witnesses: Int) throws
+        -> [UserReference]
+    {
+        let number: Int = list.id.number
+        if entry.forms.count == 1, let form = entry.forms.first, form.account == nil, let name = form.name {
+            let account: AccountID? =
+                try list.hasAccounts
+                ? graph.relations.named.takeAccount(graph.key(name), in: list.id, witnesses: witnesses) : nil
+            return form.lists.contains(number) ? [UserReference(screenName: name, accountID: account)] : []
+        }
+        return try history.accounts(in: entry, of: graph).filter { $0.lists.contains(number) }.compactMap { other in
+            guard let account = other.account, other.listsWithID(upTo: number) >= witnesses else {
+                return try history.name(of: other, upTo: number).map { UserReference(screenName: $0.name) }
+            }
+            return try UserReference(
+                screenName: history.firstName(of: other) ?? ScreenName(id: account), accountID: account)
+        }
     }
 
     func record(_ settlements: [GraphEvent.Settlement]) throws {
@@ -129,6 +147,40 @@ final class Discovery {
             try followCurrentList(of: owner, again: true)
             next = owner.id.next
         }
+    }
+
+    // MARK: From day to day
+
+    /// The services that take up each day what their budget has left out.
+    private var resumingServices: [ServiceName] {
+        guard graph.isInUse, context.hasAccounts else { return [] }
+        return graph.listServices.filter { context.settings($0).resumeDaily }
+    }
+
+    /// When ``resumeIfDue()`` next has work to do.
+    var nextResumption: Timestamp? {
+        guard !resumingServices.isEmpty else { return nil }
+        let seconds: Int = ((ledger.flow.resumedDay ?? 0) + 1) * DiscoveryLedger.secondsPerDay + Limits.resumingSeconds
+        return Timestamp(milliseconds: 0).adding(seconds: seconds)
+    }
+
+    func resumeIfDue() throws {
+        guard let due = nextResumption, due <= context.now else { return }
+        let seconds: Int = Int(context.now.milliseconds / 1000) - Limits.resumingSeconds
+        ledger.flow.resumedDay = seconds / DiscoveryLedger.secondsPerDay
+        for service in resumingServices where try ledger.totals(of: service)[.dailyBudget] > 0 {
+            try graph.jobs.save(GraphJob(kind: .findStoppedLists, subject: Int64(tasks.queues.number(of: service))))
+        }
+    }
+
+    /// Counts the owner's list among the skipped ones, or takes it out. Without a stated length, the least one counts.
+    func countIfSkipped(_ id: OwnerID) throws {
+        guard let service = graph.service(of: id), let user = try lists.users.find(uid: id.uid), user.name != nil else {
+            return
+        }
+        let row: ObservationRow? = try Findings(of: user, for: service.name, in: lists.observations).decision?.row
+        let size: Int = max(row?.details.listSize ?? 0, service.settings.maxConnections + 1)
+        try graph.skipped.set(row?.verdict == .skipped ? size : nil, of: id, in: service.name)
     }
 
     // MARK: In the user's shard

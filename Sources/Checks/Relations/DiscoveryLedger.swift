@@ -10,9 +10,11 @@ final class DiscoveryLedger {
         var inFlight = 0
         /// When the waiting lists are followed.
         var due: Timestamp?
+        /// The day on which the lists that the budget has stopped were last taken up.
+        var resumedDay: Int?
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(inFlight: coder.next(\.inFlight), due: coder.next(\.due))
+            try Self(inFlight: coder.next(\.inFlight), due: coder.next(\.due), resumedDay: coder.trailing(\.resumedDay))
         }
     }
 
@@ -46,6 +48,9 @@ final class DiscoveryLedger {
     static let budgetShard = ShardID(index: 0)
     /// The `reason` in the total of discovered users.
     private static let noStop = -1
+    /// The `reason` in the total of ``SkippedLists``.
+    private static let skipped: Int = -2
+    static let secondsPerDay: Int = 86_400
 
     var flow = Flow() { didSet { if flow != oldValue { isFlowChanged = true } } }
     private var isFlowChanged = false
@@ -121,7 +126,7 @@ final class DiscoveryLedger {
 
     /// Takes as much of the claim as today's budget allows, and returns that number. Days begin at midnight UTC.
     func spend(_ claim: GraphEvent.BudgetClaim) throws -> Int {
-        let (service, day) = (claim.service.text, context.now.milliseconds / 86_400_000)
+        let (service, day) = (claim.service.text, context.now.milliseconds / 1000 / Int64(Self.secondsPerDay))
         let used =
             try sql.first("SELECT used FROM discovery_budgets WHERE service = ? AND day = ?", service, day) {
                 try $0.count(0)
@@ -158,15 +163,27 @@ final class DiscoveryLedger {
 
     /// Counts entries that were left out, or discovered if `reason` is `nil`.
     func addToTotal(_ reason: DiscoveryStop?, count: Int, of service: ServiceName) throws {
+        try add(count, toTotal: reason.map { Int($0.rawValue) } ?? Self.noStop, of: service)
+    }
+
+    func addSkipped(_ relations: Int, of service: ServiceName) throws {
+        try add(relations, toTotal: Self.skipped, of: service)
+    }
+
+    private func add(_ count: Int, toTotal reason: Int, of service: ServiceName) throws {
         try sql.run(
             "INSERT INTO discovery_totals VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count",
-            service.text, reason.map { Int($0.rawValue) } ?? Self.noStop, count)
+            service.text, reason, count)
     }
 
     func totals(of service: ServiceName) throws -> DiscoveryCounts {
         var totals = DiscoveryCounts()
         try sql.forEach("SELECT reason, count FROM discovery_totals WHERE service = ?", service) { row in
-            if try row[0] == Self.noStop { totals.discovered = try row[1] } else { try totals[row[0]] = row[1] }
+            switch try row[0] as Int {
+            case Self.noStop: totals.discovered = try row[1]
+            case Self.skipped: totals.skippedRelations = try row[1]
+            default: try totals[row[0]] = row[1]
+            }
         }
         return totals
     }

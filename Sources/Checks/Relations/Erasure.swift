@@ -1,67 +1,13 @@
-import ShardStore
-
-/// The names that were ever deleted, in any shard, by their keyed hashes.
-final class DeletedNames {
-    struct Entry {
-        var state: NameState
-        /// Whether imports refuse the name. Set only in the name's shard.
-        var isBlocked = false
-        /// Whether lists still contain the name. It stays hidden meanwhile, even if it was added again.
-        var isBeingErased = false
-    }
-
-    static let table = """
-        CREATE TABLE deleted_names(
-            name INTEGER PRIMARY KEY, version INTEGER NOT NULL, deleted INTEGER NOT NULL, blocked INTEGER NOT NULL,
-            erasing INTEGER NOT NULL
-        ) STRICT;
-        """
-
-    private let sql: StatementCache
-    private(set) var isEmpty: Bool
-
-    init(_ sql: StatementCache) throws {
-        self.sql = sql
-        isEmpty = try !sql.exists("SELECT 1 FROM deleted_names")
-    }
-
-    /// A name without a row has version 0.
-    func entry(_ key: NameKey) throws -> Entry {
-        let stored = isEmpty ? nil : try sql.first("SELECT * FROM deleted_names WHERE name = ?", key, read: Self.entry)
-        return stored ?? Entry(state: NameState(key: key, version: 0, isDeleted: false))
-    }
-
-    /// Whether the name must be neither stored nor shown.
-    func hides(_ key: @autoclosure () -> NameKey) throws -> Bool {
-        guard !isEmpty else { return false }
-        let entry = try entry(key())
-        return entry.state.isDeleted || entry.isBeingErased
-    }
-
-    func save(_ entry: Entry) throws {
-        try sql.run(
-            "REPLACE INTO deleted_names VALUES(?, ?, ?, ?, ?)", entry.state.key, entry.state.version,
-            entry.state.isDeleted, entry.isBlocked, entry.isBeingErased)
-        isEmpty = false
-    }
-
-    func all() throws -> [NameState] { try sql.all("SELECT * FROM deleted_names") { try Self.entry($0).state } }
-
-    private static func entry(_ row: StoredRow) throws -> Entry {
-        try Entry(
-            state: NameState(key: row[0], version: row.count(1), isDeleted: row[2]), isBlocked: row[3],
-            isBeingErased: row[4])
-    }
-}
-
 /// Takes deleted users and dropped lists out of the relations (F9, I5).
 ///
 /// A deleted name is hidden as soon as a shard learns of it. Jobs then erase its rows.
 final class Erasure {
+    private let context: ShardContext
     private let users: UsersTable
     private let graph: Graph
 
-    init(users: UsersTable, graph: Graph) {
+    init(context: ShardContext, users: UsersTable, graph: Graph) {
+        self.context = context
         self.users = users
         self.graph = graph
     }
@@ -69,20 +15,45 @@ final class Erasure {
     // MARK: In the name's shard
 
     func setBlocked(_ isBlocked: Bool, for name: ScreenName) throws {
-        var entry = try graph.deleted.entry(graph.key(name))
+        let key: NameKey = graph.key(name)
+        for key in try [key] + graph.deleted.keys(sharingAccountWith: key) { try setBlocked(isBlocked, for: key) }
+    }
+
+    private func setBlocked(_ isBlocked: Bool, for key: NameKey) throws {
+        var entry = try graph.deleted.entry(key)
         guard entry.isBlocked != isBlocked else { return }
         entry.isBlocked = isBlocked
         try graph.deleted.save(entry)
     }
 
-    /// Deletes the lists of a deleted user, and its name from all other lists.
-    func userDeleted(_ name: ScreenName, uid: Int64) throws -> Outcome {
+    func deleteLists(of uid: Int64) throws {
         for owner in try graph.lists.owners(of: uid) {
             try graph.lists.delete(owner.id)
             try graph.ledger.deleteStops(of: owner.id)
             if owner.chunks > 0 { try graph.jobs.save(GraphJob(kind: .eraseOwner, subject: owner.id.rawValue)) }
         }
-        return try nameDeleted(name)
+        for service in graph.listServices {
+            try graph.skipped.set(nil, of: graph.ownerID(uid, service), in: service)
+        }
+    }
+
+    /// Deletes an id and its names here. The caller tells the other shards.
+    func deletion(of account: AccountID, names: [ScreenName]) throws -> AccountDeletion {
+        let id: DeletedNames.Entry = try graph.deleted.entry(graph.key(account))
+        var seen: Set<NameKey> = [id.state.key]
+        let keys: [NameKey] = names.map(graph.key).filter { seen.insert($0).inserted }
+        for name in names { try graph.ledger.eraseCandidates(named: name) }
+        let deletion: AccountDeletion = try AccountDeletion(
+            account: id.state.isDeleted ? id.state : nextState(of: id.state.key, isDeleted: true),
+            names: keys.map { try nextState(of: $0, isDeleted: true) },
+            isBlocked: id.isBlocked || graph.deleted.entry(graph.key(names[0])).isBlocked)
+        try adopt(deletion)
+        return deletion
+    }
+
+    /// Lets lists contain a deleted id again.
+    func allowReturn(of account: AccountID) throws {
+        try announce([nextState(of: graph.key(account), isDeleted: false)])
     }
 
     func nameDeleted(_ name: ScreenName) throws -> Outcome {
@@ -98,11 +69,12 @@ final class Erasure {
     }
 
     /// Whether an operator may add the name. If so, lists may contain it again, and the change is added to `returned`.
-    func allowsAdding(_ name: ScreenName, hasTombstone: Bool, returned: inout [NameState]) throws -> Bool {
+    func allowsAdding(_ user: UserReference, hasTombstone: Bool, returned: inout [NameState]) throws -> Bool {
         let mayBeUnannounced = hasTombstone && graph.isInUse
         guard !graph.deleted.isEmpty || mayBeUnannounced else { return true }
-        let entry = try graph.deleted.entry(graph.key(name))
-        guard !entry.isBlocked else { return false }
+        let entry = try graph.deleted.entry(graph.key(user.screenName))
+        guard !entry.isBlocked, try user.accountID.map({ try graph.deleted.entry(graph.key($0)) })?.isBlocked != true
+        else { return false }
         if entry.state.isDeleted || (mayBeUnannounced && entry.state.version == 0) {
             returned.append(try nextState(of: entry.state.key, isDeleted: false))
         }
@@ -141,11 +113,11 @@ final class Erasure {
     // MARK: In every shard
 
     func adopt(_ states: [NameState]) throws {
-        for state in states {
+        for state in states where try isNewer(state) {
             var entry = try graph.deleted.entry(state.key)
-            guard state.version > entry.state.version else { continue }
             entry.state = state
-            if state.isDeleted, try graph.relations.row(state.key) != nil {
+            if !state.isDeleted { try graph.deleted.unlink(state.key) }
+            if state.isDeleted, try graph.relations.place(of: state.key) != nil {
                 entry.isBeingErased = true
                 try graph.jobs.save(GraphJob(kind: .eraseName, subject: state.key))
             }
@@ -153,18 +125,36 @@ final class Erasure {
         }
     }
 
-    /// Erases a name from the lists of some owners. Returns whether none is left.
+    func adopt(_ deletion: AccountDeletion) throws {
+        for state in [deletion.account] + deletion.names where try isNewer(state) {
+            try graph.deleted.link(state.key, to: deletion.account.key, firstLaterUser: users.nextUID)
+            try adopt([state])
+            if deletion.isBlocked { try setBlocked(true, for: state.key) }
+        }
+    }
+
+    /// Any shard may change the state of an account's keys. If two do so at once, the deletion wins.
+    private func isNewer(_ state: NameState) throws -> Bool {
+        let known: NameState = try graph.deleted.entry(state.key).state
+        return state.version > known.version
+            || context.hasAccounts && state.version == known.version && state.isDeleted && !known.isDeleted
+    }
+
+    /// Erases a name or an id from the lists of some owners. Returns whether none is left.
     func erase(name key: NameKey, _ rows: inout Int) throws -> Bool {
-        while let row = try graph.relations.row(key) {
+        let sparesIDs: Bool = try graph.deleted.sparesIDs(key)
+        var start: KeyPlace = .first
+        while let place = try graph.relations.place(of: key, from: start) {
             guard rows < Limits.rowsPerEntry else { return false }
-            if var chunk = try graph.relations.chunk(of: row.owner, from: row.chunk),
-                let index = chunk.names.firstIndex(where: { $0.map(graph.key) == key })
-            {
-                chunk.names[index] = nil
-                try graph.relations.save(chunk)
+            start = place.next
+            guard let chunk = try graph.relations.chunk(at: place) else { continue }
+            var rest: EntryChunk = chunk
+            for index in rest.entries.indices {
+                let lists: ListSet = erase(key, from: &rest.entries[index], sparingIDs: sparesIDs)
+                try graph.lists.shorten(lists, of: place.owner)
             }
-            try graph.relations.delete(key, of: row.owner)
-            try graph.lists.shorten(row.lists, of: row.owner)
+            guard rest != chunk else { continue }
+            try graph.relations.save([(rest, chunk)])
             rows += 3
         }
         var entry = try graph.deleted.entry(key)
@@ -173,30 +163,36 @@ final class Erasure {
         return true
     }
 
-    /// Erases a chunk of a deleted owner.
-    func erase(_ chunk: NameChunk) throws {
-        for case let name? in chunk.names { try graph.relations.delete(graph.key(name), of: chunk.owner) }
-        var chunk = chunk
-        chunk.names = []
-        try graph.relations.save(chunk)
+    /// Takes the account with this key out of an entry, in all its forms. Returns the lists that had it.
+    private func erase(_ key: NameKey, from entry: inout ListEntry, sparingIDs: Bool) -> ListSet {
+        let hits: [ListEntry.Form] = entry.forms.filter {
+            $0.account.map(graph.key) == key || $0.name.map(graph.key) == key && ($0.account == nil || !sparingIDs)
+        }
+        let ids: [AccountID] = hits.compactMap(\.account)
+        let names: [ScreenName?] = (hits + entry.forms.filter { $0.account.map(ids.contains) == true }).map(\.name)
+        var lists: ListSet = ListSet()
+        entry.forms.removeAll { form in
+            guard form.account.map(ids.contains) ?? names.contains(form.name) else { return false }
+            lists.formUnion(form.lists)
+            return true
+        }
+        return lists
     }
 
-    /// Takes a dropped list out of the rows of a chunk, and erases the names that no other list contains.
-    func drop(_ list: Int, from chunk: NameChunk) throws {
-        var rest = chunk
-        for case (let index, let name?) in chunk.names.enumerated() {
-            guard var row = try graph.relations.row(graph.key(name), of: chunk.owner), row.lists.contains(list) else {
-                continue
-            }
-            row.lists.remove(list)
-            if row.lists.runs.isEmpty {
-                try graph.relations.delete(row.name, of: row.owner)
-                rest.names[index] = nil
-            } else {
-                try graph.relations.update(row)
-                try graph.relations.deleteAccounts(row.name, of: row.owner, lists: list...list)
-            }
+    /// Erases a chunk of a deleted owner.
+    func erase(_ chunk: EntryChunk) throws {
+        var rest: EntryChunk = chunk
+        rest.entries = chunk.entries.map { _ in ListEntry() }
+        try graph.relations.save([(rest, chunk)])
+    }
+
+    /// Takes a dropped list out of a chunk, and erases the forms that no other list contains.
+    func drop(_ list: Int, from chunk: EntryChunk) throws {
+        var rest: EntryChunk = chunk
+        for index in rest.entries.indices {
+            for form in rest.entries[index].forms.indices { rest.entries[index].forms[form].lists.remove(list) }
+            rest.entries[index].forms.removeAll(where: \.lists.runs.isEmpty)
         }
-        if rest.names != chunk.names { try graph.relations.save(rest) }
+        if rest != chunk { try graph.relations.save([(rest, chunk)]) }
     }
 }

@@ -20,26 +20,33 @@ package struct FollowFilter: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Some names of the list that counts for an account. An empty list is one piece without names.
+/// Some entries of the list that counts for an account. An empty list is one piece without entries.
 package struct FollowPiece: Hashable, Sendable, PackedRecord {
-    package var owner: ScreenName
+    package var owner: Mention
     /// `followings` or `followers`.
     package var direction: Question
     /// When the list was reported; for a short one, when the last whole one was.
     package var at: Timestamp
-    package var names: [ScreenName]
+    /// Whether that list shows that accounts with an id have left, too.
+    package var isByID: Bool
+    package var entries: [Mention] = []
+    /// Those that only earlier lists have. Each is as old as its mention.
+    package var carried: [Mention] = []
 
-    package init(owner: ScreenName, direction: Question, at: Timestamp, names: [ScreenName]) {
+    package init(owner: Mention, direction: Question, at: Timestamp, isByID: Bool) {
         self.owner = owner
         self.direction = direction
         self.at = at
-        self.names = names
+        self.isByID = isByID
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
+        var piece: Self = try Self(
             owner: coder.next(\.owner), direction: coder.next(\.direction), at: coder.next(\.at),
-            names: coder.next(\.names))
+            isByID: coder.next(\.isByID))
+        piece.entries = try coder.next(\.entries)
+        piece.carried = try coder.next(\.carried)
+        return piece
     }
 }
 
@@ -92,42 +99,44 @@ struct FollowReader {
         guard owner.lists > 0, let service = source.graph.service(of: owner.id), let direction = service.direction,
             filter.service.map({ $0 == service.name }) ?? true,
             try filter.dataset.map({ try datasets.contains(owner.id.uid, in: $0) }) ?? true,
-            let user = try source.users.find(uid: owner.id.uid), let name = user.name
+            let history = try ListHistory(owner, in: source)
         else { return true }
-        var isKnownWhole: Bool = false
         if cursor.list == 0 {
-            rowsRead += Limits.rowsPerListHistory
-            let findings = try Findings(of: user, for: service.name, asOf: filter.asOf, in: source.observations)
+            let findings = try Findings(of: history.user, for: service.name, asOf: filter.asOf, in: source.observations)
             // A list that can no longer be read stays as it was last seen, but it ends with its account.
             let latest = try findings.lastDecision { $0.row.list != nil || $0.row.verdict == .nonexistent }
             guard let latest, let list = latest.row.list else { return true }
             (cursor.list, cursor.at) = (list.number, latest.at)
-            isKnownWhole = !latest.row.details.isListShort
-            if !isKnownWhole {
-                // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
-                let wholeSince: Timestamp? = try ListHistory(owner, in: source)?.lists(inForceWith: list.number)
-                    .wholeSince
-                cursor.at = wholeSince ?? Timestamp(milliseconds: 0)
-            }
-            pieces.append(FollowPiece(owner: name, direction: direction, at: cursor.at, names: []))
         }
-        let lists: [Int] =
-            try isKnownWhole
-            ? [cursor.list] : ListHistory(owner, in: source)?.lists(inForceWith: cursor.list).numbers ?? []
-        while let chunk = try source.graph.relations.chunk(of: owner.id, from: cursor.chunk) {
+        // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
+        let whole: (at: Timestamp, isByID: Bool)? = try history.lastWhole(upTo: cursor.list)
+        var piece: FollowPiece = try FollowPiece(
+            owner: source.sightings.mention(of: history.user, asOf: filter.asOf, orSeenAt: cursor.at),
+            direction: direction, at: whole?.at ?? Timestamp(milliseconds: 0), isByID: whole?.isByID ?? false)
+        defer {
+            pieces.append(piece)
+            rowsRead += (1 + history.checksRead) * Limits.rowsPerListHistory
+        }
+        while let chunk = try source.graph.relations.chunk(of: owner, from: cursor.chunk) {
             guard mayReadMore else { return false }
-            let names: [ScreenName] = try chunk.names.compactMap(\.self).filter {
-                try source.graph.listNumbers(with: $0, in: chunk, of: owner).map { lists.contains(where: $0.contains) }
-                    == true
-            }
-            if pieces.last?.owner == name, pieces.last?.direction == direction, pieces.last?.at == cursor.at {
-                pieces[pieces.count - 1].names += names
-            } else {
-                pieces.append(FollowPiece(owner: name, direction: direction, at: cursor.at, names: names))
-            }
-            rowsRead += chunk.names.count
+            for entry in chunk.entries { try add(entry, to: &piece, history) }
+            rowsRead += chunk.entries.count
             cursor.chunk = chunk.number + 1
         }
         return true
+    }
+
+    private func add(_ entry: ListEntry, to piece: inout FollowPiece, _ history: ListHistory) throws {
+        for other in try history.accounts(in: entry, of: source.graph)
+        where try history.isRelated(to: other, while: cursor.list) {
+            var mention: Mention = Mention(name: nil, account: other.account)
+            if let (name, list) = try history.name(of: other, upTo: cursor.list) {
+                mention.name = name
+                mention.at = try list == cursor.list ? cursor.at : history.start(of: list) ?? mention.at
+            }
+            // A short list is as old as the last whole one, so it stands for that one's entries too.
+            let isOwn: Bool = other.lists.contains(cursor.list) || mention.at >= piece.at
+            if isOwn { piece.entries.append(mention) } else { piece.carried.append(mention) }
+        }
     }
 }

@@ -7,13 +7,14 @@ import ShardStore
 /// out of them. ``GraphWork`` runs their commands and jobs. See the Architecture page.
 final class Graph {
     static let tables =
-        ListsTable.tables + RelationsTable.tables + GraphJobs.table + DeletedNames.table + DiscoveryLedger.tables
+        ListsTable.tables + NamedRelations.tables + GraphJobs.table + DeletedNames.table + DiscoveryLedger.tables
 
     let lists: ListsTable
     let relations: RelationsTable
     let jobs: GraphJobs
     let deleted: DeletedNames
     let ledger: DiscoveryLedger
+    let skipped: SkippedLists
     let tombstones: Tombstones
     /// Whether any shard may have lists. Until then, reading or deleting a user involves only the user's shard.
     private(set) var isInUse: Bool
@@ -24,6 +25,8 @@ final class Graph {
 
     /// The owners whose current list may have changed in this log entry.
     private var changed: [OwnerID] = []
+    /// Those whose list may have been skipped, or may no longer be.
+    private var skipping: [OwnerID] = []
 
     init(_ context: ShardContext, channels: Channels, queues: TaskQueues, tombstones: Tombstones) throws {
         self.context = context
@@ -32,14 +35,30 @@ final class Graph {
         self.tombstones = tombstones
         let sql: StatementCache = context.sql
         lists = ListsTable(sql: sql)
-        relations = RelationsTable(sql: sql)
+        relations = try RelationsTable(context, tombstones: tombstones)
         jobs = try GraphJobs(sql)
         deleted = try DeletedNames(sql)
         ledger = try DiscoveryLedger(context, sql)
+        skipped = SkippedLists(sql: sql, ledger: ledger)
         isInUse = try context.load("lists") ?? false
     }
 
-    func key(_ name: ScreenName) -> NameKey { tombstones.shortHash(Array(name.folded.utf8)) }
+    func key(_ name: ScreenName) -> NameKey { tombstones.key(name) }
+    func key(_ account: AccountID) -> NameKey { tombstones.key(ScreenName(id: account)) }
+
+    /// Whether an entry of a list must be neither stored nor shown.
+    func hides(_ name: ScreenName?, _ account: AccountID?) throws -> Bool {
+        guard !deleted.isEmpty else { return false }
+        if let account, try deleted.hides(key(account)) { return true }
+        guard let key = name.map(key), try deleted.hides(key) else { return false }
+        return try account == nil || !deleted.sparesIDs(key)
+    }
+
+    /// Whether imports refuse the name or the id.
+    func isBlocked(_ user: UserReference) throws -> Bool {
+        try !deleted.isEmpty
+            && [key(user.screenName), user.accountID.map(key)].contains { try $0.map(deleted.entry)?.isBlocked == true }
+    }
 
     /// The service must have a queue.
     func ownerID(_ uid: Int64, _ service: ServiceName) -> OwnerID {
@@ -50,6 +69,9 @@ final class Graph {
         // After a restore, an event can name a service that this shard's copy does not have.
         queues.services.indices.contains(owner.service) ? context.service(queues.services[owner.service]) : nil
     }
+
+    /// The services of schema `users` that have had tasks in this shard.
+    var listServices: [ServiceName] { queues.services.filter { context.schema(of: $0) == .users } }
 
     func send(_ event: GraphEvent, to shard: ShardID) throws { channels.emit(.graph(event), to: shard) }
 
@@ -97,10 +119,12 @@ final class Graph {
 
     func noteChange(of owner: OwnerID) { changed.append(owner) }
 
+    func noteSkipping(of owner: OwnerID) { if context.hasAccounts { skipping.append(owner) } }
+
     /// Returns the owners that were noted since the last call.
-    func takeChanged() -> [OwnerID] {
-        defer { changed = [] }
-        return changed
+    func takeChanged() -> (lists: [OwnerID], skipping: [OwnerID]) {
+        defer { (changed, skipping) = ([], []) }
+        return (changed, skipping)
     }
 
     // MARK: Jobs
@@ -109,12 +133,12 @@ final class Graph {
     var hasWork: Bool { jobs.erasureCount > 0 || (jobs.discoveryCount > 0 && ledger.maySend) }
 
     /// Visits a job's chunks until the entry has touched enough rows. Returns the next cursor, or `nil` at the end.
-    func visitChunks(of job: GraphJob, _ rows: inout Int, _ visit: (NameChunk) throws -> Void) throws -> Int64? {
+    func visitChunks(of job: GraphJob, _ rows: inout Int, _ visit: (EntryChunk) throws -> Void) throws -> Int64? {
         var next = Int(job.cursor)
-        while let chunk = try relations.chunk(of: job.list.owner, from: next) {
+        while let chunk = try relations.chunk(of: job.list.owner, in: next...Int.max) {
             guard rows < Limits.rowsPerEntry else { return Int64(next) }
             try visit(chunk)
-            rows += chunk.names.count
+            rows += chunk.entries.count
             next = chunk.number + 1
         }
         return nil

@@ -2,7 +2,7 @@ import Coding
 
 /// An operator's changes to lists. All but the last are steps of deleting a name.
 package enum GraphCommand: Hashable, Sendable, Coded {
-    /// Sets whether imports refuse the name. For the name's shard.
+    /// Sets whether imports refuse the name, and the other names and the id of its deleted account.
     case block(ScreenName, Bool)
     /// Deletes a name that need not be a user. For the name's shard.
     case remove(ScreenName)
@@ -32,7 +32,7 @@ package enum GraphCommand: Hashable, Sendable, Coded {
     }
 }
 
-/// Whether a name is deleted. The name's shard decides it, and every shard keeps a copy.
+/// Whether a name or an id is deleted. Every shard keeps a copy.
 package struct NameState: Hashable, Sendable, PackedRecord {
     var key: NameKey
     /// Counts the changes, so that a late copy does not replace a newer one.
@@ -155,6 +155,7 @@ extension Sequence<OutboxEvent> {
         var rows = 0
         for event in self {
             if case .graph(let event) = event { rows += event.rows }
+            if case .account(let event) = event { rows += event.rows }
             guard rows <= Limits.rowsPerEntry || events.isEmpty else { break }
             events.append(event)
         }

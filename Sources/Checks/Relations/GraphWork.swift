@@ -27,9 +27,11 @@ final class GraphWork {
 
     /// Hands the lists that this log entry has decided to discovery.
     func finishEntry() throws {
-        for id in graph.takeChanged() {
+        let changed: (lists: [OwnerID], skipping: [OwnerID]) = graph.takeChanged()
+        for id in changed.lists {
             if let owner = try graph.lists.owner(id) { try discovery.followCurrentList(of: owner) }
         }
+        for id in changed.skipping { try discovery.countIfSkipped(id) }
     }
 
     func apply(_ command: GraphCommand) throws -> Outcome {

@@ -5,8 +5,13 @@ final class ListSource {
     let tasks: TaskStore
     let leases: LeasesTable
     let observations: ObservationStore
+    let sightings: SightingReader
 
-    init(graph: Graph, users: UsersTable, tasks: TaskStore, leases: LeasesTable, observations: ObservationStore) {
+    init(
+        graph: Graph, users: UsersTable, tasks: TaskStore, leases: LeasesTable, observations: ObservationStore,
+        sightings: SightingReader
+    ) {
+        self.sightings = sightings
         self.graph = graph
         self.users = users
         self.tasks = tasks
@@ -20,7 +25,8 @@ final class ListSource {
 /// Unless one of the owner's lists was reverted, the valid lists follow each other without a gap, in the order of their
 /// numbers. Then only the checks at which a relation begins or ends are read.
 ///
-/// A list that is flagged `listShort` begins relations, and ends none.
+/// A list that is flagged `listShort` begins relations, and ends none. Only a client that asks by id ends a relation that
+/// has an id, because an older one leaves out the accounts whose names are broken.
 final class ListHistory {
     private struct Period {
         let list: Int
@@ -29,6 +35,14 @@ final class ListHistory {
         /// The number of clients that agreed on the list.
         let witnesses: Int
         let isShort: Bool
+        let isByID: Bool
+
+        func endsRelations(withIDs: Bool) -> Bool { !isShort && (isByID || !withIDs) }
+    }
+
+    private struct Membership: Hashable {
+        let lists: ListSet
+        let firstWithID: Int
     }
 
     let service: Service
@@ -37,13 +51,16 @@ final class ListHistory {
 
     private let source: ListSource
     private let owner: ListOwner
-    private let user: UserRow
+    let user: UserRow
     private let name: ScreenName
     /// All periods, if they were derived from the whole history.
     private var whole: [Period]?
     /// The lists that were looked at, with `nil` for those that never were valid. Their periods have no end.
     private var starts: [Int: Period?] = [:]
-    private var relationsByLists: [ListSet: [Relation]] = [:]
+    private var relationsByLists: [Membership: [Relation]] = [:]
+    /// With `whole`: the lists that make a verdict without the reverted observations.
+    private var counting: Set<Int> = []
+    private var chains: [Membership: [Int]] = [:]
 
     /// `nil` if the owner has no list or is deleted.
     init?(_ owner: ListOwner, in source: ListSource) throws {
@@ -67,7 +84,13 @@ final class ListHistory {
                 service: service.name, from: name, to: name, validFrom: verdict.validFrom, validTo: verdict.validTo,
                 client: lease.client, lease: id)
             return Period(
-                list: list, relation: relation, witnesses: verdict.leases.count, isShort: verdict.details.isListShort)
+                list: list, relation: relation, witnesses: verdict.leases.count, isShort: verdict.details.isListShort,
+                isByID: lease.isByID)
+        }
+        var checks = CheckReader(
+            upTo: try source.tasks.latest(of: user, service: service.name), in: source.observations)
+        while let check = try checks.next() {
+            counting.formUnion(check.decisions { !$0.isReverted }.compactMap(\.last?.row.list?.number))
         }
         checksRead += owner.lists
     }
@@ -83,38 +106,65 @@ final class ListHistory {
         return try (whole ?? openPeriod().map { [$0] })?.last { filter.includes($0.relation) }?.relation.validFrom
     }
 
-    /// The lists whose names are related while `list` is valid: itself and, if it is short, the valid ones before it back
-    /// to one that is not. `wholeSince` is when that one became valid.
-    func lists(inForceWith list: Int) throws -> (numbers: [Int], wholeSince: Timestamp?) {
-        var numbers: [Int] = [list]
-        for number in stride(from: list, through: 1, by: -1) {
-            guard let period = try whole.map({ $0.last { $0.list == number } }) ?? firstPeriod(among: [number]) else {
-                // A list that was reverted since stands alone.
-                if number == list { break }
-                continue
-            }
-            if number != list { numbers.append(number) }
-            if !period.isShort { return (numbers, period.relation.validFrom) }
-        }
-        return (numbers, nil)
+    /// Whether the list became valid, and is not reverted.
+    func counts(_ list: Int) throws -> Bool { try whole == nil ? period(of: list) != nil : counting.contains(list) }
+
+    /// When the list first became valid.
+    func start(of list: Int) throws -> Timestamp? { try period(of: list)?.relation.validFrom }
+
+    /// The last list up to `list` that is not short: when it became valid, and whether it ends relations with ids.
+    func lastWhole(upTo list: Int) throws -> (at: Timestamp, isByID: Bool)? {
+        guard let period = try chain(to: list, withIDs: false).last.flatMap(period), !period.isShort else { return nil }
+        return (period.relation.validFrom, period.isByID)
     }
 
-    /// The relations to a name that is in `lists`, oldest first. Lists that follow each other make one relation.
-    func relations(to other: ScreenName, in lists: ListSet) throws -> [Relation] {
+    /// Whether the owner is related to the account while `list` is valid.
+    func isRelated(to other: ListedAccount, while list: Int) throws -> Bool {
+        try other.lists.contains(list) || chain(to: list, withIDs: false).contains(where: other.lists.contains)
+            || other.account != nil
+                && chain(to: list, withIDs: true).contains { $0 >= other.firstWithID && other.lists.contains($0) }
+    }
+
+    /// A list, and the counting ones before it back to one that ends relations.
+    private func chain(to list: Int, withIDs: Bool) throws -> [Int] {
+        let key: Membership = Membership(lists: ListSet(list), firstWithID: withIDs ? 0 : .max)
+        if let known = chains[key] { return known }
+        var numbers: [Int] = []
+        for number in stride(from: list, through: 1, by: -1) where try number == list || counts(number) {
+            numbers.append(number)
+            if try period(of: number)?.endsRelations(withIDs: withIDs) != false { break }
+        }
+        chains[key] = numbers
+        return numbers
+    }
+
+    private func period(of list: Int) throws -> Period? {
+        try whole.map { $0.first { $0.list == list } } ?? firstPeriod(among: [list])
+    }
+
+    /// The relations to an account, oldest first. Lists that follow each other make one relation.
+    func relations(to other: ListedAccount, from shown: ScreenName? = nil, as name: ScreenName) throws -> [Relation] {
+        let key: Membership = Membership(lists: other.lists, firstWithID: other.firstWithID)
         var relations: [Relation] =
-            try relationsByLists[lists] ?? whole.map { Self.relations(in: lists, among: $0) } ?? relations(in: lists)
-        relationsByLists[lists] = relations
-        for index in relations.indices { relations[index].to = other }
+            try relationsByLists[key] ?? whole.map { try self.relations(to: other, among: $0) } ?? relations(to: other)
+        relationsByLists[key] = relations
+        for index in relations.indices { (relations[index].from, relations[index].to) = (shown ?? self.name, name) }
         return relations
     }
 
-    private static func relations(in lists: ListSet, among periods: [Period]) -> [Relation] {
+    private func relations(to other: ListedAccount, among periods: [Period]) throws -> [Relation] {
         var relations: [Relation] = []
         var wasListed: Bool = false
+        var newest: Int = 0
         for period in periods {
             let continues: Bool = wasListed && relations.last?.validTo == period.relation.validFrom
-            let isListed: Bool = lists.contains(period.list) || period.isShort && continues
-            defer { wasListed = isListed }
+            // A list that is valid again after a revert continues those before it, and not the reverted one.
+            let isListed: Bool =
+                try period.list <= newest
+                ? isRelated(to: other, while: period.list)
+                : other.lists.contains(period.list)
+                    || continues && !period.endsRelations(withIDs: period.list > other.firstWithID)
+            (wasListed, newest) = (isListed, max(newest, period.list))
             guard isListed else { continue }
             if continues {
                 relations[relations.count - 1].validTo = period.relation.validTo
@@ -127,15 +177,15 @@ final class ListHistory {
 
     // MARK: Without the whole history
 
-    private func relations(in lists: ListSet) throws -> [Relation] {
+    private func relations(to other: ListedAccount) throws -> [Relation] {
         var relations: [Relation] = []
-        /// The first valid list after the last run that is not short.
+        /// The first valid list after the last run that ends the relation.
         var following: Period?
-        for run in lists.runs {
+        for run in other.lists.runs {
             guard let start = try firstPeriod(among: run) else { continue }
             if relations.isEmpty || start.list > following?.list ?? .max { relations.append(start.relation) }
             following = try firstPeriod(among: stride(from: run.upperBound, through: owner.lists, by: 1)) {
-                !$0.isShort
+                $0.endsRelations(withIDs: $0.list > other.firstWithID)
             }
             relations[relations.count - 1].validTo = following?.relation.validFrom
         }
@@ -174,7 +224,7 @@ final class ListHistory {
                     client: lease.client, lease: lease.id)
                 return Period(
                     list: number, relation: relation, witnesses: agreeing.count,
-                    isShort: deciding.row.details.isListShort)
+                    isShort: deciding.row.details.isListShort, isByID: lease.isByID)
             }
         }
         return nil

@@ -50,12 +50,15 @@ final class ListKind: ResultKind {
 
     func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> RowOutcome {
         // Any other outcome is a whole result. Parts that came before it are dropped when the lease ends.
-        guard result.verdict == .listed, let part = result.list else { return .whole }
         let id = graph.ownerID(uid, service)
+        if !isPreview, try result.verdict == .skipped || graph.skipped.size(of: id) != nil {
+            graph.noteSkipping(of: id)
+        }
+        guard result.verdict == .listed, let part = result.list else { return .whole }
         var owner = try graph.lists.owner(id) ?? ListOwner(id: id)
         var list = try list(of: uid) ?? beginList(of: &owner)
         if let refusal = count(part, in: &list) { return refusal }
-        if !isPreview { try add(part.related, to: &list, of: &owner, except: result.screenName) }
+        if !isPreview { try add(result, to: &list, of: &owner) }
         if part.isLastPiece, isEndless(list) {
             list.isTooLong = true
             list.state = .dropped
@@ -63,6 +66,7 @@ final class ListKind: ResultKind {
             list.state = list.isTooLong ? .dropped : .complete
         }
         if list.state == .dropped { observation.verdict = .skipped }
+        if list.state == .dropped, !isPreview { graph.noteSkipping(of: id) }
         if list.state == .complete {
             observation.list = ListSummary(number: list.id.number, similar: try similarLists(to: list))
             list.overlaps = []
@@ -118,47 +122,30 @@ final class ListKind: ResultKind {
             || list.parts.count > min(Limits.partsPerList, settings.maxConnections + Limits.surplusParts)
     }
 
-    private func add(
-        _ users: [UserReference], to list: inout StoredList, of owner: inout ListOwner, except ownName: ScreenName
-    ) throws {
-        let onlyThisList = ListSet(list.id.number).bytes
-        let keepsAccounts = owner.depth < settings.maxDepth
-        var newNames: [ScreenName?] = []
-        for user in users where user.screenName != ownName && !list.isTooLong {
-            let key = graph.key(user.screenName)
-            if try graph.deleted.hides(key) { continue }
-            let chunk = owner.chunks + newNames.count / Limits.namesPerChunk
-            if try graph.relations.insert(key, of: owner.id, chunk: chunk, lists: onlyThisList) {
-                newNames.append(user.screenName)
-            } else if try !addKnown(key, to: &list) {
-                continue
+    /// Adds the names of a part. The owner's own account is left out.
+    private func add(_ result: ReportedResult, to list: inout StoredList, of owner: inout ListOwner) throws {
+        guard !list.isTooLong else { return }
+        let editor: ListEditor = try ListEditor(list, of: owner, in: graph)
+        let keepsIDsApart: Bool = !context.hasAccounts && owner.depth < settings.maxDepth
+        let ownID: AccountID? = context.hasAccounts ? result.accountID ?? result.screenName.id : nil
+        var hasAccounts: Bool = list.hasAccounts
+        var isTooLong: Bool = false
+        for user in result.list?.related ?? [] where !isTooLong {
+            let name: ScreenName? = user.screenName.isID ? nil : user.screenName
+            let account: AccountID? = context.hasAccounts ? user.screenName.id ?? user.accountID : nil
+            let isOwner: Bool = account != nil && ownID != nil ? account == ownID : name == result.screenName
+            guard !isOwner, name != nil || account != nil, try !graph.hides(name, account),
+                try editor.add(name, account)
+            else { continue }
+            isTooLong = editor.list.size > settings.maxConnections
+            if keepsIDsApart, let account = user.accountID {
+                try graph.relations.named.keep(account, of: graph.key(user.screenName), in: list.id)
+                hasAccounts = true
             }
-            list.size += 1
-            list.isTooLong = list.size > settings.maxConnections
-            if keepsAccounts, let account = user.accountID {
-                try graph.relations.keep(account, of: key, in: list.id)
-                list.hasAccounts = true
-            }
         }
-        for start in stride(from: 0, to: newNames.count, by: Limits.namesPerChunk) {
-            let names = Array(newNames[start...].prefix(Limits.namesPerChunk))
-            try graph.relations.save(
-                NameChunk(owner: owner.id, number: owner.chunks, list: list.id.number, names: names))
-            owner.chunks += 1
-        }
-    }
-
-    /// Adds a name that the owner has already. Returns `false` if this list has it, too.
-    private func addKnown(_ key: NameKey, to list: inout StoredList) throws -> Bool {
-        let number = list.id.number
-        guard var row = try graph.relations.row(key, of: list.id.owner), !row.lists.contains(number) else {
-            return false
-        }
-        for back in list.overlaps.indices where row.lists.contains(number - 1 - back) { list.overlaps[back] += 1 }
-        list.firstChunk = min(list.firstChunk, row.chunk)
-        row.lists.append(number)
-        try graph.relations.update(row)
-        return true
+        try editor.save()
+        (list, owner) = (editor.list, editor.owner)
+        (list.hasAccounts, list.isTooLong) = (hasAccounts, isTooLong)
     }
 
     private func similarLists(to list: StoredList) throws -> ListSet {

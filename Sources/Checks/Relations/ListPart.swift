@@ -71,7 +71,7 @@ package struct ListTerms: Hashable, Sendable, PackedRecord {
 /// A report, cut into batches that fit one log entry each, and the sum of their receipts.
 ///
 /// The batches are applied one after the other. If one fails, the client repeats the report, and the rows of the
-/// earlier batches are replayed. A report without lists is always one batch.
+/// earlier batches are replayed. A report without lists and new names is always one batch.
 package struct ReportBatches: Sendable {
     private struct Batch {
         var rows: [ReportedResult] = []
@@ -105,7 +105,7 @@ package struct ReportBatches: Sendable {
 
     package init(_ rows: [ReportedResult], release: Bool) {
         releasesAtEnd = release
-        guard rows.indices.contains(where: { rows[$0].hasList }) else {
+        guard rows.indices.contains(where: { rows[$0].hasList || rows[$0].foundName?.other != nil }) else {
             batches[0].rows = rows
             return
         }
@@ -167,7 +167,7 @@ extension ReportedResult {
         func size(_ name: ScreenName, _ account: AccountID?) -> Int {
             5 + name.ascii.count + (account?.ascii.count ?? 0)
         }
-        let own = 40 + size(screenName, accountID) + details.size
+        let own = 40 + size(screenName, accountID) + details.size + (foundName?.other?.ascii.count ?? 0)
         return (list?.related ?? []).reduce(own) { $0 + size($1.screenName, $1.accountID) }
     }
 }

@@ -50,7 +50,7 @@ struct ListOwner {
     var depth = 0
     /// The number of its last list.
     var lists = 0
-    /// The number of its next ``NameChunk``.
+    /// The number of its next ``EntryChunk``.
     var chunks = 0
 }
 
@@ -81,7 +81,7 @@ struct StoredList: PackedRecord {
     var size = 0
     /// The first chunk with one of its names.
     var firstChunk = 0
-    /// Whether account ids wait for discovery.
+    /// Whether account ids wait for discovery in ``NamedRelations``.
     var hasAccounts = false
     /// Whether it was found to exceed `maxConnections`. Further names are not stored.
     var isTooLong = false

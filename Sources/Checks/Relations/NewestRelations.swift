@@ -9,9 +9,17 @@ struct NewestRelations {
     private struct Cursor: PackedRecord {
         var owner = OwnerID(rawValue: .max)
         var chunk = Int.max
+        /// For a ``RelationSearch``: the segment, once it is known, and the pass.
+        var segment: Int?
+        var pass: Int = 0
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(owner: coder.next(\.owner), chunk: Int(coder.next { Int64($0.chunk) }))
+            var cursor: Self = try Self(owner: coder.next(\.owner), chunk: Int(coder.next { Int64($0.chunk) }))
+            // Older programs have only the first pass, and segment 0.
+            let isUsual: (Self) -> Bool = { $0.pass == 0 && $0.segment ?? 0 == 0 }
+            cursor.pass = try coder.trailing { isUsual($0) ? nil : $0.pass } ?? 0
+            cursor.segment = try coder.trailing { isUsual($0) ? nil : $0.segment } ?? (cursor.pass == 0 ? 0 : nil)
+            return cursor
         }
     }
 
@@ -48,28 +56,34 @@ struct NewestRelations {
             if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
             guard let history = try ListHistory(owner, in: source), let latest = try history.lastStart(query.filter)
             else { continue }
-            while isAmongNewest(latest), let chunk = try graph.relations.chunk(of: owner.id, upTo: cursor.chunk) {
-                for case let other? in chunk.names {
-                    guard let lists = try graph.listNumbers(with: other, in: chunk, of: owner) else { continue }
-                    keepNewest(try history.relations(to: other, in: lists))
-                }
+            while isAmongNewest(latest), cursor.chunk >= 0,
+                let chunk = try graph.relations.chunk(
+                    of: owner.id, in: 0...cursor.chunk, isLast: true, lastList: owner.lists)
+            {
+                for entry in chunk.entries { keepNewest(try history.relations(of: entry, from: name, in: graph)) }
                 cursor.chunk = chunk.number - 1
-                rowsRead += chunk.names.count
+                rowsRead += chunk.entries.count
                 guard mayReadMore else { return }
             }
         }
     }
 
     private mutating func searchLists(naming name: ScreenName) throws {
-        let key = graph.key(name)
-        guard try !graph.deleted.hides(key) else { return }
-        while mayReadMore, let row = try graph.relations.row(key, upTo: cursor.owner) {
-            cursor.owner = OwnerID(rawValue: row.owner.rawValue - 1)
-            rowsRead += 1
-            guard let owner = try graph.lists.owner(row.owner), let history = try ListHistory(owner, in: source) else {
+        let search: RelationSearch = try RelationSearch(for: name, account: query.account, in: source)
+        while mayReadMore, cursor.pass < search.passes.count {
+            let end: KeyPlace = KeyPlace(segment: cursor.segment ?? .max, owner: cursor.owner, chunk: cursor.chunk)
+            guard let place = try graph.relations.place(of: search.passes[cursor.pass].key, from: end, backward: true)
+            else {
+                cursor = Cursor(pass: cursor.pass + 1)
                 continue
             }
-            keepNewest(try history.relations(to: name, in: row.lists))
+            // Older programs go by the owner alone.
+            let next: KeyPlace = place.segment == 0 ? KeyPlace(owner: place.owner, chunk: 0).previous : place.previous
+            (cursor.segment, cursor.owner, cursor.chunk) = (next.segment, next.owner, next.chunk)
+            rowsRead += 1
+            guard let owner = try graph.lists.owner(place.owner), let history = try ListHistory(owner, in: source)
+            else { continue }
+            keepNewest(try search.relations(at: place, pass: cursor.pass, history))
             rowsRead += history.checksRead * Limits.rowsPerListHistory
         }
     }

@@ -90,8 +90,14 @@ package struct RelationQuery: Hashable, Sendable, PackedRecord {
     var page: Page
     /// Each page has only the newest relations of the stretch that it covers. Not for ``Scope/all``.
     var wantsNewest: Bool
+    /// For ``Scope/to(_:)``: the id of the account. Its name then counts only for entries without an id.
+    var account: AccountID?
 
-    package init(_ scope: Scope, _ filter: RelationFilter = RelationFilter(), _ page: Page, wantsNewest: Bool = false) {
+    package init(
+        _ scope: Scope, _ filter: RelationFilter = RelationFilter(), _ page: Page, wantsNewest: Bool = false,
+        account: AccountID? = nil
+    ) {
+        self.account = account
         self.scope = scope
         self.filter = filter
         self.page = page
@@ -102,7 +108,7 @@ package struct RelationQuery: Hashable, Sendable, PackedRecord {
         try Self(
             coder.next(\.scope), RelationFilter(service: coder.next(\.filter.service), asOf: coder.next(\.filter.asOf)),
             Page(after: coder.next(\.page.after), limit: coder.next(\.page.limit)),
-            wantsNewest: coder.next(\.wantsNewest))
+            wantsNewest: coder.next(\.wantsNewest), account: coder.trailing(\.account))
     }
 }
 
@@ -135,6 +141,8 @@ package struct DiscoveryCounts: Hashable, Sendable, PackedRecord {
     package var underWay = 0
     /// Users that were added or marked.
     package var discovered = 0
+    /// The entries of the lists that `maxConnections` has skipped. ``ShardCounts`` encodes it.
+    package var skippedRelations: Int = 0
     private var leftOut = DiscoveryStop.allCases.map { _ in 0 }
 
     package init() {}
@@ -147,6 +155,7 @@ package struct DiscoveryCounts: Hashable, Sendable, PackedRecord {
     package mutating func add(_ other: DiscoveryCounts) {
         underWay += other.underWay
         discovered += other.discovered
+        skippedRelations += other.skippedRelations
         for reason in DiscoveryStop.allCases { self[reason] += other[reason] }
     }
 

@@ -10,11 +10,18 @@ struct RelationReader {
         var name = 0
         /// The position among the relations to that name.
         var relation = 0
+        /// For a ``RelationSearch``: the segment and the pass. The first of each takes no byte.
+        var segment: Int = 0
+        var pass: Int = 0
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(
+            var cursor: Self = try Self(
                 owner: OwnerID(rawValue: Int64(coder.next { Int($0.owner.rawValue) })), chunk: coder.next(\.chunk),
                 name: coder.next(\.name), relation: coder.next(\.relation))
+            cursor.segment = try coder.trailing { $0.segment + $0.pass > 0 ? $0.segment : nil } ?? 0
+            cursor.pass = try coder.trailing { $0.pass > 0 ? $0.pass : nil } ?? 0
+            try coder.require(max(cursor.segment, cursor.pass, cursor.chunk) < Int32.max, "cursor")
+            return cursor
         }
     }
 
@@ -42,10 +49,10 @@ struct RelationReader {
             knowsName = user != nil
             if let user { isAtEnd = try OwnerID.all(of: user.uid).allSatisfy { try readOwners($0) } }
         case .to(let name):
-            let key = graph.key(name)
-            let isListed = try !graph.deleted.hides(key) && graph.relations.row(key) != nil
+            let search: RelationSearch = try RelationSearch(for: name, account: query.account, in: source)
+            let isListed = try search.isListed()
             knowsName = try isListed || source.users.find(name) != nil
-            if isListed, query.page.limit > 0 { isAtEnd = try readRows(of: name, key) }
+            if isListed, query.page.limit > 0 { isAtEnd = try readPlaces(of: search) }
         }
         return RelationPage(Listing(items: found, next: isAtEnd ? nil : cursor.encoded()), knowsName: knowsName)
     }
@@ -65,31 +72,45 @@ struct RelationReader {
 
     private mutating func readChunks(of owner: ListOwner, _ history: ListHistory) throws -> Bool {
         defer { rowsRead += history.checksRead * Limits.rowsPerListHistory }
-        while let chunk = try graph.relations.chunk(of: owner.id, from: cursor.chunk) {
+        // A user that was asked for stands under its key.
+        guard let shown = try query.scope == .all ? source.sightings.listedName(of: history.user) : history.user.name
+        else { return true }
+        while let chunk = try graph.relations.chunk(of: owner, from: cursor.chunk) {
             if chunk.number != cursor.chunk { cursor = Cursor(owner: owner.id, chunk: chunk.number) }
-            for name in chunk.names.dropFirst(cursor.name) {
-                if let name, let lists = try graph.listNumbers(with: name, in: chunk, of: owner) {
-                    guard try read(history.relations(to: name, in: lists)) else { return false }
-                }
+            for entry in chunk.entries.dropFirst(cursor.name) {
+                guard try read(history.relations(of: entry, from: shown, in: graph)) else { return false }
                 cursor.name += 1
                 cursor.relation = 0
             }
-            rowsRead += chunk.names.count
+            rowsRead += chunk.entries.count
             cursor = Cursor(owner: owner.id, chunk: chunk.number + 1)
             guard mayReadMore else { return false }
         }
         return true
     }
 
-    private mutating func readRows(of name: ScreenName, _ key: NameKey) throws -> Bool {
-        while let row = try graph.relations.row(key, from: cursor.owner) {
-            if row.owner != cursor.owner { cursor = Cursor(owner: row.owner) }
+    private mutating func readPlaces(of search: RelationSearch) throws -> Bool {
+        while cursor.pass < search.passes.count {
+            let start: KeyPlace = KeyPlace(segment: cursor.segment, owner: cursor.owner, chunk: cursor.chunk)
+            guard let place = try graph.relations.place(of: search.passes[cursor.pass].key, from: start) else {
+                cursor = Cursor(pass: cursor.pass + 1)
+                continue
+            }
+            // The owners of known answers are negative, and have no relations.
+            guard place.owner.rawValue >= 0 else {
+                cursor = Cursor(segment: place.segment, pass: cursor.pass)
+                continue
+            }
+            if (place.segment, place.owner) != (start.segment, start.owner) { cursor.relation = 0 }
+            (cursor.segment, cursor.owner, cursor.chunk) = (place.segment, place.owner, place.chunk)
             guard mayReadMore else { return false }
-            if let history = try history(of: graph.lists.owner(row.owner)) {
-                guard try read(history.relations(to: name, in: row.lists)) else { return false }
+            if let history = try history(of: graph.lists.owner(place.owner)) {
+                guard try read(search.relations(at: place, pass: cursor.pass, history)) else { return false }
                 rowsRead += history.checksRead * Limits.rowsPerListHistory
             }
-            cursor = Cursor(owner: row.owner.next)
+            (cursor.chunk, cursor.relation) = (place.chunk + 1, 0)
+            // Older programs go by the owner alone.
+            if place.segment == 0 { (cursor.owner, cursor.chunk) = (place.owner.next, 0) }
         }
         return true
     }
@@ -113,15 +134,5 @@ struct RelationReader {
             return nil
         }
         return try ListHistory(owner, in: source)
-    }
-}
-
-extension Graph {
-    /// The owner's lists that contain a name of one of its chunks; `nil` if the name is deleted.
-    func listNumbers(with name: ScreenName, in chunk: NameChunk, of owner: ListOwner) throws -> ListSet? {
-        if try deleted.hides(key(name)) { return nil }
-        // A name that came with the last list is in no other.
-        if chunk.list == owner.lists { return ListSet(chunk.list) }
-        return try relations.row(key(name), of: owner.id)?.lists
     }
 }

@@ -1,214 +1,190 @@
 import Coding
 import ShardStore
 
-/// The first 64 bits of a name's keyed hash. It stands for the name wherever the text is not needed.
+/// The first 64 bits of the keyed hash of a name, or of `id:ID`. It stands for the text wherever that is not needed.
 typealias NameKey = Int64
 
-/// Some of the list numbers of one owner, as runs. A relation that never changes stays one run.
-struct ListSet: Hashable {
-    private(set) var runs: [Range<Int>] = []
+/// A chunk that may contain a name or an id. The fields are in the order of the index.
+struct KeyPlace: Equatable {
+    /// Known answers have negative owners.
+    static let first: KeyPlace = KeyPlace(owner: OwnerID(rawValue: .min), chunk: 0)
+    static let last: KeyPlace = KeyPlace(segment: .max, owner: OwnerID(rawValue: .max), chunk: .max)
 
-    init() {}
-    init(_ number: Int) { runs = [number..<number + 1] }
-
-    func contains(_ number: Int) -> Bool { runs.contains { $0.contains(number) } }
-
-    /// Adds a number that is above all others.
-    mutating func append(_ number: Int) {
-        let start = runs.last?.upperBound == number ? runs.removeLast().lowerBound : number
-        runs.append(start..<number + 1)
-    }
-
-    mutating func remove(_ number: Int) {
-        runs = runs.flatMap { $0.contains(number) ? [$0.lowerBound..<number, number + 1..<$0.upperBound] : [$0] }
-        runs.removeAll(where: \.isEmpty)
-    }
-
-    /// Start and length of each run. A last length of 1 is left out, so the usual set takes one byte.
-    var bytes: [UInt8] {
-        let numbers = runs.flatMap { [$0.lowerBound, $0.count] }
-        return numbers.dropLast(numbers.last == 1 ? 1 : 0).encodedRows()
-    }
-
-    init(bytes: [UInt8]) throws(CodingError) {
-        var numbers = try [Int](encodedRows: bytes)[...]
-        while let start = numbers.popFirst() {
-            let count: Int = numbers.popFirst() ?? 1
-            guard count > 0, max(start, count) <= Int32.max else { throw .malformed("lists") }
-            runs.append(start..<start + count)
-        }
-    }
-}
-
-/// Says which lists of one owner contain one name.
-struct RelationRow {
-    var name: NameKey
+    var segment: Int = 0
     var owner: OwnerID
-    /// The chunk with the text of the name.
     var chunk: Int
-    var lists: ListSet
-}
 
-/// The text of some names that one list was the first to contain.
-struct NameChunk {
-    var owner: OwnerID
-    var number: Int
-    var list: Int
-    /// An erased name leaves `nil`, so that cursors stay valid.
-    var names: [ScreenName?]
-
-    /// Names have 39 different characters. With a blank to end each name, three characters fit two bytes.
-    private static let alphabet = Array(" abcdefghijklmnopqrstuvwxyz0123456789_-.".utf8)
-    private static let digits = (0...UInt8.max).map { UInt16(alphabet.firstIndex(of: $0) ?? 0) }
-
-    fileprivate var packedNames: [UInt8] {
-        var text: [UInt8] = []
-        text.reserveCapacity(names.count * 16)
-        for name in names {
-            name?.ascii.withBytes { text.append(contentsOf: $0) }
-            text.append(Self.alphabet[0])
-        }
-        // Padding is not followed by a blank, so it is not read as a name.
-        while text.count % 3 != 0 { text.append(Self.alphabet[1]) }
-        let digits = Self.digits
-        var writer = ByteWriter(capacity: text.count)
-        for start in stride(from: 0, to: text.count, by: 3) {
-            var word: UInt16 = 0
-            for index in start..<start + 3 { word = word * 40 + digits[Int(text[index])] }
-            writer.byte(UInt8(word >> 8))
-            writer.byte(UInt8(word & 0xFF))
-        }
-        return writer.bytes
-    }
-
-    fileprivate static func names(packed bytes: [UInt8]) throws(CodingError) -> [ScreenName?] {
-        guard bytes.count.isMultiple(of: 2) else { throw .cutShort }
-        var text: [UInt8] = []
-        text.reserveCapacity(bytes.count / 2 * 3)
-        for start in stride(from: 0, to: bytes.count - 1, by: 2) {
-            let word = Int(bytes[start]) << 8 | Int(bytes[start + 1])
-            guard word < 40 * 40 * 40 else { throw .malformed("names") }
-            text.append(alphabet[word / 1600])
-            text.append(alphabet[word / 40 % 40])
-            text.append(alphabet[word % 40])
-        }
-        return text.split(separator: alphabet[0], omittingEmptySubsequences: false).dropLast().map {
-            $0.isEmpty ? nil : ScreenName(stored: $0.withUnsafeBytes(ShortText.init))
-        }
+    var next: KeyPlace { KeyPlace(segment: segment, owner: owner, chunk: chunk + 1) }
+    var previous: KeyPlace {
+        chunk > 0
+            ? KeyPlace(segment: segment, owner: owner, chunk: chunk - 1)
+            : KeyPlace(segment: segment, owner: OwnerID(rawValue: owner.rawValue - 1), chunk: .max)
     }
 }
 
 /// The entries of all lists of this shard's users, readable from both ends.
 ///
-/// `relations` is ordered by name and answers "whose lists contain this name". `related_names` is ordered by owner and
-/// answers "who is in this user's lists". `related_accounts` holds account ids until discovery has passed them on.
-struct RelationsTable {
-    static let tables = """
-        CREATE TABLE relations(
-            name INTEGER NOT NULL, owner INTEGER NOT NULL, chunk INTEGER NOT NULL, lists BLOB NOT NULL,
-            PRIMARY KEY(name, owner)
-        ) STRICT, WITHOUT ROWID;
-        CREATE TABLE related_names(
-            owner INTEGER NOT NULL, chunk INTEGER NOT NULL, list INTEGER NOT NULL, names BLOB NOT NULL,
-            PRIMARY KEY(owner, chunk)
-        ) STRICT, WITHOUT ROWID;
-        CREATE TABLE related_accounts(
-            owner INTEGER NOT NULL, name INTEGER NOT NULL, list INTEGER NOT NULL, account TEXT NOT NULL,
-            PRIMARY KEY(owner, name, list)
-        ) STRICT, WITHOUT ROWID;
-        """
+/// `list_chunks` has the entries, and answers "who is in this user's lists". `list_keys` leads from 32 bits of the key of
+/// a name or an id to the chunks that may have it. An index in the order of a hash would cost a page for each row. So it
+/// is cut into segments: new owners all write into the last one, which is small enough to stay in the cache. An owner
+/// keeps its segment, and an entry that is read again changes only its chunk.
+final class RelationsTable {
+    /// The segment that new owners get, and the number of its keys.
+    private struct OpenSegment: PackedRecord {
+        var number: Int = 1
+        var keys: Int = 0
 
-    let sql: StatementCache
-
-    /// Returns `false` if the owner has the name already. `lists` are the bytes of a ``ListSet``.
-    func insert(_ name: NameKey, of owner: OwnerID, chunk: Int, lists: [UInt8]) throws -> Bool {
-        try sql.run("INSERT OR IGNORE INTO relations VALUES(?, ?, ?, ?)", name, owner, chunk, lists) == 1
-    }
-
-    func update(_ row: RelationRow) throws {
-        try sql.run("UPDATE relations SET lists = ? WHERE name = ? AND owner = ?", row.lists.bytes, row.name, row.owner)
-    }
-
-    /// Deletes a row and its account ids. The caller erases the name from its chunk.
-    func delete(_ name: NameKey, of owner: OwnerID) throws {
-        try sql.run("DELETE FROM relations WHERE name = ? AND owner = ?", name, owner)
-        try deleteAccounts(name, of: owner, lists: 0...Int.max)
-    }
-
-    func row(_ name: NameKey, of owner: OwnerID) throws -> RelationRow? {
-        try sql.first("SELECT * FROM relations WHERE name = ? AND owner = ?", name, owner, read: Self.row)
-    }
-
-    /// The first row of a name, beginning at an owner. Known answers have negative numbers.
-    func row(_ name: NameKey, from owner: OwnerID = OwnerID(rawValue: .min)) throws -> RelationRow? {
-        try sql.first(
-            "SELECT * FROM relations WHERE name = ? AND owner >= ? ORDER BY owner", name, owner, read: Self.row)
-    }
-
-    /// The last row of a name, ending at an owner.
-    func row(_ name: NameKey, upTo owner: OwnerID) throws -> RelationRow? {
-        try sql.first(
-            "SELECT * FROM relations WHERE name = ? AND owner <= ? ORDER BY owner DESC", name, owner, read: Self.row)
-    }
-
-    private static func row(_ row: StoredRow) throws -> RelationRow {
-        try RelationRow(name: row[0], owner: row[1], chunk: row.count(2), lists: ListSet(bytes: row[3]))
-    }
-
-    // MARK: Names
-
-    /// The owner's first chunk that has at least this number.
-    func chunk(of owner: OwnerID, from number: Int) throws -> NameChunk? {
-        try sql.first(
-            "SELECT * FROM related_names WHERE owner = ? AND chunk >= ? ORDER BY chunk", owner, number, read: Self.chunk
-        )
-    }
-
-    /// The owner's last chunk that has at most this number.
-    func chunk(of owner: OwnerID, upTo number: Int) throws -> NameChunk? {
-        try sql.first(
-            "SELECT * FROM related_names WHERE owner = ? AND chunk <= ? ORDER BY chunk DESC", owner, number,
-            read: Self.chunk)
-    }
-
-    private static func chunk(_ row: StoredRow) throws -> NameChunk {
-        try NameChunk(owner: row[0], number: row.count(1), list: row.count(2), names: NameChunk.names(packed: row[3]))
-    }
-
-    /// Writes a chunk, or deletes it if it has no name left.
-    func save(_ chunk: NameChunk) throws {
-        if chunk.names.allSatisfy({ $0 == nil }) {
-            try sql.run("DELETE FROM related_names WHERE owner = ? AND chunk = ?", chunk.owner, chunk.number)
-        } else {
-            try sql.run(
-                "REPLACE INTO related_names VALUES(?, ?, ?, ?)", chunk.owner, chunk.number, chunk.list,
-                chunk.packedNames)
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(number: coder.next(\.number), keys: coder.next(\.keys))
         }
     }
 
-    // MARK: Account ids
+    static let tables: String = """
+        CREATE TABLE list_chunks(
+            id INTEGER PRIMARY KEY, owner INTEGER NOT NULL, chunk INTEGER NOT NULL, list INTEGER NOT NULL,
+            segment INTEGER NOT NULL, entries BLOB NOT NULL, UNIQUE(owner, chunk)
+        ) STRICT;
+        CREATE TABLE list_keys(
+            key INTEGER NOT NULL, owner INTEGER NOT NULL, chunk INTEGER NOT NULL, PRIMARY KEY(key, owner, chunk)
+        ) STRICT, WITHOUT ROWID;
+        """
 
-    func keep(_ account: AccountID, of name: NameKey, in list: ListID) throws {
-        try sql.run("REPLACE INTO related_accounts VALUES(?, ?, ?, ?)", list.owner, name, list.number, account.text)
+    let named: NamedRelations
+    private let context: ShardContext
+    private let sql: StatementCache
+    private let tombstones: Tombstones
+    private var open: OpenSegment
+
+    init(_ context: ShardContext, tombstones: Tombstones) throws {
+        self.context = context
+        self.tombstones = tombstones
+        sql = context.sql
+        named = NamedRelations(sql: sql, tombstones: tombstones)
+        open = try context.load("segment") ?? OpenSegment()
     }
 
-    /// Returns the account id that a list gave for a name. Deletes it and those of earlier lists.
-    ///
-    /// Lists agree by their names alone, and a wrong id would make every check of the user fail. So there is no id
-    /// unless `witnesses` lists gave the same.
-    func takeAccount(_ name: NameKey, in list: ListID, witnesses: Int) throws -> AccountID? {
-        let given: [(list: Int, account: AccountID)] = try sql.all(
-            "SELECT list, account FROM related_accounts WHERE owner = ? AND name = ? AND list <= ?",
-            list.owner, name, list.number
-        ) { try ($0[0], $0[1]) }
-        try deleteAccounts(name, of: list.owner, lists: 0...list.number)
-        guard let account = given.first(where: { $0.list == list.number })?.account else { return nil }
-        return given.count { $0.account == account } >= witnesses ? account : nil
+    // MARK: Chunks
+
+    /// The owner's first chunk in the range, or its last. `lastList` is the number of its last list, if that is known.
+    func chunk(of owner: OwnerID, in numbers: ClosedRange<Int>, isLast: Bool = false, lastList: Int? = nil) throws
+        -> EntryChunk?
+    {
+        let text: StaticString =
+            isLast
+            ? "SELECT * FROM list_chunks WHERE owner = ? AND chunk BETWEEN ? AND ? ORDER BY chunk DESC"
+            : "SELECT * FROM list_chunks WHERE owner = ? AND chunk BETWEEN ? AND ? ORDER BY chunk"
+        let found: EntryChunk? = try sql.first(text, owner, numbers.lowerBound, numbers.upperBound) { row in
+            var chunk = try EntryChunk(owner: row[1], number: row.count(2), list: row.count(3), segment: row.count(4))
+            try row.require((1...open.number).contains(chunk.segment), at: 4)
+            try chunk.unpackEntries(row[5])
+            return chunk
+        }
+        guard found?.number != (isLast ? numbers.upperBound : numbers.lowerBound) else { return found }
+        let nearer: ClosedRange<Int> =
+            found.map { isLast ? $0.number...numbers.upperBound : numbers.lowerBound...$0.number } ?? numbers
+        return try named.chunk(of: owner, in: nearer, isLast: isLast, lastList: lastList) ?? found
     }
 
-    func deleteAccounts(_ name: NameKey, of owner: OwnerID, lists: ClosedRange<Int>) throws {
-        try sql.run(
-            "DELETE FROM related_accounts WHERE owner = ? AND name = ? AND list BETWEEN ? AND ?", owner, name,
-            lists.lowerBound, lists.upperBound)
+    func chunk(of owner: ListOwner, from number: Int) throws -> EntryChunk? {
+        try chunk(of: owner.id, in: number...Int.max, lastList: owner.lists)
+    }
+
+    func chunk(at place: KeyPlace) throws -> EntryChunk? { try chunk(of: place.owner, in: place.chunk...place.chunk) }
+
+    /// The entries at a place, among which are those with this label.
+    func entries(at place: KeyPlace, for label: ScreenName) throws -> [ListEntry] {
+        try place.segment == 0 ? [named.entry(label, of: place.owner)] : chunk(at: place)?.entries ?? []
+    }
+
+    /// Writes chunks of one owner, each beside its stored state. A chunk without entries is deleted.
+    func save(_ changes: [(chunk: EntryChunk, stored: EntryChunk?)]) throws {
+        guard let owner = changes.first?.chunk.owner else { return }
+        let segment: Int = try segment(of: owner) ?? open.number
+        var added: [(key: Int64, chunk: Int)] = []
+        for case (let chunk, var stored) in changes {
+            if let stored { try named.forgetAccounts(in: stored, keeping: chunk) }
+            guard context.hasAccounts else {
+                try named.save(chunk, replacing: stored)
+                continue
+            }
+            if let old = stored, old.segment == 0 {
+                var emptied: EntryChunk = old
+                emptied.entries = old.entries.map { _ in ListEntry() }
+                try named.save(emptied, replacing: old)
+                stored = nil
+            }
+            added += try write(chunk, replacing: stored, in: segment).map { ($0, chunk.number) }
+        }
+        for (key, chunk) in added.sorted(by: <) {
+            try sql.run("INSERT OR IGNORE INTO list_keys VALUES(?, ?, ?)", key, owner, chunk)
+        }
+        guard segment == open.number, !added.isEmpty else { return }
+        open.keys += added.count
+        if open.keys >= Limits.keysPerSegment { open = OpenSegment(number: segment + 1) }
+        try context.store("segment", open)
+    }
+
+    /// Writes a chunk and deletes the keys that it has lost. Returns those that it has gained.
+    private func write(_ chunk: EntryChunk, replacing stored: EntryChunk?, in segment: Int) throws -> [Int64] {
+        if chunk.isEmpty {
+            try sql.run("DELETE FROM list_chunks WHERE owner = ? AND chunk = ?", chunk.owner, chunk.number)
+        } else {
+            try sql.run(
+                "INSERT INTO list_chunks VALUES(NULL, ?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE SET entries = ?5",
+                chunk.owner, chunk.number, chunk.list, segment, chunk.packedEntries)
+        }
+        func keys(of chunk: EntryChunk) -> [Int64] {
+            chunk.entries.flatMap(\.forms).flatMap(\.labels).map { Self.indexKey(tombstones.key($0), segment) }
+        }
+        guard let stored else { return keys(of: chunk) }
+        let hasSameLabels: Bool = chunk.entries.elementsEqual(stored.entries) {
+            $0.forms.elementsEqual($1.forms) { $0.isNamedLike($1) }
+        }
+        if hasSameLabels { return [] }
+        let (before, after) = (Set(keys(of: stored)), Set(keys(of: chunk)))
+        for key in before.subtracting(after).sorted() {
+            try sql.run(
+                "DELETE FROM list_keys WHERE key = ? AND owner = ? AND chunk = ?", key, chunk.owner, chunk.number)
+        }
+        return Array(after.subtracting(before))
+    }
+
+    // MARK: Keys
+
+    private static func indexKey(_ key: NameKey, _ segment: Int) -> Int64 {
+        Int64(segment) << 32 | key >> 32 & 0xFFFF_FFFF
+    }
+
+    /// `nil` if the owner has no chunk in `list_chunks`.
+    func segment(of owner: OwnerID) throws -> Int? {
+        try sql.first("SELECT segment FROM list_chunks WHERE owner = ?", owner) { try $0.count(0) }
+    }
+
+    /// The owner's newest chunks that may have the key.
+    func chunkNumbers(with key: NameKey, of owner: OwnerID, in segment: Int) throws -> [Int] {
+        try sql.all(
+            "SELECT chunk FROM list_keys WHERE key = ? AND owner = ? ORDER BY chunk DESC LIMIT ?",
+            Self.indexKey(key, segment), owner, Limits.chunksPerKey
+        ) { try $0.count(0) }
+    }
+
+    /// The first place of a key from `start` on, or the last up to it. O(segments).
+    func place(of key: NameKey, from start: KeyPlace = .first, backward: Bool = false) throws -> KeyPlace? {
+        let text: StaticString =
+            backward
+            ? "SELECT owner, chunk FROM list_keys WHERE key = ? AND (owner, chunk) <= (?, ?) ORDER BY 1 DESC, 2 DESC"
+            : "SELECT owner, chunk FROM list_keys WHERE key = ? AND (owner, chunk) >= (?, ?) ORDER BY 1, 2"
+        let first: Int = backward ? min(start.segment, open.number) : start.segment
+        for segment in stride(from: first, through: backward ? 0 : open.number, by: backward ? -1 : 1) {
+            let bound: KeyPlace = segment == start.segment ? start : backward ? .last : .first
+            let found: KeyPlace? =
+                try segment == 0
+                ? named.place(of: key, from: bound, backward: backward)
+                : sql.first(text, Self.indexKey(key, segment), bound.owner, bound.chunk) {
+                    try KeyPlace(segment: segment, owner: $0[0], chunk: $0.count(1))
+                }
+            if let found { return found }
+        }
+        return nil
     }
 }

@@ -29,6 +29,10 @@ struct ReportInProgress {
     /// The rows that were stored without completing a result.
     var partialRows: [Int] = []
     var accounts: [FoundAccount] = []
+    /// What the verdicts of this report confirm about who their users are.
+    var sightings: [(uid: Int64, sighting: Sighting)] = []
+    /// Whether every verdict needs a sighting, because some users of the shard are renamed or have twins.
+    var sightsAll: Bool = false
     /// The accepted rows for users that the service has checked before, as positions in `rows`.
     var rechecks: [Int] = []
     /// Tasks that fail because enough clients reported the same differing account id.
@@ -65,6 +69,12 @@ struct ReportInProgress {
         ordered.reserveCapacity(rows.count)
         for case let index? in indices { ordered.append(rows[index]) }
         return ordered
+    }
+
+    /// Notes what the rows that make one verdict confirm. The deciding row is the last.
+    mutating func sight(_ agreeing: [ObservationRow]) {
+        guard let position = agreeing.last?.position, users.entries[position].uid > 0 else { return }
+        sightings.append((users.entries[position].uid, Sighting(agreeing, lease: lease.number)))
     }
 
     mutating func reject(_ row: Int, _ reason: RowRejection) {

@@ -9,10 +9,12 @@ final class ReportJudge {
     private let graph: Graph
     private let leaseReader: LeaseReader
     private let mismatches: MismatchRules
+    private let identities: Identities
 
     init(
         context: ShardContext, tasks: TaskStore, buckets: BucketStore, observations: ObservationStore,
-        trust: TrustStore, tombstones: Tombstones, graph: Graph, leaseReader: LeaseReader, mismatches: MismatchRules
+        trust: TrustStore, tombstones: Tombstones, graph: Graph, leaseReader: LeaseReader, mismatches: MismatchRules,
+        identities: Identities
     ) {
         self.context = context
         self.tasks = tasks
@@ -23,6 +25,7 @@ final class ReportJudge {
         self.graph = graph
         self.leaseReader = leaseReader
         self.mismatches = mismatches
+        self.identities = identities
     }
 
     /// Whether the report has rows, and all are of another schema than the lease's service.
@@ -47,7 +50,7 @@ final class ReportJudge {
         for (row, result) in rows.enumerated() where result.countsInReceipt {
             if !kind.accepts(result) {
                 receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .malformedRow))
-            } else if let position = users.position(of: result.screenName, hint: hint(row, in: lease)) {
+            } else if let position = try position(of: result.screenName, among: users, hint: hint(row, in: lease)) {
                 if taken[position] == nil,
                     try mismatches.isMismatch(result, under: lease, uid: users.entries[position].uid)
                 {
@@ -82,6 +85,7 @@ final class ReportJudge {
             lease: lease, bucket: bucket, users: try buckets.bucketUsers(bucket), service: service,
             kind: kind.init(lease, for: service, context: context, graph: graph, isPreview: isPreview))
         report.rows.reserveCapacity(min(rows.count, bucket.count))
+        report.sightsAll = identities.isInUse
         report.order = leaseReader.shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, for: service, context: context, trust: trust)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
@@ -100,7 +104,7 @@ final class ReportJudge {
 
     private func evaluate(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
         let hint = self.hint(row < report.order.count ? report.order[row] : row, in: report.lease)
-        guard let position = report.users.position(of: result.screenName, hint: hint),
+        guard let position = try position(of: result.screenName, among: report.users, hint: hint),
             report.lease.holds(position)
         else {
             if try wasDeleted(result.screenName, from: report.lease, report.users) {
@@ -143,7 +147,10 @@ final class ReportJudge {
         var observation = ObservationRow(result, at: position)
         if let found = result.accountID, report.users.entries[position].user?.accountID == nil, context.hasDatasets {
             observation.account = found
+            // It was found by its name.
+            if context.hasAccounts, observation.foundName == nil { observation.foundName = .own }
         }
+        if !context.hasAccounts { observation.foundName = nil }
         switch try report.kind.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row
@@ -168,6 +175,7 @@ final class ReportJudge {
         guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
         let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
         if ended != nil { report.rechecks.append(report.rows.count) }
+        if !report.lease.isByID, report.reader != nil { try respectOptingOut(&row, after: votes, ended, report) }
         guard decides(&row, after: votes, &report) else {
             report.bucket[position].reported = true
             if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
@@ -186,6 +194,26 @@ final class ReportJudge {
         }
     }
 
+    /// A client that does not ask by id may be too old to see that an account has opted out. Its result gives way to what
+    /// a newer one has found in this check or in the last.
+    private func respectOptingOut(
+        _ row: inout ObservationRow, after votes: [Observation], _ ended: TaskKey?, _ report: ReportInProgress
+    ) throws {
+        guard context.hasAccounts, !row.details.isOptedOut else { return }
+        let isOptedOut: Bool =
+            if let newer = votes.last(where: \.isByID) {
+                newer.row.details.isOptedOut
+            } else if let ended, try tasks.status(of: ended).outcome.verdict == .protected {
+                try observations.currentRecord(upTo: ended, service: report.service)?.details.isOptedOut == true
+            } else {
+                false
+            }
+        guard isOptedOut else { return }
+        row.details = ResultDetails(note: "reported as \(row.verdict.name) by a client that cannot see opting out")
+        row.details.flags = ["optedOut"]
+        (row.verdict, row.list) = (.protected, nil)
+    }
+
     /// Whether `row` completes a verdict: enough distinct clients agree. Sets the terms for that in the row.
     private func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress)
         -> Bool
@@ -194,12 +222,17 @@ final class ReportJudge {
         let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
         report.comparison?.setTerms(of: &row, after: others)
         guard !others.isEmpty else {
-            return redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional
+            guard redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional else { return false }
+            if report.sightsAll || row.identifies { report.sight([row]) }
+            return true
         }
         var quorum = Quorum(others)
         let own = Observation(
-            client: client, lease: report.lease.id, home: report.lease.home, at: context.now, row: row)
-        let isDecided = quorum.add(own, redundancy: redundancy) != nil
+            client: client, lease: report.lease.id, home: report.lease.home, at: context.now, row: row,
+            isByID: report.lease.isByID)
+        let agreeing: [Observation]? = quorum.add(own, redundancy: redundancy)
+        let isDecided = agreeing != nil
+        if let agreeing, report.sightsAll || row.identifies { report.sight(agreeing.dropLast().map(\.row) + [row]) }
         if let comparison = report.comparison, comparison.isSampled {
             comparison.compare(own, with: others, decides: isDecided)
             return isDecided
@@ -207,10 +240,17 @@ final class ReportJudge {
         guard isDecided else { return false }
         for vote in quorum.votes {
             report.judged[vote.client, default: AgreementTally()].judged += 1
-            if vote.row.agrees(with: row) { report.judged[vote.client, default: AgreementTally()].agreeing += 1 }
+            if !vote.differs(from: own) { report.judged[vote.client, default: AgreementTally()].agreeing += 1 }
             report.homes[vote.client] = vote.home
         }
         return true
+    }
+
+    /// The position of a name. A user may have given it up since the lease was granted.
+    @inline(__always)
+    private func position(of name: ScreenName, among users: BucketUsers, hint: Int) throws -> Int? {
+        if let position = users.position(of: name, hint: hint) { return position }
+        return try buckets.formerNames(among: users)[name]
     }
 
     /// Where to look first for a row's user. A position that was not granted can hold an older, moved task of the same

@@ -20,6 +20,7 @@ package struct ReportedResult: Hashable, Sendable {
     private struct Rare: Hashable {
         var details: ResultDetails
         var list: ListPart?
+        var otherName: ScreenName?
     }
 
     package var screenName: ScreenName
@@ -28,6 +29,7 @@ package struct ReportedResult: Hashable, Sendable {
     package var followsChecker: Bool
     /// The id of the account that was checked, if the client sent it.
     package var accountID: AccountID?
+    private var hasLeasedName: Bool = false
     private let hasTime: Bool
     private let time: Timestamp
     @Boxed private var rare: Rare?
@@ -37,13 +39,22 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var details: ResultDetails {
         get { _rare.isPresent ? rare?.details ?? ResultDetails() : ResultDetails() }
-        set { _rare = Self.box(newValue, list) }
+        set { _rare = Self.box(newValue, list, rare?.otherName) }
     }
 
     /// Set in every row of schema `users`. It has names only if the verdict is `listed`.
     package var list: ListPart? {
         get { _rare.isPresent ? rare?.list : nil }
-        set { _rare = Self.box(details, newValue) }
+        set { _rare = Self.box(details, newValue, rare?.otherName) }
+    }
+
+    /// The name that the account has now, if the client sent it.
+    package var foundName: FoundName? {
+        @inline(__always) get { hasLeasedName ? .own : _rare.isPresent ? rare?.otherName.map(FoundName.other) : nil }
+        set {
+            hasLeasedName = newValue == .own
+            if newValue?.other != nil || _rare.isPresent { _rare = Self.box(details, list, newValue?.other) }
+        }
     }
 
     package var note: String? { details.note }
@@ -65,13 +76,22 @@ package struct ReportedResult: Hashable, Sendable {
         self.verdict = verdict
         self.followsChecker = followsChecker
         (hasTime, time) = (checkedAt != nil, checkedAt ?? Timestamp(milliseconds: 0))
-        _rare = Self.box(details, list)
+        _rare = Self.box(details, list, nil)
     }
 
     @inline(__always)
-    private static func box(_ details: ResultDetails, _ list: ListPart?) -> Boxed<Rare> {
-        details.isEmpty && list == nil ? .absent : .present(Rare(details: details, list: list))
+    private static func box(_ details: ResultDetails, _ list: ListPart?, _ name: ScreenName?) -> Boxed<Rare> {
+        details.isEmpty && list == nil && name == nil
+            ? .absent : .present(Rare(details: details, list: list, otherName: name))
     }
+}
+
+/// The name that a check found. It is nearly always the user's own, which takes one bit.
+package enum FoundName: Hashable, Sendable {
+    case own
+    case other(ScreenName)
+
+    var other: ScreenName? { if case .other(let name) = self { name } else { nil } }
 }
 
 /// The bits of a row's first byte.
@@ -124,8 +144,11 @@ extension UserReference: Coded {
     }
 }
 
-/// Layout: ``Head``, the verdict with two more bits, name, account id, time, note, numbered fields, list.
+/// Layout: ``Head``, the verdict with four more bits, name, account id, time, note, numbered fields, list, other name.
 extension ReportedResult: Coded {
+    private static let verdictBits: UInt8 = 0x0F
+    private static let otherName: UInt8 = 0x10
+    private static let ownName: UInt8 = 0x20
     private static let hasFields: UInt8 = 0x40
     private static let follows: UInt8 = 0x80
 
@@ -135,11 +158,15 @@ extension ReportedResult: Coded {
         writer.byte(
             user.head | Head.hasTime.when(checkedAt != nil) | Head.hasNote.when(details.hasNote)
                 | Head.hasList.when(hasList))
-        writer.byte(verdict.rawValue | Self.follows.when(followsChecker) | Self.hasFields.when(details.hasFields))
+        let hasOtherName: Bool = _rare.isPresent && rare?.otherName != nil
+        writer.byte(
+            verdict.rawValue | Self.follows.when(followsChecker) | Self.hasFields.when(details.hasFields)
+                | Self.ownName.when(hasLeasedName) | Self.otherName.when(hasOtherName))
         user.writeBody(to: &writer)
         checkedAt?.write(to: &writer)
         details.write(to: &writer)
         if hasList { list?.write(to: &writer) }
+        if hasOtherName { rare?.otherName?.write(to: &writer) }
     }
 
     @inline(__always)
@@ -148,11 +175,13 @@ extension ReportedResult: Coded {
         let user = try UserReference(head: head, body: &reader)
         try self.init(
             screenName: user.screenName, accountID: user.accountID,
-            verdict: Verdict(rawValue: second & ~(Self.follows | Self.hasFields)).orMalformed(),
+            verdict: Verdict(rawValue: second & Self.verdictBits).orMalformed(),
             followsChecker: second.has(Self.follows), checkedAt: reader.take(if: head.has(Head.hasTime)),
             details: ResultDetails(
                 from: &reader, hasNote: head.has(Head.hasNote), hasFields: second.has(Self.hasFields)),
             list: reader.take(if: head.has(Head.hasList)))
+        hasLeasedName = second.has(Self.ownName)
+        if second.has(Self.otherName) { foundName = try .other(reader.take()) }
     }
 }
 

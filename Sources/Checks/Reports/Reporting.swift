@@ -12,11 +12,12 @@ final class Reporting {
     private let mismatches: MismatchRules
     private let judge: ReportJudge
     private let ending: LeaseEnding
+    private let identities: Identities
 
     init(
         context: ShardContext, channels: Channels, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
         leases: LeasesTable, observations: ObservationStore, datasets: Datasets, leaseReader: LeaseReader,
-        mismatches: MismatchRules, judge: ReportJudge, ending: LeaseEnding
+        mismatches: MismatchRules, judge: ReportJudge, ending: LeaseEnding, identities: Identities
     ) {
         self.context = context
         self.channels = channels
@@ -30,6 +31,7 @@ final class Reporting {
         self.mismatches = mismatches
         self.judge = judge
         self.ending = ending
+        self.identities = identities
     }
 
     /// Applies a report row by row. The lease ends when no user remains or `release` is set.
@@ -85,6 +87,7 @@ final class Reporting {
     /// Writes the accepted rows as one record, updates the counters and emits events.
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
         for found in report.accounts { try mismatches.note(found, by: lease) }
+        identities.note(report.sightings)
         tasks.queues.count(report.service) {
             $0.leased -= report.failed
             $0.failed += report.failed

@@ -38,6 +38,12 @@ package struct ResultDetails: Hashable, Sendable {
     /// Whether the platform gave far fewer names than the profile counts. Such a list does not show that a name has left.
     var isListShort: Bool { flags.contains("listShort") }
 
+    /// Whether the account asks not to be shown to viewers who are logged out.
+    var isOptedOut: Bool { hasFields && flags.contains("optedOut") }
+
+    /// The length of a skipped list, according to the account's profile.
+    var listSize: Int? { if case .number(let size) = self["listSize"] { size } else { nil } }
+
     /// The named fields without the one that stores the flags.
     package var fieldsBesideFlags: [EventRecord.Detail] { fields?.filter { $0.name != Self.flagsField } ?? [] }
 

@@ -27,10 +27,12 @@ final class Redecision {
     private let mismatches: MismatchRules
     private let graph: Graph
     private let datasets: Datasets
+    private let identities: Identities
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
-        observations: ObservationStore, mismatches: MismatchRules, graph: Graph, datasets: Datasets
+        observations: ObservationStore, mismatches: MismatchRules, graph: Graph, datasets: Datasets,
+        identities: Identities
     ) {
         self.context = context
         self.users = users
@@ -40,6 +42,7 @@ final class Redecision {
         self.mismatches = mismatches
         self.graph = graph
         self.datasets = datasets
+        self.identities = identities
     }
 
     /// Stores the mark, and decides again on `users`, which were read before.
@@ -60,7 +63,7 @@ final class Redecision {
         guard reported.contains(where: { $0.lease == pass.lease.id && work.includes($0.at) }) else { return false }
         let isRenamed = try mismatches.current(of: user.uid).contains { $0.account != user.account }
         if isRenamed != user.possiblyRenamed {
-            try users.flagRenamed(user.uid, isRenamed)
+            try users.mark(user.uid, .mismatch, isRenamed)
             users.totals.possiblyRenamed += isRenamed ? 1 : -1
         }
         return true
@@ -70,11 +73,17 @@ final class Redecision {
         let observed = try user.tasks.compactMap { $0.service == pass.service ? try observations.reloaded($0) : nil }
         let current = CurrentVerdict(observed, service: pass.service)
         datasets.noteChange(ofUser: user.user.uid)
+        if observed.contains(where: { $0.observations.contains(where: \.row.identifies) }) || !user.user.marks.isEmpty {
+            identities.noteRedecision(of: user.user.uid)
+        }
         tasks.queues.count(pass.service) { counts in
             if let old = user.current.verdict { counts.byVerdict[Int(old.rawValue)] -= 1 }
             if let new = current.verdict { counts.byVerdict[Int(new.rawValue)] += 1 }
         }
         if current.verdict == .listed { graph.noteChange(of: graph.ownerID(user.user.uid, pass.service)) }
+        if current.verdict == .skipped || user.current.verdict == .skipped {
+            graph.noteSkipping(of: graph.ownerID(user.user.uid, pass.service))
+        }
         guard let task = observed.last, let first = task.bucket, var edit = try takeEdit(of: first, &pass) else {
             return
         }

@@ -80,7 +80,7 @@ struct BucketMixer {
     }
 
     private func isFiller(_ entry: ReadyBuckets.Entry) -> Bool {
-        entry.isFresh && !buckets.exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
+        entry.isFresh && !buckets.isBarred(order, from: entry)
     }
 
     /// Fills the bucket with new users. Users that were leased before pass on their attempts, so they are not mixed with
@@ -123,7 +123,8 @@ struct BucketMixer {
     }
 
     private func isAvailable(_ row: KnownAnswers.Row) throws -> Bool {
-        guard try !trust.known.wasShown(row.uid, to: order.client) else { return false }
+        guard order.isByID || !row.answer.user.screenName.isID, try !trust.known.wasShown(row.uid, to: order.client)
+        else { return false }
         if let last = row.last, try tasks.status(of: last).outcome.isWaiting { return false }
         // A user that is on the list anyway is first checked like any other.
         guard let user = try users.find(row.answer.user.screenName),

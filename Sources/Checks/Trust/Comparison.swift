@@ -42,9 +42,10 @@ final class Comparison {
         row.needsSecond = !standsAlone
     }
 
-    /// Records how an observation compares with the earlier ones. Conditional results are no evidence.
+    /// Records how an observation compares with the earlier ones. Conditional results are no evidence, and neither is
+    /// an opting out that one of the two could not see.
     func compare(_ own: Observation, with others: [Observation], decides: Bool) {
-        let earlier = others.filter { !$0.row.isConditional }
+        let earlier = others.filter { !$0.row.isConditional && !$0.yields(to: own) && !own.yields(to: $0) }
         guard !earlier.isEmpty, !own.row.isConditional else { return }
         let all = earlier + [own]
         for vote in earlier {
@@ -100,5 +101,5 @@ final class Comparison {
 
 extension [Observation] {
     /// Whether some of them disagree.
-    var isDisputed: Bool { dropFirst().contains { !$0.row.agrees(with: self[0].row) } }
+    var isDisputed: Bool { dropFirst().contains { $0.differs(from: self[0]) } }
 }

@@ -72,10 +72,16 @@ final class HeldUsers {
             bucket[position].endLease()
             positions[voters, default: []].append(position)
         }
+        // Fewer clients can confirm the users without a name, so those are held apart.
+        let entries: [BucketUsers.Entry] = try buckets.users.hasNameless() ? buckets.bucketUsers(bucket).entries : []
+        let nameless: Set<Int> = Set(entries.indices.filter { entries[$0].user?.screenName.isID == true })
         for (voters, positions) in positions.sorted(by: { $0.value[0] < $1.value[0] }) {
-            var builder = try BucketBuilder(.held, Marking(service: service.name, lane: lane), in: buckets)
-            try builder.move(positions, from: &bucket)
-            try trust.confirmations.add(voters, of: try builder.finish().first)
+            for part in [positions.filter { !nameless.contains($0) }, positions.filter(nameless.contains)]
+            where !part.isEmpty {
+                var builder = try BucketBuilder(.held, Marking(service: service.name, lane: lane), in: buckets)
+                try builder.move(part, from: &bucket)
+                try trust.confirmations.add(voters, of: try builder.finish().first)
+            }
         }
     }
 
@@ -108,7 +114,7 @@ final class HeldUsers {
         for entry in entries {
             guard room > 0 else { break }
             guard let voters = trust.confirmations.voters[entry.first], isIndependent(order, of: voters, settings),
-                !buckets.exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
+                !buckets.isBarred(order, from: entry)
             else { continue }
             let seconds = Int(context.now.milliseconds - entry.epoch) / 1000
             let trustedVoters = voters.all.count { trusted.contains($0.client) }

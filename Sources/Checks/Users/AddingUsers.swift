@@ -102,10 +102,12 @@ final class AddingUsers {
     private let mismatches: MismatchRules
     private let erasure: Erasure
     private let discovery: Discovery
+    private let keys: UserKeys
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, trust: TrustStore,
-        graph: Graph, marker: TaskMarker, mismatches: MismatchRules, erasure: Erasure, discovery: Discovery
+        graph: Graph, marker: TaskMarker, mismatches: MismatchRules, erasure: Erasure, discovery: Discovery,
+        keys: UserKeys
     ) {
         self.context = context
         self.users = users
@@ -117,6 +119,7 @@ final class AddingUsers {
         self.mismatches = mismatches
         self.erasure = erasure
         self.discovery = discovery
+        self.keys = keys
     }
 
     /// Adds users, and marks them if asked; existing users are not duplicated. Users of another platform than the
@@ -129,23 +132,24 @@ final class AddingUsers {
         var tally = UserTally()
 
         var returned: [NameState] = []
-        for (row, reference) in references.enumerated() {
+        for case (let row, var reference) in references.enumerated() {
+            if let id = reference.screenName.id { reference.accountID = id }
             let platform = reference.screenName.platform
             let queue = platform == markingPlatform ? markingQueue : nil
             let isUnsuitable = markingQueue != nil && queue == nil
             let generation = try users.tombstones.generation(of: reference.screenName) + 1
-            guard try erasure.allowsAdding(reference.screenName, hasTombstone: generation > 1, returned: &returned)
-            else {
+            guard try erasure.allowsAdding(reference, hasTombstone: generation > 1, returned: &returned) else {
                 tally.blocked.append(row)
                 continue
             }
+            let isPassedOn: Bool = try !replacingAccounts && keys.freeFormerName(for: reference)
             let key = queue.map { TaskKey(queue: $0, number: tasks.queues[$0].next) }
             let uid = users.nextUID
             if try users.add(reference, at: context.now, last: key, generation: generation) {
                 tally.added += 1
                 if isUnsuitable { tally.unsuitable += 1 }
                 users.totals.addUsers(1, of: platform)
-                if generation > 1 { users.totals.deleted -= 1 }
+                if generation > 1, !isPassedOn { users.totals.deleted -= 1 }
                 if let queue {
                     try tasks.append(uid: uid, to: queue, previous: nil)
                     fresh += 1
@@ -184,7 +188,7 @@ final class AddingUsers {
         try trust.known.noteUse(in: service)
         var tally = UserTally()
         for case (let row, var answer) in answers.enumerated() {
-            guard try !graph.deleted.entry(graph.key(answer.user.screenName)).isBlocked else {
+            guard try !graph.isBlocked(answer.user) else {
                 tally.blocked.append(row)
                 continue
             }

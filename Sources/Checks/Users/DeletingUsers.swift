@@ -10,11 +10,13 @@ final class DeletingUsers {
     private let graph: Graph
     private let datasets: Datasets
     private let erasure: Erasure
+    private let identities: Identities
+    private let sightings: SightingReader
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
         observations: ObservationStore, trust: TrustStore, mismatches: MismatchRules, graph: Graph, datasets: Datasets,
-        erasure: Erasure
+        erasure: Erasure, identities: Identities, sightings: SightingReader
     ) {
         self.context = context
         self.users = users
@@ -26,16 +28,26 @@ final class DeletingUsers {
         self.graph = graph
         self.datasets = datasets
         self.erasure = erasure
+        self.identities = identities
+        self.sightings = sightings
     }
 
     /// Deletes a user's name, observations and verdicts. A tombstone remains, and an empty row that keeps task ranges
     /// contiguous.
-    func delete(_ name: ScreenName) throws -> Outcome {
+    ///
+    /// With an id, the other shards delete the account too, under whatever name they have it.
+    ///
+    /// - Parameter account: the id, for a name that is no user or whose user has none.
+    func delete(_ name: ScreenName, as account: AccountID? = nil) throws -> Outcome {
         let wasKnown = try deleteKnown(name)
         guard let user = try users.find(name) else {
+            if let account { return try delete(account, names: [name]) }
             return wasKnown
                 ? try erasure.nameDeleted(name) : .refused(graph.isInUse ? .possiblyListed : .unknownUser)
         }
+        let id: AccountID? = context.hasAccounts ? user.account ?? account : nil
+        let names: [ScreenName] = try id == nil ? [] : [name] + sightings.allNames(of: user)
+        try identities.forgetTwins(of: user)
         let chain = try tasks.chain(from: user.last)
         var seen: Set<ServiceName> = []
         for task in chain {
@@ -44,7 +56,7 @@ final class DeletingUsers {
         }
         for task in chain { try erase(task) }
         try datasets.userDeleted(user.uid)
-        try users.empty(user.uid)
+        try users.empty(user)
         try users.tombstones.add(name, uid: user.uid, generation: user.generation, at: context.now)
         try mismatches.table.erase(user.uid)
         try observations.streaks.erase(user.uid)
@@ -52,7 +64,15 @@ final class DeletingUsers {
         users.totals.addUsers(-1, of: name.platform)
         if user.last == nil { users.totals.unmarked -= 1 }
         users.totals.deleted += 1
-        return try erasure.userDeleted(name, uid: user.uid)
+        try erasure.deleteLists(of: user.uid)
+        guard let id else { return try erasure.nameDeleted(name) }
+        return try delete(id, names: names)
+    }
+
+    private func delete(_ account: AccountID, names: [ScreenName]) throws -> Outcome {
+        let deletion: AccountDeletion = try erasure.deletion(of: account, names: names)
+        identities.announce(deletion)
+        return .accountDeleted(deletion)
     }
 
     /// Deletes the known answers of that name, and what clients said about them. Returns whether there were any.

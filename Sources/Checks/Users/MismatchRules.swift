@@ -10,10 +10,11 @@ final class MismatchRules {
     private let revertMarks: RevertMarks
     private let marker: TaskMarker
     private let datasets: Datasets
+    private let identities: Identities
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        revertMarks: RevertMarks, marker: TaskMarker, datasets: Datasets
+        revertMarks: RevertMarks, marker: TaskMarker, datasets: Datasets, identities: Identities
     ) {
         self.context = context
         self.users = users
@@ -23,13 +24,14 @@ final class MismatchRules {
         self.revertMarks = revertMarks
         self.marker = marker
         self.datasets = datasets
+        self.identities = identities
         table = AccountMismatches(sql: context.sql)
     }
 
     /// Notes that a client found another account under a user's name (N14).
     func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
         if found.flagsUser, let user = try users.find(uid: found.uid), !user.possiblyRenamed {
-            try users.flagRenamed(user.uid)
+            try users.mark(user.uid, .mismatch)
             users.totals.possiblyRenamed += 1
         }
         datasets.noteChange(ofUser: found.uid)
@@ -83,25 +85,31 @@ final class MismatchRules {
     }
 
     /// Merges an imported account id into a user. It fills a missing id or completes a rounded one. It replaces a
-    /// different id only if `replacing` is set. A rounded id never replaces the exact one.
+    /// different id only if `replacing` is set, or if a check has found that one. A rounded id never replaces the exact one.
     ///
     /// - Returns: the updated user, or `nil` if the ids conflict.
     func joined(_ user: UserRow, _ account: AccountID, replacing: Bool) throws -> UserRow? {
         if let known = user.account {
             if account.isRounded(from: known) { return user }
             if account == known {
+                // No revert can take it back any more.
+                if user.marks.contains(.foundID) { try users.mark(user.uid, .foundID, false) }
                 guard replacing, user.possiblyRenamed else { return user }
             } else {
-                guard replacing || known.isRounded(from: account) else { return nil }
+                guard replacing || known.isRounded(from: account) || user.marks.contains(.foundID) else { return nil }
             }
         }
-        try users.setAccount(user.uid, account)
+        var changed: UserRow = user
+        try users.setAccount(&changed, account)
+        try identities.noteNewID(of: changed, before: user.account)
         try buckets.forgetNames(of: user)
         datasets.noteChange(ofUser: user.uid)
         if user.possiblyRenamed { users.totals.possiblyRenamed -= 1 }
         if user.account != nil {
             try table.correct(user.uid, to: account, at: context.now)
-            try checkAgain(user)
+            try checkAgain(user, isOtherAccount: user.marks.contains(.foundID) && user.account != account)
+        } else if context.hasAccounts {
+            try checkAgain(user, isOtherAccount: false)
         }
         return try users.find(uid: user.uid)
     }
@@ -130,8 +138,8 @@ final class MismatchRules {
     }
 
     /// Retries a user whose account id was corrected. Failed tasks are requeued, and the clients that reported a
-    /// mismatch may lease the user again.
-    private func checkAgain(_ user: UserRow) throws {
+    /// mismatch may lease the user again. A name that did not exist is requeued too: the account may have another one.
+    private func checkAgain(_ user: UserRow, isOtherAccount: Bool) throws {
         let reporters = Set(try table.all(of: user.uid).map(\.client)).sorted()
         var seen: Set<ServiceName> = []
         for task in try tasks.chain(from: user.last) {
@@ -140,7 +148,9 @@ final class MismatchRules {
             for client in reporters { try buckets.exclusions.lift(client, from: task.key) }
             try putBack(task.key)
             let marking = Marking(service: service, lane: tasks.lane(of: task.key))
-            guard try tasks.status(of: task.key).state == .failed, context.refusal(for: marking) == nil,
+            let status: TaskStatus = try tasks.status(of: task.key)
+            let wasMissing: Bool = context.hasAccounts && status.outcome.verdict == .nonexistent
+            guard status.state == .failed || wasMissing || isOtherAccount, context.refusal(for: marking) == nil,
                 let current = try users.find(uid: user.uid)
             else { continue }
             _ = try marker.recheck(current, marking, try tasks.queues.queue(marking))

@@ -1,3 +1,4 @@
+import Coding
 import Cryptography
 import ShardStore
 
@@ -22,6 +23,8 @@ final class Tombstones {
 
     /// The first 64 bits of the keyed hash.
     func shortHash(_ bytes: [UInt8]) -> Int64 { Self.shortened(key.code(for: bytes)) }
+
+    func key(_ name: ScreenName) -> NameKey { shortHash(name.ascii.withBytes { Array($0) }) }
 
     /// The short hashes of deleted names, in unsigned order.
     func shortHashes(after last: Int64, limit: Int) throws -> [Int64] {

@@ -75,6 +75,9 @@ final class TraceReader {
             for observation in said {
                 var details: [EventRecord.Detail] = [.init(name: "verdict", value: .text(observation.row.verdict.name))]
                 if observation.row.followsChecker { details.append(.init(name: "followsChecker", value: .flag(true))) }
+                if case .other(let name) = observation.row.foundName {
+                    details.append(.init(name: "currentName", value: .text(name.folded)))
+                }
                 details += observation.row.details.traced
                 events.append(event("reported", observation.at, details))
                 for period in observation.reverts {

@@ -9,10 +9,11 @@ final class UserReader {
     private let mismatches: MismatchRules
     private let graph: Graph
     private let discovery: Discovery
+    private let sightings: SightingReader
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, observations: ObservationStore,
-        mismatches: MismatchRules, graph: Graph, discovery: Discovery
+        mismatches: MismatchRules, graph: Graph, discovery: Discovery, sightings: SightingReader
     ) {
         self.context = context
         self.users = users
@@ -21,6 +22,7 @@ final class UserReader {
         self.mismatches = mismatches
         self.graph = graph
         self.discovery = discovery
+        self.sightings = sightings
     }
 
     /// A user with its tasks and verdicts; with `asOf`, the verdicts that were valid then.
@@ -48,6 +50,7 @@ final class UserReader {
             accountMismatches: user.possiblyRenamed
                 ? try mismatches.current(of: user.uid).filter { $0.account != user.account } : [])
         record.mayHaveRelations = graph.isInUse
+        record.currentName = try sightings.newName(of: user)
         record.depth = try discovery.depth(of: user)
         return .user(record)
     }
@@ -55,6 +58,15 @@ final class UserReader {
     /// The lane shown in the API. A task that was marked urgent while leased is shown as urgent.
     private func shownLane(_ status: TaskStatus) -> Lane {
         status.outcome.isWaiting && status.outcome.raised ? .urgent : tasks.lane(of: status.key)
+    }
+
+    /// Listings have only valid names. A user without one stands under the name that was found, unless a twin does.
+    private func listed(_ user: UserRow) throws -> UserReference? {
+        guard user.name?.isID == true else { return user.reference }
+        guard let name = try sightings.newName(of: user), try !sightings.isListedByTwin(user, as: name) else {
+            return nil
+        }
+        return UserReference(screenName: name, accountID: user.account)
     }
 
     /// The list item of a user for one service.
@@ -73,7 +85,9 @@ final class UserReader {
         let (rows, next) = try scan(page, prefix: filter.prefix)
         var items: [UserListItem] = []
         for (position, user) in rows.enumerated() {
-            guard let reference = user.reference, user.possiblyRenamed || !filter.possiblyRenamed else { continue }
+            guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .twins]),
+                filter.prefix == nil || user.name?.isID == false, let reference = try listed(user)
+            else { continue }
             // As in the counts: a user that the service cannot mark is not one of its unmarked users.
             if filter.state == .unmarked, reference.screenName.platform != context.platform(of: filter.service) {
                 continue
@@ -95,7 +109,7 @@ final class UserReader {
         let (rows, next) = try scan(Page(after: page.after, limit: page.limit), prefix: nil, limit: page.limit)
         var items: [ExportRow] = []
         for user in rows {
-            guard let reference = user.reference else { continue }
+            guard let reference = try listed(user) else { continue }
             let last: TaskKey? = try tasks.latest(of: user, service: service)
             let state: TaskState = try last.map { try tasks.status(of: $0).state } ?? .unmarked
             let current: VerdictRecord? = try observations.currentRecord(upTo: last, service: service)
@@ -109,6 +123,10 @@ final class UserReader {
             {
                 let findings = try Findings(of: user, for: service, in: observations)
                 (row.flags, row.unconfirmedVerdict) = (findings.flags, findings.unconfirmed?.row.verdict)
+            }
+            if let name = try sightings.newName(of: user), name != reference.screenName {
+                row.flags.insert(.renamed)
+                row.currentName = name
             }
             items.append(row)
         }

@@ -16,6 +16,8 @@ package struct UserRecord: Hashable, Sendable, PackedRecord {
     package var accountMismatches: [AccountMismatch]
     /// The user's distance from those that an operator marked; `nil` if it was not discovered and has no list.
     package var depth: Int?
+    /// The name that the last check found, if it is not the user's key.
+    package var currentName: ScreenName?
     /// Whether the cluster has lists.
     package var mayHaveRelations = false
     /// The shards that could not be asked for relations. The caller's node sets it.
@@ -70,7 +72,21 @@ package struct UserRecord: Hashable, Sendable, PackedRecord {
         }
         record.accountMismatches = try coder.next(\.accountMismatches)
         if record.mayHaveRelations { record.depth = try coder.next(\.depth) }
+        record.currentName = try coder.trailing(\.currentName)
         return record
+    }
+
+    /// Adds the verdicts of another user with the same id, so that the account has one history.
+    package mutating func addHistory(of twin: UserRecord) {
+        verdicts = (verdicts + twin.verdicts).enumerated()
+            .sorted { ($0.element.validFrom, $0.offset) < ($1.element.validFrom, $1.offset) }.map(\.element)
+        var following: [ServiceName: Timestamp] = [:]
+        for index in verdicts.indices.reversed() {
+            if let next = following[verdicts[index].service] {
+                verdicts[index].validTo = min(verdicts[index].validTo ?? next, next)
+            }
+            if !verdicts[index].conditional { following[verdicts[index].service] = verdicts[index].validFrom }
+        }
     }
 }
 

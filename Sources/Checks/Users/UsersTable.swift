@@ -11,14 +11,49 @@ struct UserRow {
     /// The user's latest task, of any service.
     var last: TaskKey?
     var generation: Int64
-    /// A result named another account id.
-    var possiblyRenamed: Bool
+    var marks: Marks
+    var past: UserPast = UserPast()
 
+    /// The bits are stored: never move them.
+    struct Marks: OptionSet {
+        let rawValue: Int
+
+        /// A result named another account id.
+        static let mismatch: Marks = Marks(rawValue: 1)
+        /// The id is from a check, so a revert can take it back.
+        static let foundID: Marks = Marks(rawValue: 2)
+        /// The last check found another name than ``UserRow/ownName``.
+        static let renamed: Marks = Marks(rawValue: 4)
+        /// Other users have the same id.
+        static let twins: Marks = Marks(rawValue: 8)
+        fileprivate static let past: Marks = Marks(rawValue: 16)
+    }
+
+    var possiblyRenamed: Bool { marks.contains(.mismatch) }
     var reference: UserReference? { name.map { UserReference(screenName: $0, accountID: account) } }
+    /// The name under which it came; `nil` if it came as an id.
+    var ownName: ScreenName? { name?.isID == true ? past.formerName : name }
+}
+
+/// What only a few users have.
+struct UserPast: Equatable, PackedRecord {
+    /// The name that it gave up for its id.
+    var formerName: ScreenName?
+    /// The numbers of the leases that may have shown an id which was taken back since. Their results do not count.
+    var doubtedLeases: Range<Int64> = 0..<0
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        let name: ScreenName? = try coder.next(\.formerName)
+        let (first, end) = try (coder.next(\.doubtedLeases.lowerBound), coder.next(\.doubtedLeases.upperBound))
+        try coder.require(first <= end, "leases")
+        return Self(formerName: name, doubtedLeases: first..<end)
+    }
 }
 
 /// The users, append-only in order of arrival, with their totals and the tombstones of the deleted ones.
 final class UsersTable {
+    static let pastsTable: String = "CREATE TABLE user_pasts(uid INTEGER PRIMARY KEY, past BLOB NOT NULL) STRICT;"
+
     let tombstones: Tombstones
     var totals: UserTotals
     private var savedTotals: UserTotals
@@ -26,6 +61,8 @@ final class UsersTable {
     private let queues: TaskQueues
     private let sql: StatementCache
     private(set) var nextUID: Int64
+    /// The answer of ``hasNameless()``, while it is known.
+    private var knowsNameless: Bool?
 
     init(_ context: ShardContext, queues: TaskQueues) throws {
         self.context = context
@@ -53,6 +90,7 @@ final class UsersTable {
             user.accountID, at, last?.rawValue ?? 0, generation)
         guard added == 1 else { return false }
         nextUID += 1
+        if user.screenName.isID { knowsNameless = true }
         return true
     }
 
@@ -61,6 +99,20 @@ final class UsersTable {
     }
 
     func find(uid: Int64) throws -> UserRow? { try sql.first("SELECT * FROM users WHERE uid = ?", uid, read: user) }
+
+    /// Whether any user has a key of the form `id:ID`.
+    func hasNameless() throws -> Bool {
+        let found: Bool = try knowsNameless ?? sql.exists("SELECT 1 FROM users WHERE name > 'id:' AND name < 'id;'")
+        knowsNameless = found
+        return found
+    }
+
+    /// The users in the range that have an id.
+    func identified(_ uids: Range<Int64>) throws -> [UserRow] {
+        try sql.all(
+            "SELECT * FROM users WHERE uid >= ? AND uid < ? AND account NOT NULL ORDER BY uid", uids.lowerBound,
+            uids.upperBound, read: user)
+    }
 
     /// Users `first...last` by uid, deleted ones included, at most `limit`.
     func users(_ uids: ClosedRange<Int64>, limit: Int = Int.max) throws -> [UserRow] {
@@ -97,23 +149,42 @@ final class UsersTable {
     }
 
     /// Sets the account id and clears `possiblyRenamed`.
-    func setAccount(_ uid: Int64, _ account: AccountID) throws {
-        try sql.run("UPDATE users SET account = ?, flags = 0 WHERE uid = ?", account, uid)
+    func setAccount(_ user: inout UserRow, _ account: AccountID?, isFound: Bool = false) throws {
+        user.account = account
+        user.marks.subtract([.mismatch, .foundID])
+        if isFound, account != nil { user.marks.insert(.foundID) }
+        try sql.run("UPDATE users SET account = ?, flags = ? WHERE uid = ?", account, user.marks.rawValue, user.uid)
     }
 
-    func flagRenamed(_ uid: Int64, _ isRenamed: Bool = true) throws {
-        try sql.run("UPDATE users SET flags = ? WHERE uid = ?", isRenamed, uid)
+    func mark(_ uid: Int64, _ marks: UserRow.Marks, _ isSet: Bool = true) throws {
+        try sql.run(
+            "UPDATE users SET flags = flags & ~? | ? WHERE uid = ?", marks.rawValue, isSet ? marks.rawValue : 0, uid)
+    }
+
+    /// Stores the user's key and its past.
+    func saveNameAndPast(of user: inout UserRow) throws {
+        user.marks.insert(.past)
+        try sql.run("UPDATE users SET name = ?, flags = ? WHERE uid = ?", user.name, user.marks.rawValue, user.uid)
+        try sql.run("REPLACE INTO user_pasts VALUES(?, ?)", user.uid, user.past.encoded())
+        knowsNameless = nil
     }
 
     /// Erases the personal data of a row.
-    func empty(_ uid: Int64) throws {
-        try sql.run("UPDATE users SET name = NULL, account = NULL, added = 0, flags = 0 WHERE uid = ?", uid)
+    func empty(_ user: UserRow) throws {
+        try sql.run("UPDATE users SET name = NULL, account = NULL, added = 0, flags = 0 WHERE uid = ?", user.uid)
+        if user.marks.contains(.past) { try sql.run("DELETE FROM user_pasts WHERE uid = ?", user.uid) }
+        knowsNameless = nil
     }
 
     private func user(_ row: StoredRow) throws -> UserRow {
-        try UserRow(
+        var user: UserRow = try UserRow(
             uid: row[0], name: row[1], account: row[2], added: row[3],
             last: row.column(4).integer == 0 ? nil : queues.key(in: row, at: 4), generation: row[5],
-            possiblyRenamed: row.count(6) & 1 != 0)
+            marks: UserRow.Marks(rawValue: row.count(6)))
+        guard user.marks.contains(.past) else { return user }
+        let past: UserPast? = try sql.first("SELECT past FROM user_pasts WHERE uid = ?", user.uid) { try $0.record(0) }
+        try row.require(past != nil, at: 6)
+        user.past = past ?? UserPast()
+        return user
     }
 }

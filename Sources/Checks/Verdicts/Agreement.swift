@@ -10,6 +10,16 @@ struct Observation {
     /// Orders the leases of a shard. Not set before the observation is stored.
     var leaseNumber: Int64 = 0
     var reverts: [RevertPeriod] = []
+    /// Whether its client asks by id. Only such a client is known to see that an account has opted out.
+    var isByID: Bool = false
+
+    /// Whether this client could not see that the account has opted out, as the other found.
+    func yields(to other: Observation) -> Bool { !isByID && other.isByID && other.row.details.isOptedOut }
+
+    /// Whether the two contradict each other.
+    func differs(from other: Observation) -> Bool {
+        !row.agrees(with: other.row) && !yields(to: other) && !other.yields(to: self)
+    }
 
     var isReverted: Bool { reverts.contains { $0.until == nil } }
 
@@ -38,7 +48,8 @@ struct Quorum {
         let row = observation.row
         guard !row.isConditional, !row.ignored.contains(observation.client) else { return nil }
         let agreeing = votes.filter {
-            !$0.row.isConditional && $0.row.agrees(with: row) && !row.ignored.contains($0.client)
+            !$0.row.isConditional && ($0.row.agrees(with: row) || $0.yields(to: observation))
+                && !row.ignored.contains($0.client)
         }
         return agreeing.count >= max(redundancy, row.needsSecond ? 2 : 1) ? agreeing : nil
     }

@@ -54,7 +54,7 @@ struct Findings {
     }
 
     /// Whether the undecided votes differ.
-    var isDisputed: Bool { undecided.dropFirst().contains { !$0.row.agrees(with: undecided[0].row) } }
+    var isDisputed: Bool { undecided.dropFirst().contains { $0.differs(from: undecided[0]) } }
 
     /// The result that waits for a second client.
     var unconfirmed: Observation? { isDisputed ? nil : undecided.last }
@@ -143,8 +143,10 @@ private struct DecisionReader {
 
 extension Observation {
     /// Whether it is in force, and about the account that the user stands for now.
-    fileprivate func counts(for user: UserRow, asOf: Timestamp?) -> Bool {
-        guard !isReverted, asOf.map({ at <= $0 }) ?? true else { return false }
+    func counts(for user: UserRow, asOf: Timestamp?) -> Bool {
+        guard !isReverted, asOf.map({ at <= $0 }) ?? true, !user.past.doubtedLeases.contains(leaseNumber) else {
+            return false
+        }
         guard let found = row.account, let stored = user.account else { return true }
         return found.isSameAccount(as: stored)
     }

@@ -6,6 +6,7 @@ struct ObservationRow: Equatable {
         var ignored: [ClientID] = []
         var list: ListSummary?
         var account: AccountID?
+        var otherName: ScreenName?
     }
 
     var position: Int
@@ -16,6 +17,7 @@ struct ObservationRow: Equatable {
     var followsChecker: Bool
     /// Whether it makes no verdict alone, whatever the bucket's redundancy is.
     var needsSecond = false
+    private var hasOwnName: Bool = false
 
     @inline(__always)
     init(_ result: ReportedResult, at position: Int) {
@@ -24,6 +26,7 @@ struct ObservationRow: Equatable {
         followsChecker = result.followsChecker
         checkedAt = result.checkedAt
         details = result.details
+        if let name = result.foundName { foundName = name }
     }
 
     /// The voters that were quarantined when it was reported. They do not help it to make a verdict.
@@ -46,10 +49,21 @@ struct ObservationRow: Equatable {
         set { changeRare { $0.account = newValue } }
     }
 
+    var foundName: FoundName? {
+        get { hasOwnName ? .own : _rare.isPresent ? rare?.otherName.map(FoundName.other) : nil }
+        set {
+            hasOwnName = newValue == .own
+            if newValue?.other != nil || _rare.isPresent { changeRare { $0.otherName = newValue?.other } }
+        }
+    }
+
+    /// Whether it says something that the user's row does not: an id, or a new name.
+    var identifies: Bool { _rare.isPresent && (rare?.account != nil || rare?.otherName != nil) }
+
     private mutating func changeRare(_ change: (inout Rare) -> Void) {
         var parts: Rare = rare ?? Rare()
         change(&parts)
-        rare = parts.ignored.isEmpty && parts.list == nil && parts.account == nil ? nil : parts
+        rare = parts == Rare() ? nil : parts
     }
 
     var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
@@ -57,14 +71,15 @@ struct ObservationRow: Equatable {
 
     /// Whether two clients found the same.
     func agrees(with other: ObservationRow) -> Bool {
-        verdict == other.verdict && verdict.schema.kind.agree(self, other)
+        if _rare.isPresent, let account, let found = other.account, account != found { return false }
+        return verdict == other.verdict && verdict.schema.kind.agree(self, other)
     }
 }
 
 /// The stored form of a report: one record with about two bytes per user. It is written by hand for speed.
 ///
 /// For each row: the number of positions skipped before it, one or two bytes of bits, and what they announce: the ignored
-/// clients, the account id, `checkedAt` as an offset from the report's time, the details. The verdict `listed` adds its
+/// clients, the account id, a new name, `checkedAt` as an offset from the report's time, the details. The verdict `listed` adds its
 /// ``ListSummary``.
 extension ObservationRow {
     private enum Head {
@@ -77,6 +92,8 @@ extension ObservationRow {
     }
 
     private enum More {
+        static let hasOwnName: UInt8 = 0x01
+        static let hasOtherName: UInt8 = 0x02
         static let hasAccount: UInt8 = 0x08
         static let needsSecond: UInt8 = 0x10
         static let hasIgnored: UInt8 = 0x20
@@ -117,6 +134,7 @@ extension ObservationRow {
         let more =
             More.needsSecond.when(needsSecond) | More.hasIgnored.when(hasIgnored)
             | More.hasFields.when(details.hasFields) | More.hasAccount.when(_rare.isPresent && account != nil)
+            | More.hasOwnName.when(hasOwnName) | More.hasOtherName.when(_rare.isPresent && rare?.otherName != nil)
         var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
         head |= Head.followsChecker.when(followsChecker) | Head.hasTime.when(checkedAt != nil)
         head |= Head.hasNote.when(details.hasNote) | Head.hasMore.when(more != 0)
@@ -124,6 +142,7 @@ extension ObservationRow {
         if more != 0 { writer.byte(more) }
         if more.has(More.hasIgnored) { writer.put(ignored) }
         if more.has(More.hasAccount), let account { writer.put(account) }
+        if more.has(More.hasOtherName), let name = rare?.otherName { writer.put(name) }
         if let checkedAt { writer.put(time.milliseconds &- checkedAt.milliseconds) }
         details.write(to: &writer)
         if verdict == .listed { writer.put(list) }
@@ -137,6 +156,8 @@ extension ObservationRow {
         needsSecond = more.has(More.needsSecond)
         if more.has(More.hasIgnored) { ignored = try reader.take() }
         if more.has(More.hasAccount) { account = try reader.take(AccountID.self) }
+        hasOwnName = more.has(More.hasOwnName)
+        if more.has(More.hasOtherName) { foundName = try .other(reader.take()) }
         if head.has(Head.hasTime) {
             checkedAt = try Timestamp(milliseconds: time.milliseconds &- reader.take(Int64.self))
         }

@@ -72,7 +72,7 @@ final class ObservationStore {
             for row in record.rows {
                 var observation = Observation(
                     client: lease.client, lease: lease.id, home: lease.home, at: record.at, row: row)
-                observation.leaseNumber = lease.number
+                (observation.leaseNumber, observation.isByID) = (lease.number, lease.isByID)
                 observation.reverts = marks.compactMap { $0.covers(start + row.position) ? $0.period : nil }
                 said[row.position, default: []].append(observation)
             }

@@ -18,7 +18,10 @@ package struct DatasetRowsCall: OperatorCall {
         self.rows = rows
     }
 
-    var needs: Needs { Needs(version: StateVersion.datasets) }
+    var needs: Needs {
+        Needs(
+            version: rows.contains { $0.user?.screenName.isID == true } ? StateVersion.accounts : StateVersion.datasets)
+    }
     var delivery: DeliveryOutcome { .unknown }
     var endsIfAbandoned: Bool { true }
 

@@ -306,7 +306,8 @@ struct LeaseExchange: Operation {
             lease: ask.lease, client: client, secret: secret, service: order.service, lane: ask.lane,
             allowance: ask.allowance, home: home, slot: ask.slot,
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
-            isProven: reserved?.isProven ?? false, network: order.source.network)
+            isProven: reserved?.isProven ?? false, network: order.source.network,
+            isByID: reserved?.isByID ?? false)
         node.propose(.grant(order), to: ask.lease.shard, then(.slot(position)))
     }
 

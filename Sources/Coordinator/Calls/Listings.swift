@@ -120,7 +120,12 @@ package struct RelationsCall: OperatorCall {
     package enum Subject: Sendable {
         case everyone
         /// Without a direction: first `out`, then `in`.
-        case user(ScreenName, RelationDirection?)
+        case account(AccountLocation, RelationDirection?)
+
+        /// A name that means nothing but itself.
+        package static func user(_ name: ScreenName, _ direction: RelationDirection?) -> Self {
+            .account(AccountLocation(name), direction)
+        }
     }
 
     private typealias Stage = (kind: ListingKind, scope: RelationQuery.Scope, shard: ShardID)
@@ -134,12 +139,14 @@ package struct RelationsCall: OperatorCall {
     private var found: [Relation] = []
     private var queries = 0
     private var isKnown: Bool
+    private var account: AccountID?
 
     package init(of subject: Subject, filter: RelationFilter, page: PageRequest) {
         self.subject = subject
         self.filter = filter
         self.page = page
-        isKnown = page.cursor != nil
+        if case .account(let found, _) = subject { account = found.account }
+        isKnown = page.cursor != nil || account != nil
     }
 
     var needs: Needs { Needs(version: StateVersion.relationsAndTrust, service: filter.service) }
@@ -162,9 +169,10 @@ package struct RelationsCall: OperatorCall {
     }
 
     private func allStages(in node: NodeContext) -> [Stage] {
-        guard case .user(let name, let direction) = subject else { return node.shards.map { (.edges, .all, $0) } }
-        let own: [Stage] = direction == .in ? [] : [(.relationsOut, .from(name), node.shard(of: name))]
-        return own + node.shards.map { (.relationsIn, .to(name), $0) }
+        guard case .account(let found, let direction) = subject else { return node.shards.map { (.edges, .all, $0) } }
+        let owner: ScreenName = found.listOwner
+        let own: [Stage] = direction == .in ? [] : [(.relationsOut, .from(owner), node.shard(of: owner))]
+        return own + node.shards.map { (.relationsIn, .to(found.name), $0) }
     }
 
     private mutating func skip(to bytes: [UInt8]) throws(Refusal) {
@@ -176,7 +184,7 @@ package struct RelationsCall: OperatorCall {
 
     /// Whether the remaining stages only serve to tell an unknown name from one that is known from lists alone.
     private var isOnlySearching: Bool {
-        if case .user(_, .out) = subject { stages.first?.kind == .relationsIn } else { false }
+        if case .account(_, .out) = subject { stages.first?.kind == .relationsIn } else { false }
     }
 
     private mutating func askNext(in node: inout NodeContext) throws(Refusal) {
@@ -184,7 +192,8 @@ package struct RelationsCall: OperatorCall {
         if let stage = stages.first, found.count < page.limit, queries < Limits.queriesPerPage || !isKnown {
             queries += 1
             let part = Page(after: after, limit: isOnlySearching ? 0 : page.limit - found.count)
-            return node.ask(.relations(RelationQuery(stage.scope, filter, part)), of: stage.shard, thenResume)
+            return node.ask(
+                .relations(RelationQuery(stage.scope, filter, part, account: account)), of: stage.shard, thenResume)
         }
         guard isKnown else { throw Refusal(.unknownUser) }
         let next = stages.first.map { ListingCursor(kind: $0.kind, shard: $0.shard, after: after).encoded() }

@@ -55,7 +55,10 @@ package struct UserCall: OperatorCall {
         _ scope: RelationQuery.Scope, of shard: ShardID, after cursor: [UInt8]? = nil, in node: inout NodeContext
     ) {
         let page = Page(after: cursor, limit: Limits.relationsInUser)
-        let query = RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true)
+        let knowsIDs: Bool = node.registry.stateVersion >= StateVersion.accounts
+        let query = RelationQuery(
+            scope, RelationFilter(asOf: asOf), page, wantsNewest: true, account: knowsIDs ? record?.user.accountID : nil
+        )
         outstanding += 1
         node.ask(.relations(query), of: shard, then(.searched(scope, shard)))
     }
@@ -78,18 +81,24 @@ package struct UserDeletionCall: OperatorCall {
     let name: ScreenName
     /// Whether imports refuse the name from now on.
     let blocks: Bool
+    /// The id of the account, if ``AccountCall`` has found one.
+    let account: AccountID?
     var outstanding = 0
     var isKnown = true
 
-    package init(name: ScreenName, blocks: Bool = false) { (self.name, self.blocks) = (name, blocks) }
+    package init(name: ScreenName, blocks: Bool = false, account: AccountID? = nil) {
+        (self.name, self.blocks, self.account) = (name, blocks, account)
+    }
 
-    var needs: Needs { (blocks ? Command.graph(.block(name, true)) : .deleteUser(name)).needs }
+    private var deletion: Command { account.map { .deleteAccount(name, $0) } ?? .deleteUser(name) }
+
+    var needs: Needs { (blocks && account == nil ? .graph(.block(name, true)) : deletion).needs }
     var delivery: DeliveryOutcome { .unknown }
     /// A later step could undo the caller's next request.
     var endsIfAbandoned: Bool { true }
 
     func begin(in node: inout NodeContext) {
-        guard blocks else { return send(.deleteUser(name), in: &node) }
+        guard blocks else { return send(deletion, in: &node) }
         node.admit(.graph(.block(name, true)), to: node.shard(of: name), then(.blocked))
     }
 
@@ -99,7 +108,7 @@ package struct UserDeletionCall: OperatorCall {
         switch step {
         case .blocked:
             try reply.expect(outcome: .done)
-            send(.deleteUser(name), in: &node)
+            send(deletion, in: &node)
         case .deleted where reply.refusal == .unknownUser:
             isKnown = false
             try removeName(in: &node)
@@ -109,9 +118,14 @@ package struct UserDeletionCall: OperatorCall {
             for shard in node.shards { node.ask(.relations(query), of: shard, then(.searched)) }
         case .deleted:
             if case .outcome(.done) = reply { return try conclude(in: &node) }
-            guard case .outcome(.nameDeleted(let deleted)) = reply else { throw reply.failure }
+            let adoption: Command =
+                switch reply {
+                case .outcome(.nameDeleted(let deleted)): .graph(.adopt(deleted))
+                case .outcome(.accountDeleted(let deleted)): .adoptDeletion(deleted)
+                default: throw reply.failure
+                }
             outstanding = node.shards.count
-            for shard in node.shards { node.propose(.graph(.adopt(deleted)), to: shard, then(.spread)) }
+            for shard in node.shards { node.propose(adoption, to: shard, then(.spread)) }
         case .searched:
             guard case .answer(.relations(let part)) = reply else { throw reply.failure }
             isKnown = isKnown || part.knowsName

@@ -121,7 +121,7 @@ struct Outboxes: Sendable {
             let pair = OutboxPair(source: source, target: event.target)
             emit(event.event, number: event.number, on: pair)
             guard isServing else { continue }
-            if case .compared(_, let evidence) = event.event, evidence.isRoutine {
+            if event.event.isRoutine {
                 agenda.schedule(.delivery(pair), after: Limits.routineDelay)
             } else {
                 deliver(pair, in: &agenda)
@@ -262,7 +262,7 @@ extension OutboxEvent {
     fileprivate var followsEveryReport: Bool {
         switch self {
         case .leaseEnded, .resultsAccepted: true
-        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped: false
+        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .account: false
         }
     }
 }

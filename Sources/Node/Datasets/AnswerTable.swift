@@ -82,8 +82,7 @@ package struct AnswerTable: Sendable {
             + added.map { column in
                 switch column {
                 case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
-                // No checker reports the name that it found.
-                case .currentName: Cell("")
+                case .currentName: Cell(row.answer?.currentName?.folded ?? "")
                 case .verdict: Cell(row.answer?.verdict?.name ?? "")
                 case .followings: Self.cell(row.answer?.followings)
                 case .followers: Self.cell(row.answer?.followers)

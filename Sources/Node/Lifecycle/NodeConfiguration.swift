@@ -23,6 +23,8 @@ package struct NodeConfiguration: Sendable {
     package var shards: Int
     /// Replicas of a shard.
     package var replicas: Int
+    /// The memory that the node aims to stay within, in MiB.
+    package var memory: Int = CommonLimits.usualMemoryBudget
     /// Whether to serve plain HTTP. Allowed only on loopback.
     package var insecureHTTP: Bool
     /// Peer addresses of members. A new node joins through them, and an existing node probes them for unreachable
@@ -42,6 +44,12 @@ package struct NodeConfiguration: Sendable {
     var rules: any NodeRules = StandardNodeRules()
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = PlatformAddress.bluesky
+
+    /// What the node needs beside the caches of its shards, in MiB: the program, connections, buffers and the log.
+    private static let fixedMemory: Int = 112
+
+    /// The page cache of each shard. A tenth of it is SQLite's own records of the pages.
+    func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }
 
     /// Creates a configuration.
     package init(

@@ -49,7 +49,7 @@ struct NodeServices: ServiceLifecycle.Service {
             let applier = ShardApplier(
                 shard: shard, folder: folder, keys: found.keys.forShards, cluster: found.identity.cluster,
                 on: threads.applier(ofShard: number), observer: observer, crashPoints: crashPoints,
-                rules: configuration.rules)
+                rules: configuration.rules, cacheKiB: configuration.cacheKiB(ofEach: found.identity.shards))
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }
             summaries[shard] = try await applier.open(generation: group.generation)

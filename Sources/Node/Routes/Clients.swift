@@ -47,8 +47,11 @@ extension Endpoints {
         guard let secret = SecretHash(ofSecret: given.secret.utf8) else {
             throw HTTPProblem.invalidFields("secret has an invalid format.", field: "secret")
         }
+        var capability: Checks.Capability? = given.capability.map { Checks.Capability($0) }
+        // During an upgrade the answer shows that it was not taken.
+        if !knowsAccounts { capability?.byID = false }
         let registration = Checks.Registration(
-            screenName: given.screenName, secret: secret, capability: given.capability.map { Checks.Capability($0) },
+            screenName: given.screenName, secret: secret, capability: capability,
             invited: false)
         let registered: Upserted<ClientRecord> = try await call.run(
             RegistrationCall(client: id, registration: registration, invite: given.invite.map(InviteLinks.invite)))
@@ -89,6 +92,7 @@ extension Checks.Capability {
         usersPerWindow = given.usersPerWindow ?? usersPerWindow
         windowSeconds = given.windowSeconds ?? windowSeconds
         maxBuckets = given.maxBuckets
+        byID = given.byID ?? false
         services = given.services?.compactMap { ServiceName($0) }
     }
 }
@@ -108,6 +112,7 @@ extension Client {
         capability.windowSeconds = record.capability.windowSeconds
         capability.maxBuckets = record.capability.maxBuckets
         capability.services = record.capability.services?.map(\.text)
+        if record.capability.byID { capability.byID = true }
         statistics = API.ClientStatistics(record.statistics)
         if isOwn, record.isAgreementSecret { statistics.agreementRate = nil }
         guard !isOwn, let measured = record.reliability else { return }

@@ -225,6 +225,7 @@ extension JSONWriter {
             }
             $0.field("flags", row.flags.text)
             $0.field("unconfirmedVerdict", orNull: row.unconfirmedVerdict?.name)
+            if let name = row.currentName { $0.field("currentName", plain: name.ascii) }
         }
     }
 

@@ -118,6 +118,7 @@ extension JSONWriter {
         field("maxConnections", ifPresent: lease.lists?.maxConnections)
         if let direction = registry?.service(lease.service)?.direction { field("direction", direction.rawValue) }
         if let registry, registry.stateVersion >= StateVersion.datasets { field("takesFlags", true) }
+        if let registry, registry.stateVersion >= StateVersion.accounts { field("takesIDs", true) }
         var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
         array("users") {
             for index in lease.users.indices {

@@ -29,6 +29,12 @@ extension Endpoints {
             for tally in try await call.run(all: zip(parts, markings).map { MarkCall($0.users ?? [], $1) }) {
                 sum.add(tally)
             }
+            let keys: [ScreenName] = try await takeKeys(of: &sum.unknown, call)
+            for (service, own) in try keys.isEmpty
+                ? [] : self.parts(of: keys, service: operation.service, ask: operation.ask)
+            {
+                sum.add(try await call.run(MarkCall(own ?? [], Marking(service: service, lane: markings[0].lane))))
+            }
         }
         let job: JobStatus? = if let id, !parts.isEmpty { try await status(of: id, for: call) } else { nil }
         return .with {
@@ -56,6 +62,12 @@ extension Endpoints {
             for tally in try await call.run(all: zip(parts, markings).map { RecheckCall($0.users ?? [], $1) }) {
                 sum.add(tally)
             }
+            let keys: [ScreenName] = try await takeKeys(of: &sum.unknown, call)
+            for (service, own) in try keys.isEmpty
+                ? [] : self.parts(of: keys, service: operation.service, ask: operation.ask)
+            {
+                sum.add(try await call.run(RecheckCall(own ?? [], Marking(service: service, lane: markings[0].lane))))
+            }
         }
         let job: JobStatus? = if let id, !parts.isEmpty { try await status(of: id, for: call) } else { nil }
         return .with {
@@ -66,6 +78,23 @@ extension Endpoints {
             $0.unsuitable = sum.unsuitable.inOrder(of: users ?? []).map(\.folded)
         }
     }
+
+    /// Takes the new names and the ids of accounts out of the names that no user has, and returns the keys of their users.
+    private func takeKeys(of unknown: inout [ScreenName], _ call: Call) async throws -> [ScreenName] {
+        let names: [ScreenName] = Set(unknown).sorted()
+        var keys: [ScreenName: ScreenName] = [:]
+        for start in stride(from: 0, to: names.count, by: Self.accountsAtOnce) {
+            let batch: ArraySlice<ScreenName> = names[start...].prefix(Self.accountsAtOnce)
+            for (name, found) in zip(batch, try await call.run(all: batch.map { AccountCall(name: $0) }))
+            where found.key != name {
+                keys[name] = found.key
+            }
+        }
+        unknown.removeAll { keys[$0] != nil }
+        return Set(keys.values).sorted()
+    }
+
+    private static let accountsAtOnce: Int = 64
 
     /// `nil` during an upgrade, while the shards keep no progress.
     private func jobID(_ chosen: String?) throws(MalformedCall) -> JobID? {
@@ -156,6 +185,7 @@ extension Counts {
             .with {
                 $0.underWay = found.underWay
                 $0.discovered = found.discovered
+                if found.skippedRelations > 0 { $0.skippedRelations = found.skippedRelations }
                 $0.leftOut = DiscoveryStop.allCases.reduce(into: [:]) { $0[$1.name] = found[$1] }
             }
         }

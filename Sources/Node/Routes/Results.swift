@@ -16,7 +16,7 @@ extension Endpoints {
         guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {
             throw MalformedCall(.tooLarge("One report may carry \(HTTPLimits.rowsPerReport) rows."))
         }
-        var report = ReportRows(capacity: given.count)
+        var report = ReportRows(capacity: given.count, takesIDs: knowsAccounts)
         for row in given.elements { report.judge(row) }
         let receipt = try await submit(&report, operation, call)
         return .with {
@@ -65,7 +65,10 @@ private struct ReportRows {
 
     private static let outcomes = Values.Service.Schema.users.verdicts
 
-    init(capacity: Int) {
+    private let takesIDs: Bool
+
+    init(capacity: Int, takesIDs: Bool) {
+        self.takesIDs = takesIDs
         rows.reserveCapacity(capacity)
         positions.reserveCapacity(capacity)
     }
@@ -88,13 +91,16 @@ private struct ReportRows {
         else {
             return reject(row.screenName.string, .invalidVerdict)
         }
-        if let index = row.list?.firstInvalidName(on: name.platform) {
+        if let index = row.list?.firstRefusedEntry(on: name.platform, takingIDs: takesIDs) {
             return reject(row.screenName.string, .invalidScreenName, field: "related[\(index)].screenName")
         }
         rows.append(
             ReportedResult(
                 screenName: name, accountID: row.accountID, verdict: verdict, followsChecker: row.followsChecker,
-                checkedAt: row.checkedAt, details: row.details, list: row.list?.part))
+                checkedAt: row.checkedAt, details: row.details, list: row.list?.part(on: name.platform)))
+        if takesIDs, let found = row.currentName, !found.isID, found.platform == name.platform {
+            rows[rows.count - 1].foundName = found == name ? .own : .other(found)
+        }
         positions.append(count)
     }
 
@@ -141,6 +147,7 @@ private struct ReportRow {
     var screenName = ShortText.empty
     var verdict = ShortText.empty
     var accountID: AccountID?
+    var currentName: ScreenName?
     var followsChecker = false
     var checkedAt: Timestamp?
     var details = ResultDetails()
@@ -163,6 +170,8 @@ private struct ReportRow {
             } else if key == "accountID" {
                 accountID = member.shortText.flatMap { AccountID($0) }
                 if accountID == nil { fault = "accountID" }
+            } else if key == "currentName" {
+                if let text = member.shortText { currentName = ScreenName(text) } else { fault = "currentName" }
             } else if key == "followsChecker" {
                 if let flag = member.boolean { followsChecker = flag } else { fault = "followsChecker" }
             } else if key == "checkedAt" {
@@ -208,13 +217,25 @@ private struct ReportRow {
 /// The fields that only a row of schema `users` has.
 private struct ListFields {
     private(set) var outcome = Values.Verdict.listed.name
-    /// `nil` stands for an invalid name.
-    private var related: [Checks.UserReference?] = []
+    /// A name is `nil` if it is missing or invalid.
+    private var related: [(name: ScreenName?, account: AccountID?)] = []
     private var number = 0
     private var isComplete = true
 
-    var part: Checks.ListPart {
-        Checks.ListPart(related: related.compactMap { $0 }, number: number, isLast: isComplete)
+    func part(on platform: Platform) -> Checks.ListPart {
+        Checks.ListPart(related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
+    }
+
+    /// An entry goes by its id if it has no valid name. With neither it is left out.
+    private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> Checks
+        .UserReference?
+    {
+        if let account = entry.account, account.platform != platform { return nil }
+        if let name = entry.name, name.platform == platform, !name.isID {
+            return Checks.UserReference(screenName: name, accountID: entry.account)
+        }
+        guard let account = entry.account ?? entry.name?.id, account.platform == platform else { return nil }
+        return Checks.UserReference(screenName: ScreenName(id: account), accountID: account)
     }
 
     /// The field that announces names although the outcome says that there is no list.
@@ -223,7 +244,12 @@ private struct ListFields {
         return !related.isEmpty ? "related" : isComplete ? nil : "complete"
     }
 
-    func firstInvalidName(on platform: Platform) -> Int? { related.firstIndex { $0?.screenName.platform != platform } }
+    /// A bad entry costs no other one. But a list that begins with bad entries alone comes from a faulty checker, and
+    /// must not pass for an empty one.
+    func firstRefusedEntry(on platform: Platform, takingIDs: Bool) -> Int? {
+        guard takingIDs else { return related.firstIndex { $0.name?.platform != platform || $0.name?.isID == true } }
+        return number == 0 && !related.isEmpty && related.allSatisfy { Self.user($0, on: platform) == nil } ? 0 : nil
+    }
 
     /// Returns `false` for an unknown field, and sets `fault` for a malformed one.
     mutating func read(_ key: JSONKey, _ value: ParsedJSON, fault: inout String?) -> Bool {
@@ -248,13 +274,13 @@ private struct ListFields {
     /// Returns the path of the first malformed entry.
     private mutating func readUsers(_ entries: ParsedJSON) -> String? {
         for (index, entry) in entries.elements.enumerated() {
-            let account = entry.count > 1 ? entry["accountID"]?.shortText.flatMap { AccountID($0) } : nil
-            guard let text = entry["screenName"]?.shortText, entry.count == (account == nil ? 1 : 2) else {
+            let text: ShortText? = entry["screenName"]?.shortText
+            let hasOnlyName: Bool = text != nil && entry.count == 1
+            let account = hasOnlyName ? nil : entry["accountID"]?.shortText.flatMap { AccountID($0) }
+            guard hasOnlyName || account != nil && entry.count == (text == nil ? 1 : 2) else {
                 return "related[\(index)]"
             }
-            let name = ScreenName(text)
-            if let name, let account, account.platform != name.platform { return "related[\(index)].accountID" }
-            related.append(name.map { Checks.UserReference(screenName: $0, accountID: account) })
+            related.append((text.flatMap { ScreenName($0) }, account))
         }
         return nil
     }

@@ -61,7 +61,7 @@ extension Endpoints {
     }
 
     private func origin(_ operation: ShowOrigin, _ call: Call) async throws -> API.VerdictOrigin {
-        let name = operation.screenName
+        let name: ScreenName = try await call.run(AccountCall(name: operation.screenName)).key
         let service = meantServices(operation.service).service(on: name.platform)
         let origin: Checks.VerdictOrigin = try await call.run(
             QueryCall.origin(of: name, in: service, asOf: operation.asOf))
@@ -76,7 +76,7 @@ extension Endpoints {
             sources.append(source)
         }
         return .with {
-            $0.screenName = name.folded
+            $0.screenName = name.withoutVariant.folded
             $0.service = service.text
             $0.verdict = origin.verdict?.verdict.name
             $0.conditional = origin.verdict?.conditional ?? false

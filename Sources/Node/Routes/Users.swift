@@ -17,33 +17,63 @@ extension Endpoints {
                 let listing = UserListing(call: call, services: services, filter: filter)
                 return Page(try await listing.page(call.page), UserRow.init)
             },
-            Route(ShowUser.self) { operation, call in
-                API.UserRecord(
-                    try await call.run(
-                        UserCall(name: operation.screenName, asOf: operation.asOf, allowsPartial: operation.partial)))
-            },
+            Route(ShowUser.self, handler: show),
             Route(ListUserEvents.self) { operation, call in
-                let page = try await call.list(.events(of: operation.screenName))
-                return Page(page, API.Event.init)
+                let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName))
+                return Page(try await call.list(.events(of: found.key)), API.Event.init)
             },
             Route(ListRelations.self) { operation, call in
-                let name = operation.screenName
+                let found: AccountLocation = try await call.run(
+                    AccountCall(name: operation.screenName, searchesLists: true))
                 let filter = RelationFilter(service: operation.service, asOf: operation.asOf)
                 let page = try await call.run(
-                    RelationsCall(of: .user(name, operation.direction), filter: filter, page: call.page))
-                return Page(page) { API.Relation($0, of: name) }
+                    RelationsCall(of: .account(found, operation.direction), filter: filter, page: call.page))
+                return Page(page) { API.Relation($0, of: found.listOwner) }
             },
-            Route(DeleteUser.self) { operation, call in
-                let name = operation.screenName
-                try await call.run(UserDeletionCall(name: name, blocks: operation.block))
-                return Done()
-            },
+            Route(DeleteUser.self, handler: delete),
             Route(UnblockUser.self) { operation, call in
-                let name = operation.screenName
-                try await call.run(CommandCall(.graph(.block(name, false)), to: .user(name)))
+                let command: Command = .graph(.block(operation.screenName, false))
+                if knowsAccounts {
+                    try await call.run(BroadcastCall(command))
+                } else {
+                    try await call.run(CommandCall(command, to: .user(operation.screenName)))
+                }
                 return Done()
             },
         ]
+    }
+
+    /// Whether every node knows that an account is its id. This node's copy of the registry may be a moment behind.
+    var knowsAccounts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.accounts }
+
+    private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {
+        let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName))
+        var record: Checks.UserRecord = try await call.run(
+            UserCall(name: found.key, asOf: operation.asOf, allowsPartial: operation.partial))
+        for key in found.keys.dropFirst() {
+            do {
+                let twin: Checks.UserRecord = try await call.run(QueryCall.user(key))
+                if twin.user.accountID == record.user.accountID { record.addHistory(of: twin) }
+            } catch let refusal as Refusal where operation.partial || refusal == Refusal(.unknownUser) {
+                // The twin was deleted meanwhile, or its shard is down.
+            }
+        }
+        if let moment = operation.asOf {
+            record.verdicts.removeAll { $0.validFrom > moment || $0.validTo.map { $0 <= moment } == true }
+        }
+        return API.UserRecord(record)
+    }
+
+    /// Deletes the account under all its names. The shards would find its other users by themselves, but later.
+    private func delete(_ operation: DeleteUser, _ call: Call) async throws -> Done {
+        let name: ScreenName = operation.screenName
+        let found: AccountLocation = try await call.run(AccountCall(name: name, searchesLists: true))
+        // The account may be deleted already. Every shard knows its names and its id then.
+        if operation.block, knowsAccounts { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
+        for key in found.keys {
+            try await call.run(UserDeletionCall(name: key, blocks: operation.block, account: found.account))
+        }
+        return Done()
     }
 }
 
@@ -62,7 +92,8 @@ extension UserRow {
 extension API.UserRecord {
     fileprivate init(_ record: Checks.UserRecord) {
         self.init()
-        screenName = record.user.screenName.folded
+        screenName = record.user.screenName.withoutVariant.folded
+        currentName = record.currentName?.folded
         accountID = record.user.accountID?.text
         addedAt = record.addedAt.date
         possiblyRenamed = record.possiblyRenamed

@@ -80,6 +80,7 @@ extension Rule.Term {
     fileprivate var rule: JSONStringRule {
         switch self {
         case .screenName: .screenName
+        case .plainName: .plainName
         case .namePrefix: .namePrefix
         case .accountID: .accountID
         case .serviceName: .serviceName
@@ -107,9 +108,10 @@ extension Rule.Term {
 }
 
 extension JSONStringRule {
-    package static let screenName: JSONStringRule = anyOf(Platform.allCases.map { $0.definition.nameFormat }) {
-        ScreenName($0) != nil
-    }
+    private static let nameFormats: [TextFormat] = Platform.allCases.map { $0.definition.nameFormat }
+    package static let screenName: JSONStringRule = anyOf(nameFormats + [ScreenName.idFormat]) { ScreenName($0) != nil }
+    /// A name, and not `id:ID`.
+    static let plainName: JSONStringRule = anyOf(nameFormats) { ScreenName($0)?.isID == false }
     package static let accountID: JSONStringRule = anyOf(Platform.allCases.map { $0.definition.idFormat }) {
         AccountID($0) != nil
     }

@@ -44,6 +44,7 @@ actor ShardApplier {
     private let observer: RuntimeObserver
     private let crashPoints: CrashPoints
     private let rules: any ShardRules
+    private let cacheKiB: Int
     /// `nil` once it is closed.
     private var machine: ShardMachine?
     private var post: (@Sendable (Input) -> Void)?
@@ -60,7 +61,7 @@ actor ShardApplier {
     /// An applier without a file.
     init(
         shard: ShardID, folder: DataFolder, keys: ShardKeys, cluster: String, on loop: any EventLoop,
-        observer: RuntimeObserver, crashPoints: CrashPoints, rules: any ShardRules
+        observer: RuntimeObserver, crashPoints: CrashPoints, rules: any ShardRules, cacheKiB: Int
     ) {
         self.shard = shard
         self.folder = folder
@@ -70,6 +71,7 @@ actor ShardApplier {
         self.observer = observer
         self.crashPoints = crashPoints
         self.rules = rules
+        self.cacheKiB = cacheKiB
     }
 
     /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
@@ -83,6 +85,7 @@ actor ShardApplier {
             path: folder.shard(shard, generation: generation), shard: shard, keys: keys,
             cluster: cluster)
         opened.follow(rules)
+        try opened.file.limitCache(toKiB: cacheKiB)
         machine = opened
         self.generation = generation
         if before != 0, before != generation {

@@ -39,6 +39,7 @@ const actorOf = user => isDID(user.accountID) ? user.accountID : user.screenName
 
 function resultOf(profile) {
   const result = isDID(profile.did) ? { accountID: profile.did } : {};
+  if (typeof profile.handle === "string" && profile.handle.toLowerCase() !== "handle.invalid") result.currentName = profile.handle;
   // The account asks not to be shown to viewers who are logged out, as this page is.
   if (profile.labels?.some(label => label.val === "!no-unauthenticated" && !label.neg)) {
     return { ...result, verdict: "protected", flags: ["optedOut"] };

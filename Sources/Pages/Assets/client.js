@@ -59,7 +59,12 @@ export class Client {
 
   async #registerAndWork() {
     const { id, secret, name, invite } = this.identity;
-    await this.#call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite });
+    const register = capability => this.#call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite });
+    await register({ ...capability, byID: true }).catch(error => {
+      // During an upgrade, an older node refuses the field.
+      if (error.slug !== "invalid-fields") throw error;
+      return register(capability);
+    });
     this.page.onRegistered();
     for (;;) {
       this.#lease = await this.#nextLease();
@@ -91,8 +96,9 @@ export class Client {
       while (users.length > 0) {
         const results = await this.bluesky.check(users.splice(0, usersPerRequest));
         if (results.length === 0) continue;
-        // An older node rejects a row with flags.
+        // An older node rejects a row with a field that it does not know.
         if (!lease.takesFlags) for (const result of results) delete result.flags;
+        if (!lease.takesIDs) for (const result of results) delete result.currentName;
         const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
         this.page.onResults(results, receipt.accepted + receipt.replayed);
         if (receipt.state !== "open") return;

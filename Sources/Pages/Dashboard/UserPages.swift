@@ -46,7 +46,9 @@ struct UserPages {
         async let incoming = relations(of: name, .in)
         async let events = visit.paged("Events", .userEvents(name.folded), cursor: "events", table: HTML.events)
         return try await DashboardPage(
-            title: name.folded, labels: record.possiblyRenamed == true ? [.pill("possibly renamed", "busy")] : [],
+            title: name.folded,
+            labels: (record.possiblyRenamed == true ? [.pill("possibly renamed", "busy")] : [])
+                + (record.currentName.map { [.pill("now \($0)", "busy")] } ?? []),
             sections: [
                 Self.summary(record), .section("Verdicts", Self.verdicts(record.verdicts)),
                 .section("Origin: what clients reported", reports), .section("Tasks", Self.tasks(record.tasks)),

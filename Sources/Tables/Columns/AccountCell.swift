@@ -63,6 +63,16 @@ package enum AccountCell {
     ]
     private static let missingIDs: Set<String> = ["null", "none", "nan", "na", "n/a", "#n/a", "-"]
 
+    /// The id in a text that ``isCertainID(_:)``.
+    static func certainID(in text: String) -> AccountID? {
+        guard let plain = WrittenName.trimmed(text)?.trimmingPrefix("@"), isCertainID(plain) else { return nil }
+        let marks: [String] = Platform.allCases.flatMap { $0.definition.pagesByID }
+        if let end = marks.lazy.compactMap({ plain.firstRange(of: $0)?.upperBound }).first {
+            return AccountID(String(plain[end...].prefix { !"/?&#".contains($0) }))
+        }
+        return AccountID(String(WrittenName.pageOwner(plain)?.owner ?? plain))
+    }
+
     /// Whether a text is an id that is no number, or the address of a profile that has an id in place of the name.
     static func isCertainID(_ plain: Substring) -> Bool {
         if let id = AccountID(String(WrittenName.pageOwner(plain)?.owner ?? plain)),

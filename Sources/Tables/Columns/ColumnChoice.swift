@@ -63,7 +63,7 @@ struct ColumnChoice {
         guard numbered != nil || called.count == 1 else {
             throw unclear("two columns are called \(TableError.quoted(wanted))", field: "column")
         }
-        if holdsIDs(column) { throw .idsOnly("in column \(label(column))", purpose) }
+        if holdsIDs(column), purpose == .users { throw .idsOnly("in column \(label(column))") }
         return column.index
     }
 
@@ -79,12 +79,16 @@ struct ColumnChoice {
             let names = columns.first { $0.meaning == .name && !$0.shape.isProse && isRepeated(only, in: $0) }
             return names ?? only
         }
-        if let weak = try byWeakEvidence() { return weak }
         let filled = columns.filter { $0.shape.filled > 0 }
-        if let ids = filled.first(where: holdsIDs) ?? (filled.count == 1 && filled[0].shape.isNumbers ? filled[0] : nil)
+        let weak: Column? = try byWeakEvidence()
+        if purpose == .dataset, let ids = try onlyIDs(among: filled, rather: weak) { return ids }
+        if let weak { return weak }
+        if purpose == .users,
+            let ids = filled.first(where: holdsIDs)
+                ?? (filled.count == 1 && filled[0].shape.isNumbers ? filled[0] : nil)
         {
             let hasOthers = filled.contains { $0.shape.isMostlyNames }
-            var error = TableError.idsOnly("in column \(label(ids))", purpose)
+            var error = TableError.idsOnly("in column \(label(ids))")
             if hasOthers { error.description += ". If it has one, \(remedy)" }
             throw error
         }
@@ -241,6 +245,35 @@ struct ColumnChoice {
 
     private func holdsIDs(_ column: Column) -> Bool {
         column.shape.isCertainIDs || column.meaning == .accountID && column.shape.isNumbers
+    }
+
+    /// The column of ids that has the accounts, unless they fit the names that weak evidence has found.
+    private func onlyIDs(among filled: [Column], rather weak: Column?) throws(TableError) -> Column? {
+        let found: [Column] = filled.filter { holdsIDs($0) || filled.count == 1 && hasIDs(inColumn: $0.index) }
+        guard let first = found.first, weak.map({ fits(first, platforms(in: $0)) }) != true else { return nil }
+        func id(_ column: Column, _ row: Record) -> AccountID? {
+            let text: String = row.account(at: column.index)
+            return AccountCell.certainID(in: text) ?? AccountID(text)
+        }
+        if let other = found.first(where: { other in rows.contains { id(other, $0) != id(first, $0) } }) {
+            guard weak == nil else { return nil }
+            throw twoColumns(first, other)
+        }
+        return first
+    }
+
+    /// Whether the column of accounts has ids in place of names. Digits under a heading of names are names.
+    func hasIDs(inColumn index: Int) -> Bool {
+        guard purpose == .dataset, let column = columns.first(where: { $0.index == index }) else { return false }
+        return holdsIDs(column) || column.shape.isNumbers && (!hasHeader || column.meaning == .bareID)
+    }
+
+    /// Whether most long ids of a column end in the zeros that rounding leaves. A few real ids do, too.
+    func areRounded(inColumn index: Int) -> Bool {
+        let long: [AccountID] = rows.compactMap { AccountID($0[index]) }.filter {
+            $0.text.utf8.count > AccountCell.exactDigits
+        }
+        return long.count(where: AccountCell.looksRounded) * 2 > long.count
     }
 
     /// The column with the ids of the accounts in column `names`.

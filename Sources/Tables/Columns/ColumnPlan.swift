@@ -18,6 +18,9 @@ struct ColumnPlan {
     let names: Int
     /// The platform that the heading of the names stands for.
     let platform: Platform?
+    /// Whether the column `names` has ids, and whether a spreadsheet has rounded them.
+    let hasOnlyIDs: Bool
+    let areOnlyIDsRounded: Bool
     private(set) var ids: Int?
     /// Whether a value that is no id makes its row invalid in a list of users.
     private(set) var areIDsStrict: Bool = false
@@ -82,7 +85,9 @@ struct ColumnPlan {
         platform = choice.platform(of: names)
         areAnswersOwn = added != nil && !choice.hasRival(of: names)
         firstLine = rows.first?.line ?? .max
-        if let found = try choice.ids(beside: names, isWanted: options.column != nil) {
+        hasOnlyIDs = choice.hasIDs(inColumn: names)
+        areOnlyIDsRounded = hasOnlyIDs && choice.areRounded(inColumn: names)
+        if !hasOnlyIDs, let found = try choice.ids(beside: names, isWanted: options.column != nil) {
             (ids, areIDsStrict) = found
         }
     }

@@ -44,6 +44,7 @@ enum CellShape: Hashable {
     }
 
     private static func bare(_ name: ScreenName, written: Substring) -> CellShape {
+        if name.isID { return .marked }
         let folded = name.folded
         guard name.platform.definition.namesResemble == .domains else {
             if answers.contains(folded) { return .other }

@@ -122,7 +122,13 @@ struct RowJudge {
         // In a text, a separator too many may have moved the name.
         let isMoved = extra > 0 && plan.origin == .text
         if isMoved, !isLenient && plan.header != nil || !isInPlace(record, extra: extra) { return malformed }
-        guard let name = ScreenName(typed: text), !isPlaceholder(text, name), !isHeader(record, name),
+        if isLenient,
+            let id = id(in: record.cells[column], written: text) ?? (isMoved ? nil : id(besides: text, in: record))
+        {
+            return .success(UserReference(screenName: ScreenName(id: id), accountID: id))
+        }
+        guard !plan.hasOnlyIDs || CellShape(text).certainty == 2, let name = ScreenName(typed: text),
+            !isPlaceholder(text, name), !isHeader(record, name),
             isOfColumn(text, name)
         else {
             return invalid(.invalidScreenName, text)
@@ -142,6 +148,26 @@ struct RowJudge {
         case .invalid(let reason) where isStrict: return invalid(reason, cell.text)
         case .none, .invalid: return .success(UserReference(screenName: name))
         }
+    }
+
+    /// The id that stands in place of a name.
+    private func id(in cell: Cell, written text: String) -> AccountID? {
+        if text.utf8.contains(where: { $0 == UInt8(ascii: ":") || $0 == UInt8(ascii: "/") }) {
+            return AccountCell.certainID(in: text)
+        }
+        guard plan.hasOnlyIDs, case .known(let id) = AccountCell.Identifier(text) else { return nil }
+        let hasLostDigits: Bool =
+            plan.origin == .workbook && cell.kind == .number
+            ? id.text.utf8.count > AccountCell.exactDigits : plan.areOnlyIDsRounded && AccountCell.looksRounded(id)
+        return hasLostDigits ? nil : id
+    }
+
+    /// The id beside a broken handle.
+    private func id(besides text: String, in record: Record) -> AccountID? {
+        guard text.utf8.count <= 2 * BlueskyPlatform.brokenHandle.utf8.count, let place = plan.ids,
+            text.withoutBlanks.trimmingPrefix("@") == BlueskyPlatform.brokenHandle
+        else { return nil }
+        return AccountCell.certainID(in: record[place])
     }
 
     /// Whether zeros at the end of a long id are taken for lost digits. A list of users keeps such an id from a text,

@@ -38,6 +38,8 @@ struct JSONRecords {
 
     private let shape: Shape
     private let collector: RowCollector
+    /// Whether each row is the only member of an object, as in an X archive.
+    private let isWrapped: Bool
     private var lines: LineSplitter = LineSplitter(limit: TableLimits.pageBytes)
     private var splitter: JSONSplitter = JSONSplitter()
     private var waiting: ArraySlice<Value> = []
@@ -55,7 +57,8 @@ struct JSONRecords {
     /// The keys of a page of the X API that has no users.
     private static let emptyPageKeys: Set<String> = ["meta", "errors", "includes"]
 
-    init(_ shape: Shape, _ collector: RowCollector) {
+    init(_ shape: Shape, _ collector: RowCollector, isWrapped: Bool = false) {
+        self.isWrapped = isWrapped
         self.shape = shape
         self.collector = collector
         collector.origin = .objects
@@ -117,6 +120,10 @@ struct JSONRecords {
             let isLong = collector.options.purpose == .users && value.bytes.count > TableLimits.lineBytes
             if shape == .lines { return try refuse(value, line: line, isLong ? .lineTooLong : .malformedRow) }
             throw TableError("row \(line) is not valid JSON; correct it, or save the file again")
+        }
+        if isWrapped, isObject, mayBePage, items.count == 1 {
+            page = (value, [items[0].range])
+            return
         }
         if isObject, mayBePage, let rows = rows(ofPage: items, value) {
             page = (value, rows[...])

@@ -130,7 +130,13 @@ package struct TextTable {
     private mutating func detectFormat(_ start: ArraySlice<UInt8>) throws(TableError) {
         let options = collector.options
         if start.starts(with: "window.YTD.".utf8) {
-            throw .idsOnly("it is a part of an X archive, such as following.js or follower.js", options.purpose)
+            guard options.purpose == .dataset else {
+                throw .idsOnly("it is a part of an X archive, such as following.js or follower.js")
+            }
+            // The array is assigned to a variable.
+            beginning.removeFirst(start.firstIndex(of: .openBracket) ?? 0)
+            json = JSONRecords(.document, collector, isWrapped: true)
+            return
         }
         if let shape = JSONRecords.Shape(beginning: start, isNDJSON: options.isNDJSON) {
             json = JSONRecords(shape, collector)

@@ -103,9 +103,6 @@ struct CheckCrew: Sendable {
                 "accounts on \(platform.definition.title) need a token: \"dmcheck login \(platform) --client-id ID\" writes "
                     + "\(platform).token; then add --checker-token-file \(platform).token")
         }
-        if progress.accounts(where: \.isOtherAccount) > 0 {
-            ending.remarks.append("rows with one name have different ids; correct the ids, or empty them")
-        }
         return ending
     }
 

@@ -139,7 +139,7 @@ struct CheckRun: Sendable {
                 format, sheet: command.writesOverInput ? source.sheet : nil, keeping: command.verdicts.filter,
                 inspect: { row in
                     if let name = row.answer?.user.screenName, row.flags.contains(.notChecked),
-                        failed.contains(name.folded)
+                        failed.contains(name.withoutVariant.folded.lowercased())
                     {
                         row.answer?.flags.remove(.notChecked)
                         row.answer?.flags.insert(.failed)

@@ -23,6 +23,9 @@ struct CountsCommand: AsyncParsableCommand {
                 facts.append(("discovered", "\(discovery.discovered)"))
                 if discovery.underWay > 0 { facts.append(("  under way", "\(discovery.underWay)")) }
                 facts.append(("  left out", Wording.tally(discovery.leftOut)))
+                if let skipped = discovery.skippedRelations {
+                    facts.append(("  not read", "\(skipped) relations in lists over maxConnections"))
+                }
             }
             if let renamed = counts.possiblyRenamed, renamed > 0 {
                 facts.append(("possibly renamed", "\(renamed); see \(cluster.advice("users list --possibly-renamed"))"))

@@ -212,6 +212,7 @@ struct UsersShowCommand: AsyncParsableCommand {
         var facts = [
             ("name", user.screenName), ("account", user.accountID ?? "-"), ("added", Wording.time(user.addedAt)),
         ]
+        if let name = user.currentName { facts.append(("current name", name)) }
         if let depth = user.depth, depth > 0 { facts.append(("discovered", "at depth \(depth)")) }
         for mismatch in user.accountMismatches ?? [] {
             facts.append(

@@ -77,6 +77,9 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "The list that --service asks for, if neither its settings nor its name say so.")
     var direction: ListDirection?
 
+    @Flag(name: .customLong("by-id"), help: "Your own checker asks by accountID, and keeps entries without a name.")
+    var byID: Bool = false
+
     func validate() throws {
         if direction != nil, service == nil { throw ValidationError("--direction needs --service.") }
         try volunteer.validate(with: node)
@@ -127,11 +130,12 @@ struct WorkCommand: AsyncParsableCommand {
         let signals = StopSignals()
         let journal = WorkJournal(json: node.json, centsPerUser: platform?.centsPerUser ?? 0, stop: signals.stop)
         var generator = SystemRandomNumberGenerator()
-        let configuration = VolunteerConfiguration(
+        var configuration = VolunteerConfiguration(
             workers: processes, speed: speed, service: service,
             keyPrefix: String(UInt64.random(in: .min ... .max, using: &generator), radix: 36),
             seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
             platform: platform, limit: limit, limitPerDay: limitPerDay, direction: direction)
+        if byID || choice == .demo { configuration.isByID = true }
         let run = VolunteerRun(
             client: client, profile: access.profile, invite: access.invite, checker: checker,
             configuration: configuration,

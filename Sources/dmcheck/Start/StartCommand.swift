@@ -49,6 +49,9 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: "Its share of the shards, relative to other nodes' (1).")
     var weight: Int?
 
+    @Option(help: ArgumentHelp("The memory to stay within; more makes large shards faster (256).", valueName: "MiB"))
+    var memory: Int?
+
     @Option(
         help: ArgumentHelp(
             "A member's peer address, for a node that is new or finds no other member; may be repeated.",
@@ -96,7 +99,7 @@ struct StartCommand: AsyncParsableCommand {
             "joinTokenFile": joinTokenFile, "httpCertificate": httpCertificate, "httpKey": httpKey,
         ]
         for (name, text) in texts { flags[name] = text.map(StartFlag.text) }
-        for (name, number) in ["weight": weight, "shards": shards, "replicas": replicas] {
+        for (name, number) in ["weight": weight, "shards": shards, "replicas": replicas, "memory": memory] {
             flags[name] = number.map(StartFlag.number)
         }
         if !join.isEmpty { flags["join"] = .texts(join) }
@@ -119,7 +122,7 @@ struct StartCommand: AsyncParsableCommand {
         if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(StartSettings.labelRule).") }
         for (option, value, range) in [
             ("--weight", weight, CommonLimits.weights), ("--shards", shards, CommonLimits.shardCounts),
-            ("--replicas", replicas, CommonLimits.replicaCounts),
+            ("--replicas", replicas, CommonLimits.replicaCounts), ("--memory", memory, CommonLimits.memoryBudgets),
         ] {
             if let value, !range.contains(value) {
                 throw ValidationError("\(option) is \(range.lowerBound) to \(range.upperBound).")

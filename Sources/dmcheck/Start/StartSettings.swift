@@ -21,6 +21,7 @@ package struct StartSettings: Hashable, Sendable {
     package var weight: Int
     package var shards: Int
     package var replicas: Int
+    package var memory: Int
     package var blueskyURL: String?
     package var insecureHTTP: Bool
     /// Peer addresses of members, `HOST:PORT`; none: an empty folder founds a cluster.
@@ -33,7 +34,7 @@ package struct StartSettings: Hashable, Sendable {
 
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
-        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey",
+        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey", "memory",
     ]
 
     /// Merges and validates the settings.
@@ -66,6 +67,7 @@ package struct StartSettings: Hashable, Sendable {
         weight = try await reader.number("weight", in: CommonLimits.weights) ?? 1
         shards = try await reader.number("shards", in: CommonLimits.shardCounts) ?? 16
         replicas = try await reader.number("replicas", in: CommonLimits.replicaCounts) ?? 3
+        memory = try await reader.number("memory", in: CommonLimits.memoryBudgets) ?? CommonLimits.usualMemoryBudget
         blueskyURL = try await reader.text("blueskyURL")
         insecureHTTP = try await reader.flag("insecureHTTP") ?? false
         join = try await reader.texts("join") ?? []
@@ -172,6 +174,7 @@ extension StartSettings {
             dataFolder: data, name: name, http: try Self.address(http, "http"), peer: try Self.address(peer, "peer"),
             advertise: advertise, zone: zone, weight: weight, shards: shards, replicas: replicas,
             insecureHTTP: insecureHTTP, join: try join.map { try Self.address($0, "join") }, joinToken: try joinToken())
+        configuration.memory = memory
         if let blueskyURL, !blueskyURL.isEmpty {
             guard let address = PlatformAddress(blueskyURL) else {
                 throw CommandFailure("blueskyURL is '\(blueskyURL)'; write it as \(PlatformAddress.rule)")

@@ -11,12 +11,13 @@ struct NodeUnderLoad {
 
     /// Starts node `number`, gives `service` the JSON `settings`, and runs `body`. Kills the node afterwards.
     static func with<Value>(
-        _ run: Run, number: Int = 1, command: [String]? = nil, service: String, settings: String,
+        _ run: Run, number: Int = 1, command: [String]? = nil, options: [String] = [], service: String,
+        settings: String,
         _ body: (NodeUnderLoad) async throws -> Value
     ) async throws -> Value {
         let process = run.node(number)
         defer { process.kill() }
-        try await run.start(process, command: command)
+        try await run.start(process, options, command: command)
         let connection = try await run.connect(process, asOperator: true)
         let volunteers = try await run.enrol(process, connection)
         await connection.close()

@@ -13,7 +13,9 @@ struct RelationsRun {
     let run: Run
     private(set) var figures: [Figure] = []
 
-    mutating func measure() async throws {
+    mutating func measure(quick: Bool) async throws {
+        figures += try await LargeShardRun(run: run).measure()
+        if quick { return }
         try await storing()
         // The discovery takes long, so these are shown at once.
         for figure in figures { run.note("\(figure.name): \(plain(figure.value)) \(figure.unit)") }

@@ -10,7 +10,9 @@ struct BlueskyCheckerTests {
             BlueskyChecker(api: bluesky), "All.example", "none.example", "following.example", "plain.example",
             "banned.example", "left.example", "gone.example")
         #expect(run.verdicts == [.dm, .nonDM, .nonDM, .nonDM, .suspended, .nonexistent, .nonexistent])
-        #expect(run.results.first == CheckResult(screenName: "All.example", accountID: "did:plc:all", verdict: .dm))
+        var expected = CheckResult(screenName: "All.example", accountID: "did:plc:all", verdict: .dm)
+        expected.currentName = "all.example"
+        #expect(run.results.first == expected)
         #expect(run.results.map(\.flags) == [[], [], ["followingOnly"], ["followingOnly"], [], [], []])
         #expect(await bluesky.requests == 4)
     }

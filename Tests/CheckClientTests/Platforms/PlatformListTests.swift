@@ -27,15 +27,20 @@ final class PlatformListTests: Sendable {
         #expect(await x.listed == 3201)
     }
 
-    @Test("no page is paid for if the account is protected, gone, too large, or not the leased one")
+    @Test("no page is paid for if the account is protected, gone or too large")
     func noPages() async throws {
         var lists = ListWorld("locked", "gone", "banned", "list11", "list0", on: .x, maxConnections: 10)
         try await lists.work(checker)
         #expect(lists.outcomes == [.protected, .nonexistent, .suspended, .skipped, .listed])
-        var renamed = ListWorld("list5", on: .x, accountID: "6")
-        try await renamed.work(checker)
-        #expect(renamed.rows.map(\.accountID) == ["5"])
         #expect(await x.listed == 0)
+    }
+
+    @Test("the list of a known id is read, whoever has the name now")
+    func renamed() async throws {
+        var lists = ListWorld("list5", on: .x, accountID: "6")
+        try await lists.work(checker)
+        #expect(lists.rows.map(\.accountID) == ["6"] && lists.rows.map(\.currentName) == ["LIST6"])
+        #expect(lists.related == ListWorld.names(0..<6))
     }
 
     @Test("without a count in the profile, reading stops one user beyond maxConnections")
@@ -129,14 +134,15 @@ final class PlatformListTests: Sendable {
         return lists
     }
 
-    @Test("Bluesky: empty pages and a 429 do not end a list, broken handles are left out, and pages are free")
+    @Test("Bluesky: empty pages and a 429 do not end a list, a broken handle leaves its id, and pages are free")
     func bluesky() async throws {
         let checker = BlueskyChecker(api: BlueskyStandIn(faults: [4: PlatformResponse(status: 429, body: "")]))
         var lists = ListWorld("old.example", on: .bluesky, accountID: "did:plc:all", limit: 1)
         try await lists.work(checker)
         lists.pass(minutes: 1)
         try await lists.work(checker)
-        #expect(lists.related == (ListWorld.names(1..<100) + ListWorld.names(200..<350)).map { $0 + ".example" })
+        let handles = (ListWorld.names(1..<100) + ListWorld.names(200..<350)).map { $0 + ".example" }
+        #expect(lists.related == ["id:did:plc:u0"] + handles)
         #expect(lists.outcomes == [.listed] && lists.rows.last?.screenName == "old.example")
         #expect(lists.world.outcome == .stopped)
     }

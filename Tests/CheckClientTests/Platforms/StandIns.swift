@@ -10,6 +10,7 @@ enum PlatformTime {
 /// X's user look-up, lists and token endpoint, modelled on its OpenAPI document (2.167) and RFC 6749.
 ///
 /// The beginning of a name says what kind of account it is. `listN` has the id N, N followers and N + 1 followings.
+/// Nobody has the id 404.
 actor XStandIn: PlatformAPI {
     private(set) var lookups = 0
     /// Users on the pages that were served.
@@ -66,7 +67,9 @@ actor XStandIn: PlatformAPI {
         if let path = request.target.prefixMatch(of: #//2/users/(\d+)/(followers|following)\?/#), let id = Int(path.1) {
             return page(of: path.2 == "followers" ? id : id + 1, query.compactMapValues(\.first))
         }
-        guard request.target.hasPrefix("/2/users/by?"), let names = query["usernames"], names.count <= 100 else {
+        let ids = request.target.hasPrefix("/2/users?") ? query["ids"] : nil
+        let usernames = request.target.hasPrefix("/2/users/by?") ? query["usernames"] : nil
+        guard let names = usernames ?? ids?.map({ $0 == "404" ? $0 : "list" + $0 }), names.count <= 100 else {
             return answer(400, #"{"title":"Invalid Request"}"#)
         }
         lookups += 1
@@ -84,7 +87,7 @@ actor XStandIn: PlatformAPI {
         }
         let end = min(total, start + size)
         listed += end - start
-        let users = (start..<end).map { #"{"id":"\#($0 + 1)","name":"N","username":"u\#($0)"}"# }
+        let users = (start..<end).map { #"{"id":"\#($0 + 5_000_000)","name":"N","username":"u\#($0)"}"# }
         let data = users.isEmpty ? "" : #""data":[\#(users.joined(separator: ","))],"#
         let next = end < total ? #","next_token":"ABCDEFGHIJKLMNOP\#(end)""# : ""
         return answer(200, #"{\#(data)"meta":{"result_count":\#(users.count)\#(next)}}"#)
@@ -104,7 +107,7 @@ actor XStandIn: PlatformAPI {
     private func error(_ name: String) -> String? {
         let start = #"{"value":"\#(name)","type":"https://api.twitter.com/2/problems/"#
         switch name.prefix(4) {
-        case "gone":
+        case "gone", "404":
             return start + #"resource-not-found","title":"Not Found Error","#
                 + #""detail":"Could not find user with usernames: [\#(name)]."}"#
         case "bann":

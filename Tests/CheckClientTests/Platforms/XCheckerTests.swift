@@ -25,8 +25,24 @@ final class XCheckerTests: Sendable {
             checker(x), "open_Idol", "open_idol2", "open_locked_fan", "locked", "shut_fan", "gone_suspended", "banned")
         #expect(run.verdicts == [.dm, .dm, .dm, .protected, .nonDM, .nonexistent, .suspended])
         #expect(run.results.filter { $0.followsChecker == true }.map(\.screenName) == ["open_locked_fan"])
-        #expect(run.results.first == CheckResult(screenName: "open_Idol", accountID: "9007199254740993", verdict: .dm))
+        var expected = CheckResult(screenName: "open_Idol", accountID: "9007199254740993", verdict: .dm)
+        expected.currentName = "OPEN_IDOL"
+        #expect(run.results.first == expected)
         #expect(await x.lookups == 1)
+    }
+
+    @Test("a known id counts, whoever has the name now")
+    func changedName() async throws {
+        let x = XStandIn()
+        let users = [
+            UserReference(screenName: "gone_name", accountID: "5"), UserReference(screenName: "id:6", accountID: "6"),
+            UserReference(screenName: "open_stranger", accountID: "404"), UserReference(screenName: "open"),
+        ]
+        let run = try await PlatformRun(checker(x), users: users)
+        #expect(run.results.map(\.screenName) == users.map(\.screenName))
+        #expect(run.verdicts == [.nonDM, .nonDM, .nonexistent, .dm])
+        #expect(run.results.map(\.currentName) == ["LIST5", "LIST6", nil, "OPEN"])
+        #expect(await x.lookups == 2)
     }
 
     @Test(

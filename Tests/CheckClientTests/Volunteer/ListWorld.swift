@@ -32,7 +32,7 @@ struct ListWorld {
             id: "a", service: service, grantedAt: now, deadline: now + 300,
             users: names.map { UserReference(screenName: $0, accountID: accountID) }, maxConnections: maxConnections,
             nextParts: nextParts)
-        lease.takesFlags = true
+        (lease.takesFlags, lease.takesIDs) = (true, true)
         world.answer(.leases([lease]))
     }
 

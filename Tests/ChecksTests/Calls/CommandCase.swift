@@ -6,7 +6,7 @@ enum CommandCase: CallCase {
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
     case quarantine, reinstate, keepSources
-    case graph, dataset, reportedJob
+    case graph, dataset, reportedJob, deleteAccount, adoptDeletion
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case addKnown
     case lapse, release
@@ -15,6 +15,8 @@ enum CommandCase: CallCase {
         switch value {
         case .configure: self = .configure
         case .digest: self = .digest
+        case .deleteAccount: self = .deleteAccount
+        case .adoptDeletion: self = .adoptDeletion
         case .jobStep: self = .jobStep
         case .purge: self = .purge
         case .inbox: self = .inbox
@@ -112,6 +114,8 @@ enum CommandCase: CallCase {
                 .report(lease, client, hash, rows: Sample.results, release: true),
                 .report(lease, client, hash, rows: [], release: false),
             ]
+        case .deleteAccount: [AccountSample.id].compactMap { $0.map { .deleteAccount(Sample.longName, $0) } }
+        case .adoptDeletion: [.adoptDeletion(AccountSample.deletion)]
         case .renew: [.renew(lease, client, hash)]
         case .giveBack: [.giveBack(lease, client, hash)]
         case .lapse: [.lapse(Sample.moments.map { LeaseDeadline(lease: lease, deadline: $0) })]
@@ -146,7 +150,7 @@ enum CommandCase: CallCase {
 
 enum EventCase: CallCase {
     case compared, trustChanged
-    case graph, datasetDropped
+    case graph, datasetDropped, account
     case revert
     case leaseDead, leaseEnded, resultsAccepted, faults
 
@@ -155,6 +159,7 @@ enum EventCase: CallCase {
         case .revert: self = .revert
         case .graph: self = .graph
         case .datasetDropped: self = .datasetDropped
+        case .account: self = .account
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
         case .resultsAccepted: self = .resultsAccepted
@@ -171,6 +176,7 @@ enum EventCase: CallCase {
         case .trustChanged:
             [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
         case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]
+        case .account: [.account(.deleted(AccountSample.deletion, users: [1])), .account(.news([]))]
         case .datasetDropped: [.datasetDropped(DatasetSample.id)]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]
         case .leaseEnded:

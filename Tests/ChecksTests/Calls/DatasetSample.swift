@@ -36,7 +36,9 @@ enum DatasetSample {
         (answer.followings, answer.checkedAt) = (0, Sample.moment)
         var progress = DatasetProgress()
         (progress.rows, progress.invalid, progress.blocked) = (3, 2, 1)
-        let piece = FollowPiece(owner: Sample.longName, direction: .followers, at: Sample.moment, names: [name("a")])
+        var piece = FollowPiece(owner: AccountSample.mention, direction: .followers, at: Sample.moment, isByID: true)
+        (piece.entries, piece.carried) = ([Mention(name: name("a"), account: nil)], [AccountSample.mention])
+        answer.currentName = name("a")
         return [
             .records(records, hasMore: true), .progress([nil, progress]),
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),

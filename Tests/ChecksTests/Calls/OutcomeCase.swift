@@ -2,7 +2,7 @@ import Checks
 
 enum OutcomeCase: CallCase {
     case done, refused, digest, jobStep, inbox, registered, reserved, asked, ending
-    case nameDeleted, dataset
+    case nameDeleted, accountDeleted, dataset
     case revert
     case added, marked, rechecked, jobStarted, granted, nothingToGrant, fenced, reported, renewed
 
@@ -21,6 +21,7 @@ enum OutcomeCase: CallCase {
         case .marked: self = .marked
         case .rechecked: self = .rechecked
         case .nameDeleted: self = .nameDeleted
+        case .accountDeleted: self = .accountDeleted
         case .dataset: self = .dataset
         case .jobStarted: self = .jobStarted
         case .granted: self = .granted
@@ -66,6 +67,7 @@ enum OutcomeCase: CallCase {
                 return .rechecked(tally)
             } + [.rechecked(RecheckTally())]
         case .nameDeleted: [.nameDeleted(Sample.nameState)]
+        case .accountDeleted: [.accountDeleted(AccountSample.deletion)]
         case .jobStarted: [.jobStarted(0), .jobStarted(UInt64.max)]
         case .granted: Sample.leases.map { .granted($0) }
         case .nothingToGrant: [.nothingToGrant]

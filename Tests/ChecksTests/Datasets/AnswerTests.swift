@@ -81,10 +81,10 @@ struct AnswerTests {
         #expect(try shards.answer(id).user.accountID == AccountID("11"))
 
         let other = try shards.addDataset(["a=22", "a=33", "a=33"], as: "other")
-        #expect(try shards.answer(other).verdict == nil && shards.standings(other) == [0, 1, 1])
-        try shards.checkAll(ann, .nonDM)
-        #expect(try shards.answer(other).verdict == .nonDM && shards.answer(other).previousVerdict == nil)
-        #expect(try shards.answer(other, row: 1).verdict == nil && shards.answer(other, row: 1).flags == [.failed])
+        #expect(try shards.answer(other).verdict == nil)
+        #expect(try shards.standings(other) == [0, 0, 2])
+        #expect(try (0..<3).map { try shards.answer(other, row: $0).user.accountID?.text } == ["22", "33", "33"])
+        #expect(try shards.answer(id).verdict == .dm)
     }
 
     @Test("a dataset's lists are counted and discover nobody, until its account is marked for a crawl")

@@ -109,11 +109,17 @@ extension Shards {
         for shard in ids {
             var page = Page(limit: 2)
             while case .dataset(.follows(let part)) = try query(.dataset(.follows(filter, page)), of: shard) {
-                for piece in part.items { lists[piece.owner.folded, default: []] += piece.names.map(\.folded) }
+                for piece in part.items {
+                    lists[piece.owner.shown, default: []] += (piece.entries + piece.carried).map(\.shown)
+                }
                 guard let next = part.next else { break }
                 page.after = next
             }
         }
         return lists.map { "\($0): \($1.sorted().joined(separator: " "))" }.sorted()
     }
+}
+
+extension Mention {
+    var shown: String { (name ?? account.map { ScreenName(id: $0) })?.folded ?? "" }
 }

@@ -80,7 +80,8 @@ extension Shards {
         guard case .reserved(let answer) = try apply(.reserve(reservation), to: home) else { return [] }
         var granted: [LeaseRecord] = []
         for ask in answer.slots {
-            let lease = try pursue(ask, of: volunteer, service: service, home: home, isProven: answer.isProven)
+            let lease = try pursue(
+                ask, of: volunteer, service: service, home: home, isProven: answer.isProven, isByID: answer.isByID)
             if let lease { granted.append(lease) }
         }
         return granted
@@ -88,12 +89,14 @@ extension Shards {
 
     /// Asks the slot's shard, then the others, until one grants.
     func pursue(
-        _ ask: SlotAsk, of volunteer: Volunteer, service: ServiceName, home: ShardID, isProven: Bool = false
+        _ ask: SlotAsk, of volunteer: Volunteer, service: ServiceName, home: ShardID, isProven: Bool = false,
+        isByID: Bool = false
     ) throws -> LeaseRecord? {
         var ask = ask
         var left = ids.filter { $0 != ask.lease.shard }
         while true {
-            let order = order(ask, of: volunteer, service: service, home: home, isProven: isProven)
+            var order = order(ask, of: volunteer, service: service, home: home, isProven: isProven)
+            order.isByID = isByID
             if case .granted(let lease) = try apply(.grant(order), to: ask.lease.shard) {
                 try apply(
                     .granted(slot: ask.slot, lease: ask.lease, users: lease.users.count, deadline: lease.deadline),

@@ -16,7 +16,8 @@ final class Shards {
     /// The settings of the service under test.
     var service = ServiceSettings()
     private let folder: String?
-    private let stateVersion: UInt32
+    /// A change takes effect with the next ``configure(_:state:cluster:_:)``.
+    var stateVersion: UInt32
 
     static let keys = ShardKeys(tombstone: [UInt8](repeating: 7, count: 32)) { Shards.hash($0) }
 

@@ -100,14 +100,18 @@ final class Crawl {
         }
     }
 
-    func relations(_ scope: RelationQuery.Scope, asOf: Timestamp? = nil, limit: Int = 1000, newest: Bool = false) throws
+    func relations(
+        _ scope: RelationQuery.Scope, asOf: Timestamp? = nil, limit: Int = 1000, newest: Bool = false,
+        account: AccountID? = nil
+    ) throws
         -> [Relation]
     {
         var all: [Relation] = []
         for id in shards.ids {
             var page = Page(limit: limit)
             repeat {
-                let query = RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: newest)
+                let query = RelationQuery(
+                    scope, RelationFilter(asOf: asOf), page, wantsNewest: newest, account: account)
                 guard case .relations(let part) = try shards.query(.relations(query), of: id) else { return [] }
                 #expect(part.listing.items.count <= limit)
                 all += part.listing.items

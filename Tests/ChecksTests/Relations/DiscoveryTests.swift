@@ -86,17 +86,18 @@ struct DiscoveryTests {
     @Test("one of two agreeing clients cannot give a discovered user an account id of its choice")
     func accountIDs() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.redundancy) = (1, 2) }
+        let others = Crawl.names(0..<100)
         for (volunteer, ids) in [(crawl.ann, ["1", "2", ""]), (crawl.eve, ["1", "666", "667"])] {
-            let related = zip(["b", "c", "d"], ids).map {
+            let related = zip(["b", "c", "d"] + others, ids + others.map { _ in "" }).map {
                 UserReference(screenName: name($0), accountID: AccountID($1))
             }
             let row = ReportedResult(screenName: name("a"), verdict: .listed, list: ListPart(related: related))
             try crawl.report([row], crawl.lease("a", to: volunteer), by: volunteer)
         }
         try crawl.settle()
-        let found = try crawl.shards.lease(crawl.bob, count: 3, service: .followings).flatMap(\.users)
-        #expect(found.count == 3)
-        #expect(found.compactMap(\.accountID?.text) == ["1"])
+        let found = try ["b", "c", "d", "id:666", "id:667"].map { try crawl.shards.user($0)?.user }
+        #expect(found.map(\.?.accountID?.text) == ["1", nil, nil, nil, nil])
+        #expect(found[0] != nil && found[2] != nil)
     }
 
     @Test("a shard stops sending names while too many are unanswered")

@@ -29,7 +29,7 @@ struct ListTests {
         try crawl.shards.expire(lease)
         try crawl.settle()
         #expect(try crawl.listed(by: "a") == ["b", "c"])
-        #expect(try [crawl.rows(in: "relations"), crawl.rows(in: "related_names")] == [2, 1])
+        #expect(try [crawl.rows(in: "list_keys"), crawl.rows(in: "list_chunks")] == [2, 1])
         try crawl.list("a", ["c", "user1"])
         #expect(try crawl.listed(by: "a") == ["c", "user1"])
         #expect(try crawl.relations(.to(name("c"))).count == 1)
@@ -74,7 +74,7 @@ struct ListTests {
         #expect(try crawl.report(rows, lease)?.replayed == 2)
         try crawl.settle()
         #expect(try crawl.shards.user("a")?.verdicts.map(\.verdict) == [verdict])
-        #expect(try crawl.rows(in: "relations") == (verdict == .listed ? 5 : 0))
+        #expect(try crawl.rows(in: "list_keys") == (verdict == .listed ? 5 : 0))
     }
 
     @Test("a list that never ends is skipped")
@@ -104,8 +104,10 @@ struct ListTests {
             $0 = Service(name: $0.name, schema: .users, platform: .bluesky, state: .active, settings: ServiceSettings())
         }
         let domain = String(repeating: "." + String(repeating: "a-", count: 30) + "z", count: 4)
-        let did = AccountID("did:web:" + String(repeating: "x", count: 120))
-        let users = (1000..<2000).map { UserReference(screenName: name("u\($0)\(domain)"), accountID: did) }
+        let did = "did:web:" + String(repeating: "x", count: 116)
+        let users = (1000..<2000).map {
+            UserReference(screenName: name("u\($0)\(domain)"), accountID: AccountID(did + "\($0)"))
+        }
         let row = ReportedResult(screenName: name("a.test"), verdict: .listed, list: ListPart(related: users))
         try crawl.report([row], crawl.lease("a.test"))
         try crawl.settle()

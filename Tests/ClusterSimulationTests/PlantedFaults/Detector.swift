@@ -39,6 +39,10 @@ extension PlantedFault {
         case .loseDiscoveries, .forgetDepth: "discovery"
         case .revertTooLittle, .ignoreUndo: "revert"
         case .loseRows: "datasets: in an export"
+        case .dropNameless, .trustOlderLists: "accounts, unfollow"
+        case .forgetNewNames: "accounts, names"
+        case .deleteOneName: "accounts, deletion"
+        case .keepRevertedIDs: "accounts, revert"
         default: nil
         }
     }
@@ -58,6 +62,8 @@ extension PlantedFault {
             .deleteInOneShard, .loseDiscoveries, .forgetDepth, .revertTooLittle, .ignoreUndo:
             .random("crawl", .shortened(.crawl))
         case .loseRows: .random("datasets", .shortened(.datasets))
+        case .dropNameless, .trustOlderLists, .forgetNewNames, .deleteOneName, .keepRevertedIDs:
+            .random("accounts", .shortened(.accounts))
         case .forgetRenewals: .random("silence", .shortened(.silence))
         case .trustOwnClock: .random("clocks", .shortened(.clocks))
         case .forgetCancel: .schedule("cancelBeforeGrant") { try $0.cancelBeforeGrant() }

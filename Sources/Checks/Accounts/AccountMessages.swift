@@ -1,0 +1,197 @@
+import Coding
+import HashRing
+
+/// An account as somebody has seen it: by its name, its id or both.
+package struct Mention: Hashable, Sendable, PackedRecord {
+    package var name: ScreenName?
+    package var account: AccountID?
+    /// When it was last seen under that name; 0 if no check has seen it.
+    package var at: Timestamp
+
+    package init(name: ScreenName?, account: AccountID?, at: Timestamp = Timestamp(milliseconds: 0)) {
+        self.name = name
+        self.account = account
+        self.at = at
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(name: coder.next(\.name), account: coder.next(\.account), at: coder.next(\.at))
+    }
+}
+
+/// Where a user is stored.
+package struct UserAddress: Hashable, Comparable, Sendable, PackedRecord {
+    package var shard: ShardID
+    package var uid: Int64
+
+    package static func < (lhs: Self, rhs: Self) -> Bool { (lhs.shard, lhs.uid) < (rhs.shard, rhs.uid) }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(shard: coder.next(\.shard), uid: coder.next(\.uid))
+    }
+}
+
+/// The deletion of an account: its id and its names, as keyed hashes. Every shard keeps a copy.
+package struct AccountDeletion: Hashable, Sendable, PackedRecord {
+    package var account: NameState
+    package var names: [NameState]
+    package var isBlocked: Bool
+
+    package init(account: NameState, names: [NameState], isBlocked: Bool) {
+        self.account = account
+        self.names = names
+        self.isBlocked = isBlocked
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(account: coder.next(\.account), names: coder.next(\.names), isBlocked: coder.next(\.isBlocked))
+    }
+}
+
+/// What a user tells its *twins*: the other users that have its id.
+struct TwinNews: Hashable, Sendable, PackedRecord {
+    var key: ScreenName
+    var mention: Mention
+    /// In the order of ``Question``.
+    var answers: [QuestionAnswer]
+    var datasets: [DatasetID]
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            key: coder.next(\.key), mention: coder.next(\.mention), answers: coder.next(\.answers),
+            datasets: coder.next(\.datasets))
+    }
+}
+
+/// Events between shards about who is who. The Architecture page has the whole exchange.
+package enum AccountEvent: Hashable, Sendable, Coded {
+    /// For the shard of a name, or of `id:ID`: users of the sender that answer to it.
+    case pointers([Pointer])
+    /// The answer to a pointer for an id that other users have too.
+    case meetings([Meeting])
+    case news([Letter])
+    /// `users` of the receiver have had the id, and must be looked at.
+    case deleted(AccountDeletion, users: [Int64])
+
+    package struct Pointer: Hashable, Sendable, PackedRecord {
+        package enum Kind: UInt8, Sendable, CodedByProxy { case id = 1, name = 2, withdrawnID = 3 }
+
+        package var kind: Kind
+        var key: NameKey
+        var uid: Int64
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(kind: coder.next(\.kind), key: coder.next(\.key), uid: coder.next(\.uid))
+        }
+    }
+
+    package struct Meeting: Hashable, Sendable, PackedRecord {
+        var uid: Int64
+        var twin: UserAddress
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(uid: coder.next(\.uid), twin: coder.next(\.twin))
+        }
+    }
+
+    package struct Letter: Hashable, Sendable, PackedRecord {
+        var from: Int64
+        var to: Int64
+        /// `nil`: the sender is deleted, or has lost the id.
+        var news: TwinNews?
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(from: coder.next(\.from), to: coder.next(\.to), news: coder.next(\.news))
+        }
+    }
+
+    /// The approximate number of rows that the event touches. News count for their size.
+    var rows: Int {
+        switch self {
+        case .pointers(let pointers): pointers.count
+        case .meetings(let meetings): meetings.count
+        case .news(let letters): letters.count * 5
+        case .deleted(let deletion, let users): 1 + deletion.names.count + users.count
+        }
+    }
+
+    /// Whether it has names as text, or makes the receiver erase some.
+    var concernsOtherUsers: Bool {
+        switch self {
+        case .pointers, .meetings: false
+        case .news, .deleted: true
+        }
+    }
+
+    private enum Tag: UInt8, CaseTag { case pointers = 1, meetings = 2, news = 3, deleted = 4 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .pointers(let pointers): writer.put(Tag.pointers, pointers)
+        case .meetings(let meetings): writer.put(Tag.meetings, meetings)
+        case .news(let letters): writer.put(Tag.news, letters)
+        case .deleted(let deletion, let users): writer.put(Tag.deleted, deletion, users)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .pointers: self = try .pointers(reader.take())
+        case .meetings: self = try .meetings(reader.take())
+        case .news: self = try .news(reader.take())
+        case .deleted: self = try .deleted(reader.take(), users: reader.take())
+        }
+    }
+}
+
+/// A step of finding out which account a name means.
+package enum AccountQuery: Hashable, Sendable, Coded {
+    /// For the name's shard: the user with this key, and the pointers to others that may answer to it.
+    case named(ScreenName)
+    /// The user at the end of a pointer, if it has had the name or has the id.
+    case pointedAt(uid: Int64, for: ScreenName)
+    /// For every shard: the account that its lists last showed under the name.
+    case listed(ScreenName)
+
+    private enum Tag: UInt8, CaseTag { case named = 1, pointedAt = 2, listed = 3 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .named(let name): writer.put(Tag.named, name)
+        case .pointedAt(let uid, let name): writer.put(Tag.pointedAt, uid, name)
+        case .listed(let name): writer.put(Tag.listed, name)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .named: self = try .named(reader.take())
+        case .pointedAt: self = try .pointedAt(uid: reader.take(), for: reader.take())
+        case .listed: self = try .listed(reader.take())
+        }
+    }
+}
+
+package struct AccountMatches: Hashable, Sendable, PackedRecord {
+    /// The account under the last name that it is known by.
+    package var mention: Mention?
+    /// The key of the user that was found, and those of its twins.
+    package var keys: [ScreenName] = []
+    /// Those of them that have a list.
+    package var listOwners: [ScreenName] = []
+    package var pointers: [UserAddress] = []
+    /// Whether the cluster has lists.
+    package var mayBeListed: Bool = false
+
+    package init() {}
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var matches: Self = Self()
+        matches.mention = try coder.next(\.mention)
+        matches.keys = try coder.next(\.keys)
+        matches.listOwners = try coder.next(\.listOwners)
+        matches.pointers = try coder.next(\.pointers)
+        matches.mayBeListed = try coder.next(\.mayBeListed)
+        return matches
+    }
+}

@@ -1,0 +1,67 @@
+/// Answers the steps of finding out which account a name means.
+final class AccountReader {
+    /// The newest places in lists that are searched for the id of a name.
+    private static let searchedPlaces: Int = 250
+
+    private let lists: ListSource
+    private let identities: Identities
+
+    init(lists: ListSource, identities: Identities) {
+        self.lists = lists
+        self.identities = identities
+    }
+
+    func answer(_ query: AccountQuery) throws -> AccountMatches {
+        var matches: AccountMatches = AccountMatches()
+        matches.mayBeListed = lists.graph.isInUse
+        switch query {
+        case .named(let name):
+            if let user = try lists.users.find(name) { try describe(user, in: &matches) }
+            matches.pointers = try identities.pointers(from: lists.graph.key(name))
+        case .pointedAt(let uid, let name):
+            guard let user = try lists.users.find(uid: uid), user.name != nil,
+                try name.id.map({ $0 == user.account }) ?? lists.sightings.allNames(of: user).contains(name)
+            else { break }
+            try describe(user, in: &matches)
+        case .listed(let name): matches.mention = try bearer(of: name)
+        }
+        return matches
+    }
+
+    private func describe(_ user: UserRow, in matches: inout AccountMatches) throws {
+        let twins: [TwinNews] = try identities.twins(of: user).map(\.news)
+        let own: [ScreenName] = [user.name].compactMap(\.self)
+        let checked: Timestamp = try lists.sightings.lastCheck(of: user)?.at ?? Timestamp(milliseconds: 0)
+        matches.mention = try lists.sightings.mention(of: user, orSeenAt: checked)
+        matches.keys = own + twins.map(\.key)
+        let hasLists: Bool = try lists.graph.isInUse && lists.graph.lists.owners(of: user.uid).contains { $0.lists > 0 }
+        matches.listOwners =
+            (hasLists ? own : []) + twins.filter { $0.answers.contains { $0.length != nil } }.map(\.key)
+    }
+
+    /// The account with an id that a counting list last showed under the name.
+    private func bearer(of name: ScreenName) throws -> Mention? {
+        let graph: Graph = lists.graph
+        let key: NameKey = graph.key(name)
+        var best: Mention?
+        var end: KeyPlace = .last
+        for _ in 0..<Self.searchedPlaces {
+            guard let place = try graph.relations.place(of: key, from: end, backward: true), place.segment > 0 else {
+                break
+            }
+            end = place.previous
+            let forms: [ListEntry.Form] = try graph.relations.entries(at: place, for: name).flatMap(\.forms)
+                .filter { try $0.name == name && $0.account != nil && !graph.hides(name, $0.account) }
+            guard !forms.isEmpty, let owner = try graph.lists.owner(place.owner),
+                let history = try ListHistory(owner, in: lists)
+            else { continue }
+            for form in forms {
+                guard let at = try form.lists.numbers.last(where: history.counts).flatMap(history.start),
+                    best.map({ $0.at < at }) ?? true
+                else { continue }
+                best = Mention(name: name, account: form.account, at: at)
+            }
+        }
+        return best
+    }
+}

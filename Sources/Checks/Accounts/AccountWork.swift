@@ -1,0 +1,201 @@
+import HashRing
+
+/// Keeps users and accounts together (I12): it stores the ids that checks find, takes them back after a revert, and lets
+/// the users with one id know of each other.
+///
+/// Users are never merged, because one false id would then join two people for good.
+final class AccountWork {
+    private let context: ShardContext
+    private let channels: Channels
+    private let users: UsersTable
+    private let identities: Identities
+    private let found: FoundIdentities
+    private let sightings: SightingReader
+    private let answers: AnswerReader
+    private let datasets: Datasets
+    private let graph: Graph
+    private let graphWork: GraphWork
+    private let erasure: Erasure
+    private let discovery: Discovery
+    private let deleting: DeletingUsers
+    /// The ids of the users below it are announced.
+    private var announced: Int64
+    private var savedAnnounced: Int64
+
+    init(
+        context: ShardContext, channels: Channels, users: UsersTable, identities: Identities, found: FoundIdentities,
+        sightings: SightingReader, answers: AnswerReader, datasets: Datasets, graph: Graph, graphWork: GraphWork,
+        erasure: Erasure, discovery: Discovery, deleting: DeletingUsers
+    ) throws {
+        self.context = context
+        self.channels = channels
+        self.users = users
+        self.identities = identities
+        self.found = found
+        self.sightings = sightings
+        self.answers = answers
+        self.datasets = datasets
+        self.graph = graph
+        self.graphWork = graphWork
+        self.erasure = erasure
+        self.discovery = discovery
+        self.deleting = deleting
+        announced = try context.load("announced") ?? 1
+        savedAnnounced = announced
+    }
+
+    /// Whether the ids of further users can be announced now. After an upgrade that takes many entries.
+    var hasWork: Bool {
+        announced < users.nextUID && context.hasAccounts
+            && channels.heads.allSatisfy { $0.target == context.shard || $0.last - $0.first < Limits.pointerWindow }
+    }
+
+    func finishEntry() throws {
+        if hasWork {
+            let end: Int64 = min(users.nextUID, announced + Int64(Limits.rowsPerEntry))
+            for user in try users.identified(announced..<end) { try announce(user) }
+            announced = end
+        }
+        while identities.hasWork {
+            try act(on: identities.takeNotes())
+            for event in identities.sendMail() { try take(event, from: context.shard) }
+        }
+    }
+
+    func flush() throws {
+        guard announced != savedAnnounced else { return }
+        try context.store("announced", announced)
+        savedAnnounced = announced
+    }
+
+    private func act(on notes: Identities.Notes) throws {
+        for (uid, sighting) in notes.sightings { try live(uid).map { try found.take(sighting, of: $0) } }
+        for uid in notes.redecided.sorted() { try live(uid).map(found.decideAgain) }
+        for uid in notes.identified.sorted() { try live(uid).map(announce) }
+        for uid in notes.changed.sorted() {
+            guard let user = try live(uid), user.marks.contains(.twins) else { continue }
+            let news: TwinNews? = try news(of: user)
+            for (twin, _) in try identities.twins(of: user) { identities.send(news, from: uid, to: twin) }
+        }
+    }
+
+    private func live(_ uid: Int64) throws -> UserRow? {
+        try users.find(uid: uid).flatMap { $0.name == nil ? nil : $0 }
+    }
+
+    /// Tells the shard of the user's id where the user is. A user that turns out to be a deleted account is erased,
+    /// unless an operator has added it since (I5).
+    private func announce(_ user: UserRow) throws {
+        guard let id = user.account, let name = user.name else { return }
+        if !graph.deleted.isEmpty, case let entry = try graph.deleted.entry(graph.key(id)) {
+            let isUnwanted: Bool =
+                try entry.isBlocked
+                || entry.state.isDeleted
+                    && (graph.deleted.predates(user.uid, deletionOf: entry.state.key)
+                        || discovery.depth(of: user) ?? 0 > 0)
+            if isUnwanted {
+                if entry.isBlocked { try datasets.countAsBlocked(user.uid) }
+                _ = try deleting.delete(name)
+                return
+            }
+            if entry.state.isDeleted { try erasure.allowReturn(of: id) }
+        }
+        identities.point(.id, from: ScreenName(id: id), to: user.uid)
+        guard user.marks.contains(.renamed) else { return }
+        for other in try sightings.allNames(of: user) where other != name {
+            identities.point(.name, from: other, to: user.uid)
+        }
+    }
+
+    private func news(of user: UserRow) throws -> TwinNews? {
+        guard let key = user.name, user.account != nil else { return nil }
+        let last: (found: ScreenName, at: Timestamp)? = try sightings.lastName(of: user)
+        return try TwinNews(
+            key: key,
+            mention: Mention(name: last?.found, account: user.account, at: last?.at ?? Timestamp(milliseconds: 0)),
+            answers: Question.allCases.map { try answers.ownAnswer(about: user, to: $0) },
+            datasets: datasets.tables.accounts(of: user.uid).map(\.dataset))
+    }
+
+    // MARK: From other shards
+
+    func apply(_ deletion: AccountDeletion) throws -> Outcome {
+        guard context.hasAccounts else { return .refused(.notConfigured) }
+        try take(.deleted(deletion, users: []), from: context.shard)
+        // Most entries of lists are then erased before the deletion is answered.
+        try graphWork.step()
+        return .done
+    }
+
+    func take(_ event: AccountEvent, from source: ShardID) throws {
+        switch event {
+        case .pointers(let pointers):
+            for pointer in pointers.sorted(by: { $0.key < $1.key }) {
+                try take(pointer, to: UserAddress(shard: source, uid: pointer.uid))
+            }
+        case .meetings(let meetings):
+            for meeting in meetings {
+                guard let news = try live(meeting.uid).flatMap(news) else { continue }
+                identities.send(news, from: meeting.uid, to: meeting.twin)
+            }
+        case .news(let letters):
+            for letter in letters { try take(letter, from: UserAddress(shard: source, uid: letter.from)) }
+        case .deleted(let deletion, let uids):
+            try erasure.adopt(deletion)
+            for uid in uids { identities.noteForReview(uid) }
+            guard try graph.deleted.entry(deletion.account.key).state.isDeleted else { return }
+            // Only the shard of the id has pointers.
+            for user in try identities.pointers(from: deletion.account.key, limit: Limits.rowsPerEntry) {
+                try identities.removePointer(from: deletion.account.key, to: user)
+                identities.send(deletion, concerning: user)
+            }
+        }
+    }
+
+    private func take(_ pointer: AccountEvent.Pointer, to user: UserAddress) throws {
+        switch pointer.kind {
+        case .name: try identities.addPointer(from: pointer.key, to: user)
+        case .withdrawnID: try identities.removePointer(from: pointer.key, to: user)
+        case .id:
+            let entry: DeletedNames.Entry = try graph.deleted.entry(pointer.key)
+            guard !entry.state.isDeleted else {
+                // The deletion has crossed the pointer.
+                let deletion = AccountDeletion(account: entry.state, names: [], isBlocked: entry.isBlocked)
+                return identities.send(deletion, concerning: user)
+            }
+            for twin in try identities.pointers(from: pointer.key) where twin != user {
+                identities.introduce(user, to: twin)
+            }
+            try identities.addPointer(from: pointer.key, to: user)
+        }
+    }
+
+    /// Keeps the news of a twin, and answers the first with the user's own.
+    private func take(_ letter: AccountEvent.Letter, from twin: UserAddress) throws {
+        let user: UserRow? = try live(letter.to)
+        let known: [UserAddress] = try user.map(identities.twins)?.map(\.address) ?? []
+        guard let user, let news = letter.news, news.mention.account == user.account,
+            known.contains(twin) || known.count < Limits.twinsPerUser
+        else {
+            if known.contains(twin) { try identities.keep(nil, of: twin, for: letter.to) }
+            // The sender may have news from before this user lost the id.
+            if letter.news != nil { identities.send(nil, from: letter.to, to: twin) }
+            return datasets.noteChange(ofUser: letter.to)
+        }
+        try identities.keep(news, of: twin, for: user.uid)
+        datasets.noteChange(ofUser: user.uid)
+        if !known.contains(twin) { identities.send(try self.news(of: user), from: user.uid, to: twin) }
+    }
+
+    // MARK: Restoring
+
+    /// Repeats the effects of events that a backup lost. Every shard learns of every deleted account, and announces all
+    /// its ids again.
+    static func reconcile(_ shards: [AccountWork]) throws {
+        let deletions: [AccountDeletion] = try shards.flatMap { try $0.graph.deleted.deletions() }
+        for work in shards where work.context.hasAccounts {
+            for deletion in deletions { try work.erasure.adopt(deletion) }
+            work.announced = 1
+        }
+    }
+}

@@ -1,0 +1,117 @@
+/// Brings a user's row in line with what its checks have found: its id, and whether it is renamed.
+final class FoundIdentities {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let buckets: BucketStore
+    private let leases: LeasesTable
+    private let observations: ObservationStore
+    private let datasets: Datasets
+    private let identities: Identities
+    private let sightings: SightingReader
+    private let keys: UserKeys
+    private let marker: TaskMarker
+    private let marking: DatasetMarking
+
+    init(
+        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
+        observations: ObservationStore, datasets: Datasets, identities: Identities, sightings: SightingReader,
+        keys: UserKeys, marker: TaskMarker, marking: DatasetMarking
+    ) {
+        self.context = context
+        self.users = users
+        self.tasks = tasks
+        self.buckets = buckets
+        self.leases = leases
+        self.observations = observations
+        self.datasets = datasets
+        self.identities = identities
+        self.sightings = sightings
+        self.keys = keys
+        self.marker = marker
+        self.marking = marking
+    }
+
+    /// Takes a new verdict. It is the newest, so no other has to be read.
+    func take(_ sighting: Sighting, of user: UserRow) throws {
+        guard !user.past.doubtedLeases.contains(sighting.lease) else { return try recheckDoubted(user) }
+        var user: UserRow = user
+        if user.account == nil, let id = sighting.account { try setID(id, of: &user) }
+        if let name = user.name(for: sighting.name) { try setName(name, of: user) }
+        identities.noteChange(of: user.uid)
+    }
+
+    /// Reads the user's checks again, after some of them were reverted or restored.
+    func decideAgain(_ user: UserRow) throws {
+        var user: UserRow = user
+        if user.account == nil || user.marks.contains(.foundID) {
+            if let old = user.account, case let finder = try lastLease(finding: old, for: user),
+                try !sightings.isConfirmed(old, of: user, shownAfter: finder)
+            {
+                try withdraw(old, from: &user, shownAfter: finder)
+            }
+            if user.account == nil, let id = try sightings.foundID(of: user) { try setID(id, of: &user) }
+        }
+        try setName(sightings.lastName(of: user)?.found ?? user.ownName, of: user)
+        identities.noteChange(of: user.uid)
+    }
+
+    private func setID(_ id: AccountID?, of user: inout UserRow) throws {
+        let before: UserRow = user
+        try users.setAccount(&user, id, isFound: true)
+        if before.possiblyRenamed { users.totals.possiblyRenamed -= 1 }
+        try identities.noteNewID(of: user, before: before.account)
+        buckets.forgetAllNames()
+        datasets.noteChange(ofUser: user.uid)
+    }
+
+    private func setName(_ name: ScreenName?, of user: UserRow) throws {
+        let isRenamed: Bool = name != nil && name != user.ownName
+        if isRenamed != user.marks.contains(.renamed) { try users.mark(user.uid, .renamed, isRenamed) }
+        guard let name, name != user.name else { return }
+        try identities.beginUse()
+        identities.point(.name, from: name, to: user.uid)
+    }
+
+    /// The number of the last lease whose client found the id by the user's name.
+    private func lastLease(finding id: AccountID, for user: UserRow) throws -> Int64 {
+        try observations.observedTasks(upTo: user.last).flatMap(\.observations).filter { $0.row.account == id }
+            .map(\.leaseNumber).max() ?? 0
+    }
+
+    /// Takes back an id that only reverted checks have found. Later leases have shown it, so their clients may have looked
+    /// up another account. Their results stop counting, and the user is checked again.
+    private func withdraw(_ id: AccountID, from user: inout UserRow, shownAfter finder: Int64) throws {
+        let earlier: Range<Int64> = user.past.doubtedLeases
+        let first: Int64 = earlier.isEmpty ? finder + 1 : earlier.lowerBound
+        user.past.doubtedLeases = first..<max(first, leases.lastNumber + 1)
+        try identities.beginUse()
+        try users.saveNameAndPast(of: &user)
+        let former: ScreenName? = user.name?.isID == true ? user.past.formerName : nil
+        if let holder = try former.flatMap({ try users.find($0) }) {
+            // The name has a user of its own by now, which takes the rows. This one stays as the account with the id.
+            try marking.passRows(of: user, to: holder)
+            user.past.formerName = nil
+            try users.saveNameAndPast(of: &user)
+            try users.setAccount(&user, id)
+        } else {
+            if let former { try keys.change(&user, to: former) }
+            try setID(nil, of: &user)
+        }
+        try recheckDoubted(user)
+    }
+
+    private func recheckDoubted(_ user: UserRow) throws {
+        for service in tasks.queues.services {
+            guard let current = try users.find(uid: user.uid),
+                let last = try tasks.latest(of: current, service: service)
+            else { continue }
+            let marking: Marking = Marking(service: service, lane: tasks.lane(of: last))
+            let sources: [Observation] = try observations.currentVerdict(upTo: last, service: service).sources
+            guard sources.contains(where: { current.past.doubtedLeases.contains($0.leaseNumber) }),
+                context.refusal(for: marking) == nil
+            else { continue }
+            _ = try marker.recheck(current, marking, tasks.queues.queue(marking))
+        }
+    }
+}

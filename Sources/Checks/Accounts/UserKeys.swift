@@ -1,0 +1,86 @@
+/// Decides under which key an account is stored when its name is, or was, another user's.
+final class UserKeys {
+    private let context: ShardContext
+    private let users: UsersTable
+    private let buckets: BucketStore
+    private let graph: Graph
+    private let datasets: Datasets
+    private let identities: Identities
+    private let sightings: SightingReader
+
+    init(
+        context: ShardContext, users: UsersTable, buckets: BucketStore, graph: Graph, datasets: Datasets,
+        identities: Identities, sightings: SightingReader
+    ) {
+        self.context = context
+        self.users = users
+        self.buckets = buckets
+        self.graph = graph
+        self.datasets = datasets
+        self.identities = identities
+        self.sightings = sightings
+    }
+
+    /// The user that a row of a dataset stands for. One name with two ids is two users.
+    func user(forRow named: UserReference) throws -> UserReference {
+        guard let (id, holder) = try conflict(of: named), let holder else { return named }
+        let own: UserReference = try userHere(with: id)
+        if try users.find(own.screenName) != nil { return own }
+        return try holder.account == nil || sightings.newName(of: holder) != nil ? named : own
+    }
+
+    /// The user that an entry of a list stands for. A list takes no name away from a user.
+    func user(forListed listed: UserReference) throws -> UserReference {
+        guard let (id, holder) = try conflict(of: listed) else { return listed }
+        let isOthers: Bool =
+            try holder.map { try $0.account != nil || sightings.lastCheck(of: $0)?.found == false }
+            ?? (!graph.deleted.isEmpty && graph.deleted.sparesIDs(graph.key(listed.screenName)))
+        return try isOthers ? userHere(with: id) : listed
+    }
+
+    /// The id of a reference and the user with its name, unless that user is known to be the same account.
+    private func conflict(of named: UserReference) throws -> (id: AccountID, holder: UserRow?)? {
+        guard context.hasAccounts, let id = named.accountID, !named.screenName.isID else { return nil }
+        let holder: UserRow? = try users.find(named.screenName)
+        return holder?.account?.isSameAccount(as: id) == true ? nil : (id, holder)
+    }
+
+    /// If the name is known only as a user's former one, that user takes its id as its key. The name can then be looked
+    /// up again, and the user's rows in datasets stay with it.
+    ///
+    /// - Returns: whether the name was freed.
+    func freeFormerName(for named: UserReference) throws -> Bool {
+        guard identities.isInUse, !named.screenName.isID, var user = try users.find(named.screenName),
+            let id = user.account, named.accountID?.isSameAccount(as: id) != true,
+            try sightings.newName(of: user) != nil
+        else { return false }
+        user.past.formerName = user.name
+        try change(&user, to: key(for: id) { try users.find($0) == nil })
+        identities.point(.name, from: named.screenName, to: user.uid)
+        return true
+    }
+
+    /// Gives a user another key of this shard.
+    func change(_ user: inout UserRow, to key: ScreenName) throws {
+        user.name = key
+        try users.saveNameAndPast(of: &user)
+        try datasets.tables.moveRows(ofUser: user.uid, to: key)
+        buckets.forgetAllNames()
+        identities.noteChange(of: user.uid)
+    }
+
+    private func userHere(with id: AccountID) throws -> UserReference {
+        UserReference(screenName: try key(for: id) { _ in true }, accountID: id)
+    }
+
+    /// The first variant of `id:ID` that belongs to this shard and is wanted. O(shards) on average.
+    private func key(for id: AccountID, where isWanted: (ScreenName) throws -> Bool) throws -> ScreenName {
+        var variant: Int = 0
+        while case let key = ScreenName(id: id, variant: variant),
+            try context.shard(of: key) != context.shard || !isWanted(key)
+        {
+            variant += 1
+        }
+        return ScreenName(id: id, variant: variant)
+    }
+}

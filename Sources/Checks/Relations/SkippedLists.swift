@@ -1,0 +1,22 @@
+import ShardStore
+
+/// The owners whose current list was skipped, with its length. The sum is what `maxConnections` costs.
+struct SkippedLists {
+    static let table: String = "CREATE TABLE skipped_lists(owner INTEGER PRIMARY KEY, size INTEGER NOT NULL) STRICT;"
+
+    let sql: StatementCache
+    let ledger: DiscoveryLedger
+
+    func size(of owner: OwnerID) throws -> Int? {
+        try sql.first("SELECT size FROM skipped_lists WHERE owner = ?", owner) { try $0.count(0) }
+    }
+
+    /// - Parameter size: `nil` if the owner's list is not skipped.
+    func set(_ size: Int?, of owner: OwnerID, in service: ServiceName) throws {
+        let before: Int? = try self.size(of: owner)
+        guard size != before else { return }
+        try sql.run("DELETE FROM skipped_lists WHERE owner = ?", owner)
+        if let size { try sql.run("INSERT INTO skipped_lists VALUES(?, ?)", owner, size) }
+        try ledger.addSkipped((size ?? 0) - (before ?? 0), of: service)
+    }
+}

@@ -1,0 +1,110 @@
+import Coding
+
+/// Answers questions about accounts from what clients have found.
+final class AnswerReader {
+    private static let never: Timestamp = Timestamp(milliseconds: 0)
+
+    private let users: UsersTable
+    private let tasks: TaskStore
+    private let observations: ObservationStore
+    private let graph: Graph
+    private let identities: Identities
+    private let sightings: SightingReader
+
+    init(
+        users: UsersTable, tasks: TaskStore, observations: ObservationStore, graph: Graph, identities: Identities,
+        sightings: SightingReader
+    ) {
+        self.users = users
+        self.tasks = tasks
+        self.observations = observations
+        self.graph = graph
+        self.identities = identities
+        self.sightings = sightings
+    }
+
+    /// The answers about a user's account, with what its twins know. `nil` for a deleted user.
+    ///
+    /// - Parameter written: the name that a row has for the account, if that is not the user's own.
+    func answer(
+        about user: UserRow, to questions: [Question], writtenAs written: ScreenName? = nil, asOf: Timestamp? = nil
+    )
+        throws -> AccountAnswer?
+    {
+        guard let reference = user.reference else { return nil }
+        var answer = AccountAnswer(user: reference)
+        let twins: [TwinNews] = try asOf == nil ? identities.twins(of: user).map(\.news) : []
+        /// The user's own last result.
+        var last: Observation?
+        /// When a check last found it under its own name.
+        var seenAt: Timestamp = Self.never
+        for question in questions {
+            let findings: Findings = try observations.findings(of: user, on: question, asOf: asOf)
+            if let shown = findings.shown {
+                if last.map({ $0.at < shown.at }) ?? true { last = shown }
+                // An older client sends no name.
+                let naming: Observation? =
+                    try shown.isByID || shown.row.foundName != nil
+                    ? shown : findings.lastDecision { $0.row.foundName != nil }
+                if let naming, naming.row.foundName == .own { seenAt = max(seenAt, naming.at) }
+                answer.user.accountID =
+                    try answer.user.accountID ?? shown.row.account
+                    ?? findings.lastDecision { $0.row.account != nil }?.row.account
+            }
+            let place: Int = Question.allCases.firstIndex(of: question) ?? 0
+            let own: QuestionAnswer = try self.answer(to: question, about: user, findings)
+            answer.take(
+                twins.compactMap { $0.answers.dropFirst(place).first }.reduce(own) { $0.joined(with: $1) },
+                to: question,
+                besideDM: questions.contains(.dm))
+        }
+        answer.mention = try sightings.mention(of: user, asOf: asOf, orSeenAt: seenAt)
+        answer.mention.account = answer.user.accountID
+        // A client that asks by id has said so if the account has no name now. An older one says nothing.
+        let isNameless: Bool = last.map { $0.isByID && $0.row.foundName == nil && $0.at > answer.mention.at } ?? false
+        if answer.mention.at > Self.never, !isNameless { answer.currentName = answer.mention.name }
+        if let name = written ?? user.ownName, answer.currentName ?? name != name { answer.flags.insert(.renamed) }
+        return answer
+    }
+
+    /// What the user's own checks say.
+    func ownAnswer(about user: UserRow, to question: Question) throws -> QuestionAnswer {
+        try answer(to: question, about: user, observations.findings(of: user, on: question))
+    }
+
+    private func answer(to question: Question, about user: UserRow, _ findings: Findings) throws -> QuestionAnswer {
+        var answer: QuestionAnswer = QuestionAnswer(flags: findings.flags)
+        guard let shown = findings.shown, let platform = user.name?.platform else {
+            if findings.state != .failed, !findings.isDisputed { answer.flags.insert(.notChecked) }
+            return answer
+        }
+        (answer.verdict, answer.checkedAt) = (shown.row.verdict, shown.at)
+        if question == .dm { try answer.takeChange(of: findings) }
+        answer.length = try length(of: shown, by: user, in: question.service(on: platform))
+        return answer
+    }
+
+    /// The number of names in the list of an observation; `nil` if it has no list.
+    private func length(of observation: Observation, by user: UserRow, in service: ServiceName) throws -> Int? {
+        guard let number = observation.row.list?.number else { return nil }
+        return try graph.lists.list(ListID(owner: graph.ownerID(user.uid, service), number: number))?.size
+    }
+
+    /// The users that are marked for a service, or for any, with their answers. In order of arrival.
+    func askedAccounts(_ service: ServiceName?, asOf: Timestamp?, _ page: Page) throws -> Listing<AccountAnswer> {
+        let after: Int64 = min(max(0, page.cursor(Int64.self) ?? 0), users.nextUID)
+        let limit: Int = min(max(1, page.limit), Limits.rowsPerEntry)
+        let rows: [UserRow] = try users.users(after + 1...Int64.max, limit: limit)
+        let items: [AccountAnswer] = try rows.compactMap { user in
+            guard let platform = user.name?.platform, user.last != nil,
+                try service.map({ try tasks.latest(of: user, service: $0) != nil }) ?? true,
+                asOf.map({ user.added <= $0 }) ?? true
+            else { return nil }
+            let asked: [Question] = try Question.allCases.filter {
+                try tasks.latest(of: user, service: $0.service(on: platform)) != nil
+            }
+            return try answer(about: user, to: asked, asOf: asOf)
+        }
+        return Listing(items: items, next: rows.count == limit ? rows.last?.uid.encoded() : nil)
+    }
+}

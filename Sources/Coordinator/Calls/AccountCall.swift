@@ -1,0 +1,122 @@
+import Checks
+import HashRing
+
+/// The account that a name or `id:ID` means (I12).
+package struct AccountLocation: Hashable, Sendable {
+    /// The keys of its users. The first is the one to show, or the name that was asked for if there is no user.
+    package var keys: [ScreenName]
+    /// The user whose lists are the account's.
+    package var listOwner: ScreenName
+    /// The name by which lists without ids know it.
+    package var name: ScreenName
+    package var account: AccountID?
+
+    /// A name that means nothing but itself.
+    package init(_ name: ScreenName) {
+        keys = [name]
+        listOwner = name
+        self.name = name
+    }
+
+    package var key: ScreenName { keys[0] }
+}
+
+/// Finds the account that a name means: its latest owner, or else a former one.
+///
+/// It asks the name's shard, and then the shards that its pointers lead to.
+package struct AccountCall: OperatorCall {
+    package typealias Answer = AccountLocation
+    enum Step { case named, drained, followed, searched }
+
+    let name: ScreenName
+    /// Whether the lists of all shards are asked for an id, if no user has one.
+    let searchesLists: Bool
+    private var own: AccountMatches = AccountMatches()
+    private var others: [AccountMatches] = []
+    private var listed: [Mention] = []
+    private var outstanding: Int = 0
+    private var isDrained: Bool = false
+
+    package init(name: ScreenName, searchesLists: Bool = false) {
+        self.name = name
+        self.searchesLists = searchesLists
+    }
+
+    var needs: Needs { .users([name]) }
+    var delivery: DeliveryOutcome { .notApplied }
+
+    func begin(in node: inout NodeContext) {
+        guard node.registry.stateVersion >= StateVersion.accounts else {
+            return finish(AccountLocation(name), in: &node)
+        }
+        node.ask(.account(.named(name)), of: node.shard(of: name), then(.named))
+    }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        switch step {
+        case .drained: return begin(in: &node)
+        case .named:
+            own = try Self.matches(in: reply)
+            // The pointers of ids are in no hurry.
+            if name.isID, !isDrained {
+                isDrained = true
+                return node.drain(toward: node.shard(of: name), then(.drained))
+            }
+            outstanding = own.pointers.count
+            for user in own.pointers {
+                node.ask(.account(.pointedAt(uid: user.uid, for: name)), of: user.shard, then(.followed))
+            }
+        case .followed:
+            outstanding -= 1
+            // A user under the name itself can be shown while other shards are down.
+            if reply.loss == nil || own.keys.isEmpty || searchesLists { others.append(try Self.matches(in: reply)) }
+            others.removeAll(where: \.keys.isEmpty)
+        case .searched:
+            outstanding -= 1
+            if let mention = try Self.matches(in: reply).mention { listed.append(mention) }
+        }
+        guard outstanding == 0 else { return }
+        var found: AccountLocation = location
+        if found.account == nil, searchesLists, own.mayBeListed, !name.isID, step != .searched {
+            outstanding = node.shards.count
+            for shard in node.shards { node.ask(.account(.listed(name)), of: shard, then(.searched)) }
+            return
+        }
+        found.account = found.account ?? listed.max { $0.rank < $1.rank }?.account
+        finish(found, in: &node)
+    }
+
+    private static func matches(in reply: Reply) throws(Refusal) -> AccountMatches {
+        guard case .answer(.account(let matches)) = reply else { throw reply.failure }
+        return matches
+    }
+
+    private var location: AccountLocation {
+        let identified: [AccountMatches] = ([own] + others).filter { $0.mention?.account != nil }
+        let bearers: [AccountMatches] = identified.filter { name.isID || $0.mention?.name == name }
+        let candidates: [AccountMatches] = !bearers.isEmpty ? bearers : own.mention?.account != nil ? [own] : identified
+        var found: AccountLocation = AccountLocation(name)
+        guard let best = candidates.max(by: { $0.rank < $1.rank }), let mention = best.mention else { return found }
+        // Twins may not have heard of each other yet.
+        let same: [AccountMatches] = identified.filter { $0.mention?.account == mention.account }
+        let unidentified: [ScreenName] = own.mention?.account == nil ? own.keys : []
+        let isUnchecked: Bool = own.mention?.at.milliseconds == 0
+        var seen: Set<ScreenName> = []
+        found.keys = ((isUnchecked ? unidentified : []) + same.flatMap(\.keys) + unidentified).filter {
+            seen.insert($0).inserted
+        }
+        found.listOwner = same.flatMap(\.listOwners).first ?? found.key
+        found.name = name.isID ? mention.name ?? name : name
+        found.account = mention.account
+        return found
+    }
+}
+
+extension Mention {
+    /// The later one wins. The id only makes the choice the same on every node.
+    fileprivate var rank: (Timestamp, String) { (at, account?.text ?? "") }
+}
+
+extension AccountMatches {
+    fileprivate var rank: (Timestamp, String) { (mention ?? Mention(name: nil, account: nil)).rank }
+}
