@@ -99,6 +99,18 @@ struct OptionsTests {
         #expect(defaults.insecureHTTP == false)
     }
 
+    @Test("the caches of all shards fit into the memory budget, and too small a budget is refused")
+    func memory() async throws {
+        func settings(_ environment: [String: String]) async throws -> StartSettings {
+            try await StartSettings(flags: [:], environment: environment, file: nil, hostName: "host")
+        }
+        let (usual, large) = try await (settings([:]), settings(["DMCHECK_MEMORY": "1024"]))
+        #expect(usual.memory == 256 && large.memory == 1024)
+        #expect(try (100...144).contains(usual.configuration().cacheKiB(ofEach: 16) * 16 / 1024))
+        #expect(try (800...912).contains(large.configuration().cacheKiB(ofEach: 1) / 1024))
+        await #expect(throws: (any Error).self) { try await settings(["DMCHECK_MEMORY": "64"]) }
+    }
+
     @Test("join addresses come from flags, the environment (with commas) or the file (a list)")
     func join() async throws {
         let path = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).json"

@@ -49,7 +49,7 @@ package struct NodeConfiguration: Sendable {
     private static let fixedMemory: Int = 112
 
     /// The page cache of each shard. A tenth of it is SQLite's own records of the pages.
-    func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }
+    package func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }
 
     /// Creates a configuration.
     package init(

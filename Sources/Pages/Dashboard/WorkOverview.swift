@@ -43,15 +43,17 @@ struct WorkOverview {
 
     private var discovery: HTML {
         let rows = services.compactMap { part in part.counts.discovery.map { (service: part.name, counts: $0) } }
-            .filter { _, counts in counts.discovered > 0 || counts.leftOut.values.contains { $0 > 0 } }
+            .filter { _, counts in
+                counts.discovered > 0 || counts.skippedRelations != nil || counts.leftOut.values.contains { $0 > 0 }
+            }
         guard !rows.isEmpty else { return "" }
-        let heads = ["service", "discovered"] + Self.stops.map(\.label)
+        let heads = ["service", "discovered"] + Self.stops.map(\.label) + ["in skipped lists"]
         let table = HTML.table(heads, rows) { service, counts in
             let leftOut: [HTML] = Self.stops.map { "\(counts.leftOut[$0.name] ?? 0)" }
-            return ["\(service.text)", "\(counts.discovered)"] + leftOut
+            return ["\(service.text)", "\(counts.discovered)"] + leftOut + ["\(counts.skippedRelations ?? 0)"]
         }
         let note = HTML.note(
-            "The last four columns show what was left out. A name counts once for each list that has it.")
+            "The last five columns show what was left out. A name counts once for each list that has it.")
         return .section("Discovery", "\(table)\(note)")
     }
 

@@ -22,7 +22,7 @@ struct VolunteerRunTests {
 
     /// Runs a volunteer against a stub until `stopping` returns true for a request.
     private func run(
-        _ answer: @escaping @Sendable (StubRequest) -> StubAnswer,
+        isByID: Bool = false, _ answer: @escaping @Sendable (StubRequest) -> StubAnswer,
         stopping: @escaping @Sendable (StubRequest) -> Bool
     ) async throws -> (outcome: VolunteerOutcome, requests: [StubRequest]) {
         let (stops, stop) = AsyncStream.makeStream(of: Void.self)
@@ -33,10 +33,12 @@ struct VolunteerRunTests {
         return try await StubNode.with(script) { node in
             let profile = Self.profile()
             let client = try ClusterClient(nodes: [node.address], credential: profile.credential, patienceSeconds: 0)
+            var configuration = VolunteerConfiguration(
+                speed: 100, keyPrefix: "k", seed: 1, saved: SavedWork(leases: ["L1"]))
+            configuration.isByID = isByID
             let run = VolunteerRun(
-                client: client, profile: profile, invite: nil, checker: DemoChecker(),
-                configuration: VolunteerConfiguration(
-                    speed: 100, keyPrefix: "k", seed: 1, saved: SavedWork(leases: ["L1"])), tell: { _, _ in })
+                client: client, profile: profile, invite: nil, checker: DemoChecker(), configuration: configuration,
+                tell: { _, _ in })
             let outcome = try await ClusterClient.with(client) { _ in await run.run(stops: stops) }
             return (outcome, node.requests)
         }
@@ -72,6 +74,27 @@ struct VolunteerRunTests {
             life.requests.filter { $0.target == "/v1/leases" && $0.method == "POST" }.allSatisfy {
                 $0.headers["idempotency-key"]?.hasPrefix("k-") == true
             })
+    }
+
+    @Test(
+        "it does without byID at an older node, and offers it again when a lease takes ids", arguments: [false, true])
+    func olderNode(isUpgraded: Bool) async throws {
+        let lease = isUpgraded ? #"{"takesIDs":true,"# + Self.lease.dropFirst() : Self.lease
+        let life = try await run(isByID: true) { request in
+            switch (request.method, request.target) {
+            case ("PUT", _): request.body.contains("byID") ? .problem("invalid-fields", 422) : .json(201, Self.client)
+            case ("GET", "/v1/leases"): .json(200, #"{"items":[],"nextCursor":null}"#)
+            case ("POST", "/v1/leases"):
+                .json(200, #"{"requested":1,"granted":1,"cap":10,"outstanding":1,"leases":["# + lease + "]}")
+            default:
+                .json(200, #"{"accepted":2,"replayed":0,"discarded":0,"rejected":[],"remaining":0,"state":"done"}"#)
+            }
+        } stopping: { request in
+            request.target.hasSuffix("/results")
+        }
+        #expect(life.outcome == .stopped)
+        let offers = life.requests.filter { $0.method == "PUT" }.map { $0.body.contains("byID") }
+        #expect(offers.prefix(3) == (isUpgraded ? [true, false, true] : [true, false]))
     }
 
     @Test("after a restart it continues its lease")

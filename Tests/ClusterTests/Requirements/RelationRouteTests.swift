@@ -73,11 +73,20 @@ struct RelationRouteTests {
         }
     }
 
+    @Test("an entry that is not valid costs no other one")
+    func badEntry() async throws {
+        try await leased { node, volunteer, lease in
+            let receipt = try await volunteer.report(lease.id, [row("a", ["b", "no name", "c.example", "d"])])
+            #expect(receipt.json["accepted"] == 1)
+            #expect(try await relations(node, "a") == ["out b", "out d"])
+        }
+    }
+
     @Test("bad rows name their field; rows of the other schema are malformed")
     func badRows() async throws {
         try await leased { node, volunteer, lease in
             let cases: [(row: JSON, reason: JSON, field: JSON)] = [
-                (row("a", ["b", "no name"]), "invalidScreenName", "related[1].screenName"),
+                (row("a", ["no name", "nor this"]), "invalidScreenName", "related[0].screenName"),
                 (row("a", ["b.example"]), "invalidScreenName", "related[0].screenName"),
                 (row("a", [], part: -1), "malformedRow", "part"),
                 (["screenName": "a", "related": ["b"]], "malformedRow", "related[0]"),
