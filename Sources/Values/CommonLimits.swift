@@ -39,7 +39,7 @@ package enum CommonLimits {
     package static let replicaCounts: ClosedRange<Int> = 1...Limits.replicas
     /// A node's share of the shards, relative to others.
     /// The memory that a node aims to stay within, in MiB.
-    package static let memoryBudgets: ClosedRange<Int> = 128...1_048_576
+    package static let memoryBudgets: ClosedRange<Int> = 144...1_048_576
     package static let usualMemoryBudget: Int = 256
     package static let weights: ClosedRange<Int> = Limits.weights
 }

@@ -218,6 +218,12 @@ struct ColumnTests {
         #expect(try await Table(text).accounts == ids.map { "id:\($0):\($0)" }.joined(separator: " "))
     }
 
+    @Test("row numbers are no ids", arguments: ["id\n1\n2\n3", "0\n1\n2"])
+    func rowNumbers(text: String) async throws {
+        let error = await #expect(throws: TableError.self) { try await Table(text) }
+        #expect(error?.description.contains("--column") == true)
+    }
+
     @Test("an import of users needs names", arguments: ["user_id\n783214", "did:plc:a\ndid:plc:b"])
     func idsForUsers(text: String) async throws {
         let error = await #expect(throws: TableError.self) { try await Table(text, .users) }

@@ -106,8 +106,8 @@ struct OptionsTests {
         }
         let (usual, large) = try await (settings([:]), settings(["DMCHECK_MEMORY": "1024"]))
         #expect(usual.memory == 256 && large.memory == 1024)
-        #expect(try (100...144).contains(usual.configuration().cacheKiB(ofEach: 16) * 16 / 1024))
-        #expect(try (800...912).contains(large.configuration().cacheKiB(ofEach: 1) / 1024))
+        #expect(try (100...128).contains(usual.configuration().cacheKiB(ofEach: 16) * 16 / 1024))
+        #expect(try (800...896).contains(large.configuration().cacheKiB(ofEach: 1) / 1024))
         await #expect(throws: (any Error).self) { try await settings(["DMCHECK_MEMORY": "64"]) }
     }
 

@@ -177,7 +177,7 @@ package struct AccountMatches: Hashable, Sendable, PackedRecord {
     package var mention: Mention?
     /// The key of the user that was found, and those of its twins.
     package var keys: [ScreenName] = []
-    /// Those of them that have a list.
+    /// Those of them that have a list, with a current one first.
     package var listOwners: [ScreenName] = []
     package var pointers: [UserAddress] = []
     /// Whether the cluster has lists.

@@ -34,9 +34,13 @@ final class AccountReader {
         let checked: Timestamp = try lists.sightings.lastCheck(of: user)?.at ?? Timestamp(milliseconds: 0)
         matches.mention = try lists.sightings.mention(of: user, orSeenAt: checked)
         matches.keys = own + twins.map(\.key)
-        let hasLists: Bool = try lists.graph.isInUse && lists.graph.lists.owners(of: user.uid).contains { $0.lists > 0 }
-        matches.listOwners =
-            (hasLists ? own : []) + twins.filter { $0.answers.contains { $0.length != nil } }.map(\.key)
+        let owners: [ListOwner] = try lists.graph.isInUse ? lists.graph.lists.owners(of: user.uid) : []
+        let hasLists: Bool = try owners.contains { try ListHistory($0, in: lists)?.isReplaced == false }
+        func newestList(_ twin: TwinNews) -> Int64 {
+            twin.answers.filter { $0.length != nil }.compactMap(\.checkedAt?.milliseconds).max() ?? 0
+        }
+        let others: [TwinNews] = twins.filter { newestList($0) > 0 }.sorted { newestList($0) > newestList($1) }
+        matches.listOwners = (hasLists ? own : []) + others.map(\.key)
     }
 
     /// The account with an id that a counting list last showed under the name.

@@ -39,6 +39,12 @@ final class FoundIdentities {
         if user.account == nil, let id = sighting.account { try setID(id, of: &user) }
         if let name = user.name(for: sighting.name) { try setName(name, of: user) }
         identities.noteChange(of: user.uid)
+        // Nothing says that a row without an id has meant an account that was never seen under the row's name.
+        if datasets.isInUse, sighting.isMissing || sighting.name?.other != nil, user.account != nil,
+            !user.marks.contains(.foundID), try !sightings.hadOwnName(user, before: sighting.lease)
+        {
+            try marking.separateRowsWithoutID(of: user)
+        }
     }
 
     /// Reads the user's checks again, after some of them were reverted or restored.

@@ -131,6 +131,8 @@ final class Identities {
         }
     }
 
+    func pointers(from name: ScreenName) throws -> [UserAddress] { try pointers(from: users.tombstones.key(name)) }
+
     func addPointer(from key: NameKey, to user: UserAddress) throws {
         try sql.run("INSERT OR IGNORE INTO account_pointers VALUES(?, ?, ?)", key, user.shard, user.uid)
     }
@@ -163,6 +165,11 @@ final class Identities {
             try keep(nil, of: twin, for: user.uid)
             send(nil, from: user.uid, to: twin)
         }
+    }
+
+    /// The verdict of the twins for `dm`, if it is newer than `time`.
+    func twinsVerdict(about user: UserRow, after time: Timestamp?) throws -> Verdict? {
+        try twins(of: user).compactMap(\.news.answers.first).newest(after: time)?.verdict
     }
 
     /// Whether a twin that comes before the user is in the dataset too, so that the account is counted there.

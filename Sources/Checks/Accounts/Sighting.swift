@@ -1,3 +1,5 @@
+import HashRing
+
 /// What the observations of one verdict say about who their user is. An id or a name counts only if all of them have it.
 struct Sighting {
     let account: AccountID?
@@ -83,6 +85,36 @@ final class SightingReader {
         try newest(of: user, counting: { $0.counts(for: user, asOf: nil) }) { !$0.isMissing }
     }
 
+    /// Whether the last verdict found no account, or one whose name is broken.
+    func isWithoutName(_ user: UserRow) throws -> Bool {
+        let decisions: [Observation] = try tasks.queues.services.compactMap {
+            try Findings(of: user, for: $0, in: observations).decision
+        }
+        guard let last = decisions.max(by: { $0.at < $1.at }) else { return false }
+        let isShown: Bool = ![.suspended, .unknown].contains(last.row.verdict)
+        return last.row.verdict == .nonexistent || last.isByID && isShown && last.row.foundName == nil
+    }
+
+    /// Whether a verdict before that lease found the account, and no other name than the user's own.
+    func hadOwnName(_ user: UserRow, before lease: Int64) throws -> Bool {
+        try newest(of: user, counting: user.trusts) {
+            $0.lease != lease && !$0.isMissing && $0.name?.other == nil ? true : nil
+        } != nil
+    }
+
+    /// The twins' answer from a service, if it is newer than `time`.
+    func twinsAnswer(about user: UserRow, from service: Service, after time: Timestamp?) throws -> QuestionAnswer? {
+        guard user.marks.contains(.twins),
+            let place = Question.allCases.firstIndex(where: { $0.service(on: service.platform) == service.name })
+        else { return nil }
+        return try identities.twins(of: user).compactMap { $0.news.answers.dropFirst(place).first }.newest(after: time)
+    }
+
+    /// Whether a twin of the user is in the dataset.
+    func hasTwin(_ user: UserRow, in dataset: DatasetID) throws -> Bool {
+        try identities.twins(of: user).contains { $0.news.datasets.contains(dataset) }
+    }
+
     /// The user's own name, and every other that a check has found. O(the user's tasks).
     func allNames(of user: UserRow) throws -> [ScreenName] {
         var names: [ScreenName] = [user.ownName].compactMap(\.self)
@@ -125,6 +157,14 @@ final class SightingReader {
     /// The name under which listings show the user; `nil` if it has none.
     func listedName(of user: UserRow) throws -> ScreenName? {
         try user.name?.isID == true ? newName(of: user) : user.name
+    }
+
+    /// Whether another account has been found under the name that is the key of this user of `shard`.
+    func isNameTaken(from user: UserRow, in shard: ShardID) throws -> Bool {
+        guard let name = user.name, identities.isInUse else { return false }
+        let own: [UserAddress] =
+            try [UserAddress(shard: shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
+        return try identities.pointers(from: name).contains { !own.contains($0) }
     }
 
     /// Whether listings have the account under this name already, because of another user.

@@ -26,7 +26,8 @@ final class UserKeys {
         guard let (id, holder) = try conflict(of: named), let holder else { return named }
         let own: UserReference = try userHere(with: id)
         if try users.find(own.screenName) != nil { return own }
-        return try holder.account == nil || sightings.newName(of: holder) != nil ? named : own
+        let isFree: Bool = try sightings.newName(of: holder) != nil || sightings.isWithoutName(holder)
+        return holder.account == nil || isFree ? named : own
     }
 
     /// The user that an entry of a list stands for. A list takes no name away from a user.
@@ -46,14 +47,15 @@ final class UserKeys {
     }
 
     /// If the name is known only as a user's former one, that user takes its id as its key. The name can then be looked
-    /// up again, and the user's rows in datasets stay with it.
+    /// up again, and the user's rows in datasets stay with it. An account that is gone has given up its name too.
     ///
     /// - Returns: whether the name was freed.
     func freeFormerName(for named: UserReference) throws -> Bool {
-        guard identities.isInUse, !named.screenName.isID, var user = try users.find(named.screenName),
+        guard context.hasAccounts, !named.screenName.isID, var user = try users.find(named.screenName),
             let id = user.account, named.accountID?.isSameAccount(as: id) != true,
-            try sightings.newName(of: user) != nil
+            try sightings.newName(of: user) != nil || sightings.isWithoutName(user)
         else { return false }
+        try identities.beginUse()
         user.past.formerName = user.name
         try change(&user, to: key(for: id) { try users.find($0) == nil })
         identities.point(.name, from: named.screenName, to: user.uid)

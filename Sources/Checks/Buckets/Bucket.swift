@@ -25,7 +25,7 @@ struct Bucket {
     var hasEarlier: Bool
     /// Whether a waiting position already has an observation, in this bucket or in the one it was moved from.
     var observed = false
-    /// Whether it is known to have users without a name. It is then kept from clients that do not ask by id.
+    /// Whether it is known to have renamed users, or users without a name. It is then kept from clients that do not ask by id.
     var needsID: Bool = false
     /// The first uid if the users have consecutive uids, otherwise 0.
     var uid: Int64

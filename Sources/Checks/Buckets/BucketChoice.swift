@@ -39,7 +39,7 @@ final class BucketChoice {
         let preferredSize = context.hasVersion3 ? Int.max : allowance
         let hasNoExclusions =
             try context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil
-            && (order.isByID || !buckets.users.hasNameless())
+            && (order.isByID || !buckets.mayNeedIDs())
         let entry =
             hasNoExclusions
             ? buckets.ready[queue]?.choose(seed: context.choice)

@@ -15,10 +15,11 @@ final class BucketStore {
     let tasks: TaskStore
     let trust: TrustStore
     private let datasets: Datasets
+    private let identities: Identities
 
     init(
         table: BucketsTable, context: ShardContext, users: UsersTable, tasks: TaskStore, trust: TrustStore,
-        datasets: Datasets
+        datasets: Datasets, identities: Identities
     ) throws {
         self.table = table
         self.context = context
@@ -26,6 +27,7 @@ final class BucketStore {
         self.tasks = tasks
         self.trust = trust
         self.datasets = datasets
+        self.identities = identities
         exclusions = try Exclusions(context.sql)
         for bucket in try table.ready() { offer(bucket) }
     }
@@ -110,6 +112,19 @@ final class BucketStore {
         }
         users.formerNames = found
         return found
+    }
+
+    /// Whether any user may be one that cannot be looked up by its key.
+    func mayNeedIDs() throws -> Bool { try identities.isInUse || users.hasNameless() }
+
+    /// The positions of the users that have no name, or another one than their key.
+    func positionsThatNeedIDs(in bucket: Bucket) throws -> [Int] {
+        guard try mayNeedIDs() else { return [] }
+        let entries: [BucketUsers.Entry] = try bucketUsers(bucket).entries
+        return try entries.indices.filter {
+            try entries[$0].user?.screenName.isID == true
+                || identities.isInUse && users.find(uid: entries[$0].uid)?.marks.contains(.renamed) == true
+        }
     }
 
     /// Whether the client must not get the bucket.

@@ -72,18 +72,31 @@ final class DatasetMarking {
         part.progress.rows += rows.count - valid.count
     }
 
-    /// Makes the rows of one user stand for another one, which is then asked their questions.
-    func passRows(of user: UserRow, to other: UserRow) throws {
-        guard let key = other.name else { return }
+    /// Makes rows of one user stand for another one, which is then asked their questions.
+    ///
+    /// - Parameter isPassed: chooses among the rows by the accounts that they name.
+    func passRows(of user: UserRow, to other: UserRow, where isPassed: (UserReference) -> Bool = { _ in true }) throws {
         let rows: [(dataset: DatasetID, number: Int)] = try tables.rows(ofUser: user.uid)
-        try tables.moveRows(ofUser: user.uid, to: key)
         try datasets.uncount(user.uid)
         for (id, number) in rows {
+            let uid: Int64 = try tables.user(inRow: number, of: id).map(isPassed) == true ? other.uid : user.uid
+            guard let owner = try users.find(uid: uid), let key = owner.name else { continue }
+            try tables.moveRow(number, of: id, to: key)
             // The rows of a dataset that is being erased are gone soon.
-            guard var part = datasets.unlessDropped(id), let current = try users.find(key) else { continue }
-            try adopt(current, inRow: number, otherID: "", lane: .normal, into: &part)
+            guard var part = datasets.unlessDropped(id) else { continue }
+            try adopt(owner, inRow: number, otherID: "", lane: .normal, into: &part)
             datasets.save(part)
         }
+    }
+
+    /// Gives the rows that have only the name of a user, which has lost it, to a new user with that name.
+    func separateRowsWithoutID(of user: UserRow) throws {
+        guard let name = user.name, !name.isID,
+            try tables.rows(ofUser: user.uid).contains(where: { try tables.user(inRow: $1, of: $0)?.accountID == nil })
+        else { return }
+        _ = try adding.add([UserReference(screenName: name)], mark: nil, replacingAccounts: false)
+        guard let other = try users.find(name), other.uid != user.uid else { return }
+        try passRows(of: user, to: other) { $0.accountID == nil }
     }
 
     private func adopt(_ user: UserRow, inRow row: Int, otherID: String, lane: Lane, into part: inout DatasetPart)
@@ -96,7 +109,7 @@ final class DatasetMarking {
         if otherID.isEmpty {
             var user = user
             for question in part.questions { _ = try ask(question, about: &user, lane: lane, olderThan: nil) }
-            standing = try Standing(of: user, questions: part.questions, in: observations)
+            standing = try Standing(of: user, questions: part.questions, in: observations, identities)
         }
         try tables.save(
             DatasetAccount(uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing))

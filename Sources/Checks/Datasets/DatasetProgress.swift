@@ -38,7 +38,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// A twin of the user is in the dataset too, and stands for the account.
     static let countedElsewhere: Standing = Standing(proxy: Bit.countedElsewhere)
 
-    init(of user: UserRow, questions: [Question], in store: ObservationStore) throws {
+    init(of user: UserRow, questions: [Question], in store: ObservationStore, _ identities: Identities) throws {
         var bits: Int = Bit.of(user.name?.platform ?? .first)
         for question in questions {
             let findings: Findings = try store.findings(of: user, on: question)
@@ -49,7 +49,9 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
             case .failed: bits |= Bit.failed
             case .done: break
             }
-            if question == .dm { bits |= Int(findings.decision?.row.verdict.rawValue ?? 0) }
+            guard question == .dm else { continue }
+            let newer: Verdict? = try identities.twinsVerdict(about: user, after: findings.decision?.at)
+            bits |= Int((newer ?? findings.decision?.row.verdict)?.rawValue ?? 0)
         }
         proxy = bits
     }

@@ -136,13 +136,18 @@ struct DatasetTables {
         if let uid { try removeMember(uid, row: number, of: id) }
     }
 
+    func user(inRow number: Int, of id: DatasetID) throws -> UserReference? {
+        try storedUser(Self.key(id, number))?.user
+    }
+
+    private func storedUser(_ row: Int) throws -> RowUser? {
+        try sql.first("SELECT user FROM dataset_rows WHERE key = ?", row) { try $0.record(0) }
+    }
+
     /// Makes a row stand for the user with another key.
     func moveRow(_ number: Int, of id: DatasetID, to key: ScreenName) throws {
         let row: Int = Self.key(id, number)
-        guard
-            var stored: RowUser = try sql.first(
-                "SELECT user FROM dataset_rows WHERE key = ?", row, read: { try $0.record(0) })
-        else { return }
+        guard var stored = try storedUser(row) else { return }
         let written: ScreenName? = stored.writtenName ?? stored.user?.screenName
         stored.user?.screenName = key
         stored.writtenName = written == key ? nil : written

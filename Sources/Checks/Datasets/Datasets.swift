@@ -88,7 +88,7 @@ final class Datasets {
             }
             let standing: Standing =
                 try identities.isCountedElsewhere(user, in: part.id)
-                ? .countedElsewhere : Standing(of: user, questions: part.questions, in: store)
+                ? .countedElsewhere : Standing(of: user, questions: part.questions, in: store, identities)
             guard standing != account.standing else { continue }
             changeProgress(of: part.id) {
                 $0.count(account.standing, -1)

@@ -127,20 +127,18 @@ final class Granting {
         return .granted(try leaseReader.record(lease, bucket: bucket))
     }
 
-    /// Only a client that asks by id gets the users without a name. For another one they are set aside.
+    /// Only a client that asks by id gets renamed users, and those without a name. For another one they are set aside.
     private func suitableBucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
-        guard !order.isByID, try users.hasNameless() else { return try bucket(for: order, from: queue) }
+        guard !order.isByID, try buckets.mayNeedIDs() else { return try bucket(for: order, from: queue) }
         for _ in 0..<Limits.formingAttempts {
             guard var bucket = try bucket(for: order, from: queue) else { return nil }
-            let entries: [BucketUsers.Entry] = try buckets.bucketUsers(bucket).entries
-            let nameless: [Int] = entries.indices.filter {
-                bucket[$0].isWaiting && entries[$0].user?.screenName.isID == true
-            }
+            let nameless: [Int] = try buckets.positionsThatNeedIDs(in: bucket).filter { bucket[$0].isWaiting }
             if nameless.isEmpty { return bucket }
             bucket.needsID = nameless.count == bucket.waiting
             if !bucket.needsID {
                 var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
                 builder.bucket.inheritAttempts(of: bucket)
+                builder.bucket.needsID = true
                 try builder.move(nameless, from: &bucket)
                 _ = try builder.finish()
             }

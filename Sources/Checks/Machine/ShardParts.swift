@@ -52,7 +52,8 @@ final class ShardParts {
         let tasks: TaskStore = TaskStore(
             context: context, queues: queues, buckets: bucketsTable, graph: graph, datasets: datasets)
         buckets = try BucketStore(
-            table: bucketsTable, context: context, users: users, tasks: tasks, trust: trust, datasets: datasets)
+            table: bucketsTable, context: context, users: users, tasks: tasks, trust: trust, datasets: datasets,
+            identities: identities)
         observations = try ObservationStore(context: context, tasks: tasks, leases: leases)
 
         // Users and their tasks

@@ -98,7 +98,7 @@ struct FollowReader {
         rowsRead += 1
         guard owner.lists > 0, let service = source.graph.service(of: owner.id), let direction = service.direction,
             filter.service.map({ $0 == service.name }) ?? true,
-            try filter.dataset.map({ try datasets.contains(owner.id.uid, in: $0) }) ?? true,
+            try filter.dataset.map({ try isAccount(of: owner, in: $0) }) ?? true,
             let history = try ListHistory(owner, in: source)
         else { return true }
         if cursor.list == 0 {
@@ -113,6 +113,8 @@ struct FollowReader {
         var piece: FollowPiece = try FollowPiece(
             owner: source.sightings.mention(of: history.user, asOf: filter.asOf, orSeenAt: cursor.at),
             direction: direction, at: whole?.at ?? Timestamp(milliseconds: 0), isByID: whole?.isByID ?? false)
+        // Older results have no names. Of twins, the one that came later has the later name.
+        if piece.owner.at.milliseconds == 0 { piece.owner.at = history.user.added }
         defer {
             pieces.append(piece)
             rowsRead += (1 + history.checksRead) * Limits.rowsPerListHistory
@@ -124,6 +126,11 @@ struct FollowReader {
             cursor.chunk = chunk.number + 1
         }
         return true
+    }
+
+    private func isAccount(of owner: ListOwner, in dataset: DatasetID) throws -> Bool {
+        try datasets.contains(owner.id.uid, in: dataset)
+            || source.users.find(uid: owner.id.uid).map { try source.sightings.hasTwin($0, in: dataset) } == true
     }
 
     private func add(_ entry: ListEntry, to piece: inout FollowPiece, _ history: ListHistory) throws {

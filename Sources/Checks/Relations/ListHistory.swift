@@ -46,6 +46,8 @@ final class ListHistory {
     }
 
     let service: Service
+    /// Whether a twin has a newer list. The open relations of the account are then the twin's.
+    private(set) var isReplaced: Bool = false
     /// How many checks were read so far.
     private(set) var checksRead: Int = 0
 
@@ -63,7 +65,9 @@ final class ListHistory {
     private var chains: [Membership: [Int]] = [:]
 
     /// `nil` if the owner has no list or is deleted.
-    init?(_ owner: ListOwner, in source: ListSource) throws {
+    ///
+    /// - Parameter asOf: the time for which relations are read; `nil` for the present.
+    init?(_ owner: ListOwner, in source: ListSource, asOf: Timestamp? = nil) throws {
         guard owner.lists > 0, let service = source.graph.service(of: owner.id),
             let user = try source.users.find(uid: owner.id.uid), let name = user.name
         else { return nil }
@@ -71,6 +75,11 @@ final class ListHistory {
         if try !source.observations.revertMarks.isEmpty && source.graph.lists.hasRevertedLease(owner.id) {
             try readWhole()
         }
+        guard user.marks.contains(.twins), let since = try currentList().flatMap(start),
+            let newer = try source.sightings.twinsAnswer(about: user, from: service, after: since),
+            newer.length != nil, !newer.flags.contains(.listShort), let replaced = newer.checkedAt
+        else { return }
+        isReplaced = asOf.map { replaced <= $0 } ?? true
     }
 
     /// Derives all periods from the history of verdicts. O(the user's tasks).
@@ -148,6 +157,7 @@ final class ListHistory {
         var relations: [Relation] =
             try relationsByLists[key] ?? whole.map { try self.relations(to: other, among: $0) } ?? relations(to: other)
         relationsByLists[key] = relations
+        if isReplaced { relations.removeAll { $0.validTo == nil } }
         for index in relations.indices { (relations[index].from, relations[index].to) = (shown ?? self.name, name) }
         return relations
     }

@@ -54,7 +54,8 @@ struct NewestRelations {
         guard let user = try source.users.find(name) else { return }
         for owner in try graph.lists.owners(of: user.uid).reversed() where owner.id <= cursor.owner {
             if owner.id != cursor.owner { cursor = Cursor(owner: owner.id) }
-            guard let history = try ListHistory(owner, in: source), let latest = try history.lastStart(query.filter)
+            guard let history = try ListHistory(owner, in: source, asOf: query.filter.asOf),
+                let latest = try history.lastStart(query.filter)
             else { continue }
             while isAmongNewest(latest), cursor.chunk >= 0,
                 let chunk = try graph.relations.chunk(
@@ -81,7 +82,8 @@ struct NewestRelations {
             let next: KeyPlace = place.segment == 0 ? KeyPlace(owner: place.owner, chunk: 0).previous : place.previous
             (cursor.segment, cursor.owner, cursor.chunk) = (next.segment, next.owner, next.chunk)
             rowsRead += 1
-            guard let owner = try graph.lists.owner(place.owner), let history = try ListHistory(owner, in: source)
+            guard let owner = try graph.lists.owner(place.owner),
+                let history = try ListHistory(owner, in: source, asOf: query.filter.asOf)
             else { continue }
             keepNewest(try search.relations(at: place, pass: cursor.pass, history))
             rowsRead += history.checksRead * Limits.rowsPerListHistory

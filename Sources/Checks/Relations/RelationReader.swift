@@ -133,6 +133,6 @@ struct RelationReader {
         guard let owner, query.filter.service.map({ $0 == graph.service(of: owner.id)?.name }) ?? true else {
             return nil
         }
-        return try ListHistory(owner, in: source)
+        return try ListHistory(owner, in: source, asOf: query.filter.asOf)
     }
 }

@@ -71,6 +71,12 @@ struct ReportInProgress {
         return ordered
     }
 
+    /// Whether a verdict with this row may change who its user is.
+    @inline(__always)
+    func needsSighting(_ row: ObservationRow) -> Bool {
+        sightsAll || row.identifies || row.verdict == .nonexistent && users.entries[row.position].user?.accountID != nil
+    }
+
     /// Notes what the rows that make one verdict confirm. The deciding row is the last.
     mutating func sight(_ agreeing: [ObservationRow]) {
         guard let position = agreeing.last?.position, users.entries[position].uid > 0 else { return }

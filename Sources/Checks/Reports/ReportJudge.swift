@@ -223,7 +223,7 @@ final class ReportJudge {
         report.comparison?.setTerms(of: &row, after: others)
         guard !others.isEmpty else {
             guard redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional else { return false }
-            if report.sightsAll || row.identifies { report.sight([row]) }
+            if report.needsSighting(row) { report.sight([row]) }
             return true
         }
         var quorum = Quorum(others)
@@ -232,7 +232,7 @@ final class ReportJudge {
             isByID: report.lease.isByID)
         let agreeing: [Observation]? = quorum.add(own, redundancy: redundancy)
         let isDecided = agreeing != nil
-        if let agreeing, report.sightsAll || row.identifies { report.sight(agreeing.dropLast().map(\.row) + [row]) }
+        if let agreeing, report.needsSighting(row) { report.sight(agreeing.dropLast().map(\.row) + [row]) }
         if let comparison = report.comparison, comparison.isSampled {
             comparison.compare(own, with: others, decides: isDecided)
             return isDecided

@@ -72,13 +72,13 @@ final class HeldUsers {
             bucket[position].endLease()
             positions[voters, default: []].append(position)
         }
-        // Fewer clients can confirm the users without a name, so those are held apart.
-        let entries: [BucketUsers.Entry] = try buckets.users.hasNameless() ? buckets.bucketUsers(bucket).entries : []
-        let nameless: Set<Int> = Set(entries.indices.filter { entries[$0].user?.screenName.isID == true })
+        // Fewer clients can confirm the users that are found only by their ids, so those are held apart.
+        let nameless: Set<Int> = try Set(buckets.positionsThatNeedIDs(in: bucket))
         for (voters, positions) in positions.sorted(by: { $0.value[0] < $1.value[0] }) {
             for part in [positions.filter { !nameless.contains($0) }, positions.filter(nameless.contains)]
             where !part.isEmpty {
                 var builder = try BucketBuilder(.held, Marking(service: service.name, lane: lane), in: buckets)
+                builder.bucket.needsID = nameless.contains(part[0])
                 try builder.move(part, from: &bucket)
                 try trust.confirmations.add(voters, of: try builder.finish().first)
             }

@@ -142,10 +142,12 @@ final class AddingUsers {
                 tally.blocked.append(row)
                 continue
             }
-            let isPassedOn: Bool = try !replacingAccounts && keys.freeFormerName(for: reference)
             let key = queue.map { TaskKey(queue: $0, number: tasks.queues[$0].next) }
             let uid = users.nextUID
-            if try users.add(reference, at: context.now, last: key, generation: generation) {
+            var isNew: Bool = try users.add(reference, at: context.now, last: key, generation: generation)
+            let isPassedOn: Bool = try !isNew && !replacingAccounts && keys.freeFormerName(for: reference)
+            if isPassedOn { isNew = try users.add(reference, at: context.now, last: key, generation: generation) }
+            if isNew {
                 tally.added += 1
                 if isUnsuitable { tally.unsuitable += 1 }
                 users.totals.addUsers(1, of: platform)

@@ -60,12 +60,17 @@ final class UserReader {
         status.outcome.isWaiting && status.outcome.raised ? .urgent : tasks.lane(of: status.key)
     }
 
-    /// Listings have only valid names. A user without one stands under the name that was found, unless a twin does.
+    /// Listings have only valid names, and each once. A user that has none, or whose name another account has taken,
+    /// stands under the name that was found, unless another user does.
     private func listed(_ user: UserRow) throws -> UserReference? {
-        guard user.name?.isID == true else { return user.reference }
-        guard let name = try sightings.newName(of: user), try !sightings.isListedByTwin(user, as: name) else {
-            return nil
+        guard sightings.mayHaveNewName(user) else { return user.reference }
+        let name: ScreenName? = try sightings.newName(of: user)
+        if user.name?.isID == false, try name == nil || !sightings.isNameTaken(from: user, in: context.shard) {
+            return user.reference
         }
+        guard let name, try !sightings.isListedByTwin(user, as: name),
+            try name != user.past.formerName || users.find(name) == nil
+        else { return nil }
         return UserReference(screenName: name, accountID: user.account)
     }
 
@@ -123,6 +128,13 @@ final class UserReader {
             {
                 let findings = try Findings(of: user, for: service, in: observations)
                 (row.flags, row.unconfirmedVerdict) = (findings.flags, findings.unconfirmed?.row.verdict)
+            }
+            if user.marks.contains(.twins), let asked = context.service(service),
+                let newer = try sightings.twinsAnswer(about: user, from: asked, after: row.validFrom),
+                newer.verdict != row.verdict
+            {
+                (row.verdict, row.validFrom, row.flags) = (newer.verdict, newer.checkedAt, newer.flags)
+                (row.conditional, row.clients, row.details) = (false, [], ResultDetails())
             }
             if let name = try sightings.newName(of: user), name != reference.screenName {
                 row.flags.insert(.renamed)

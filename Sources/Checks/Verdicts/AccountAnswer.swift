@@ -74,6 +74,8 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
     /// For `dm`: the first check of those in a row that found the verdict, and the verdict before.
     var since: Timestamp?
     var previousVerdict: Verdict?
+    /// When that was last found.
+    var previousAt: Timestamp?
     /// The length of the list.
     var length: Int?
     var flags: Set<AnswerFlag> = []
@@ -81,7 +83,8 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             verdict: coder.next(\.verdict), checkedAt: coder.next(\.checkedAt), since: coder.next(\.since),
-            previousVerdict: coder.next(\.previousVerdict), length: coder.next(\.length),
+            previousVerdict: coder.next(\.previousVerdict), previousAt: coder.next(\.previousAt),
+            length: coder.next(\.length),
             flags: Set(coder.next(\.flags.inOrder)))
     }
 
@@ -93,7 +96,7 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
             if earlier.row.verdict == shown.row.verdict { start = earlier.at }
             return earlier.row.verdict != shown.row.verdict
         }
-        (since, previousVerdict) = (start, previous?.row.verdict)
+        (since, previousVerdict, previousAt) = (start, previous?.row.verdict, previous?.at)
     }
 
     /// The answer about the account, if `other` is that of a twin: the newer one, with the last change that either saw.
@@ -108,10 +111,25 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
         if older.verdict != newer.verdict {
             if newer.previousVerdict == nil || olderEnd >= start {
                 (newer.since, newer.previousVerdict) = (olderEnd > start ? newer.checkedAt : start, older.verdict)
+                newer.previousAt = olderEnd
             }
-        } else if newer.previousVerdict == nil, olderStart < start || older.previousVerdict != nil {
+        } else if let before = newer.previousAt {
+            if before < olderStart { newer.since = min(start, olderStart) }
+        } else if olderStart < start || older.previousVerdict != nil {
             (newer.since, newer.previousVerdict) = (olderStart, older.previousVerdict)
+            newer.previousAt = older.previousAt
         }
         return newer
+    }
+}
+
+extension [QuestionAnswer] {
+    /// The last answer that counts, if it was found after `time`.
+    func newest(after time: Timestamp?) -> QuestionAnswer? {
+        let never: Timestamp = Timestamp(milliseconds: 0)
+        return filter {
+            $0.checkedAt ?? never > time ?? never && $0.flags.isDisjoint(with: [.unconfirmed, .conditional])
+        }
+        .max { $0.checkedAt ?? never < $1.checkedAt ?? never }
     }
 }

@@ -28,18 +28,22 @@ package struct AccountCall: OperatorCall {
     package typealias Answer = AccountLocation
     enum Step { case named, drained, followed, searched }
 
-    let name: ScreenName
-    /// Whether the lists of all shards are asked for an id, if no user has one.
-    let searchesLists: Bool
+    /// When the lists of all shards are asked for the id of a name.
+    package enum Search: Sendable { case never, withoutUser, withoutID }
+
+    private(set) var name: ScreenName
+    let search: Search
+    /// What the lists have said, while the user with that id is looked for.
+    private var fromLists: AccountLocation?
     private var own: AccountMatches = AccountMatches()
     private var others: [AccountMatches] = []
     private var listed: [Mention] = []
     private var outstanding: Int = 0
     private var isDrained: Bool = false
 
-    package init(name: ScreenName, searchesLists: Bool = false) {
+    package init(name: ScreenName, search: Search = .never) {
         self.name = name
-        self.searchesLists = searchesLists
+        self.search = search
     }
 
     var needs: Needs { .users([name]) }
@@ -69,21 +73,37 @@ package struct AccountCall: OperatorCall {
         case .followed:
             outstanding -= 1
             // A user under the name itself can be shown while other shards are down.
-            if reply.loss == nil || own.keys.isEmpty || searchesLists { others.append(try Self.matches(in: reply)) }
+            if reply.loss == nil || own.keys.isEmpty || search == .withoutID {
+                others.append(try Self.matches(in: reply))
+            }
             others.removeAll(where: \.keys.isEmpty)
         case .searched:
             outstanding -= 1
+            // A name that no user has stays unknown while a shard is down.
+            guard reply.loss == nil || search == .withoutID else { break }
             if let mention = try Self.matches(in: reply).mention { listed.append(mention) }
         }
         guard outstanding == 0 else { return }
         var found: AccountLocation = location
-        if found.account == nil, searchesLists, own.mayBeListed, !name.isID, step != .searched {
+        if var asListed = fromLists {
+            if found.account != nil {
+                (asListed.keys, asListed.listOwner) = (found.keys + asListed.keys, found.listOwner)
+            }
+            return finish(asListed, in: &node)
+        }
+        let isWanted: Bool = search == .withoutID || search == .withoutUser && own.keys.isEmpty
+        if found.account == nil, isWanted, own.mayBeListed, !name.isID, step != .searched {
             outstanding = node.shards.count
             for shard in node.shards { node.ask(.account(.listed(name)), of: shard, then(.searched)) }
             return
         }
-        found.account = found.account ?? listed.max { $0.rank < $1.rank }?.account
-        finish(found, in: &node)
+        guard found.account == nil, let id = listed.max(by: { $0.rank < $1.rank })?.account else {
+            return finish(found, in: &node)
+        }
+        found.account = id
+        guard own.keys.isEmpty else { return finish(found, in: &node) }
+        (fromLists, name, others) = (found, ScreenName(id: id), [])
+        begin(in: &node)
     }
 
     private static func matches(in reply: Reply) throws(Refusal) -> AccountMatches {

@@ -46,7 +46,7 @@ package struct NodeConfiguration: Sendable {
     package var bluesky = PlatformAddress.bluesky
 
     /// What the node needs beside the caches of its shards, in MiB: the program, connections, buffers and the log.
-    private static let fixedMemory: Int = 112
+    private static let fixedMemory: Int = 128
 
     /// The page cache of each shard. A tenth of it is SQLite's own records of the pages.
     package func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }

@@ -19,12 +19,13 @@ extension Endpoints {
             },
             Route(ShowUser.self, handler: show),
             Route(ListUserEvents.self) { operation, call in
-                let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName))
+                let found: AccountLocation = try await call.run(
+                    AccountCall(name: operation.screenName, search: .withoutUser))
                 return Page(try await call.list(.events(of: found.key)), API.Event.init)
             },
             Route(ListRelations.self) { operation, call in
                 let found: AccountLocation = try await call.run(
-                    AccountCall(name: operation.screenName, searchesLists: true))
+                    AccountCall(name: operation.screenName, search: .withoutID))
                 let filter = RelationFilter(service: operation.service, asOf: operation.asOf)
                 let page = try await call.run(
                     RelationsCall(of: .account(found, operation.direction), filter: filter, page: call.page))
@@ -47,7 +48,7 @@ extension Endpoints {
     var knowsAccounts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.accounts }
 
     private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {
-        let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName))
+        let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName, search: .withoutUser))
         var record: Checks.UserRecord = try await call.run(
             UserCall(name: found.key, asOf: operation.asOf, allowsPartial: operation.partial))
         for key in found.keys.dropFirst() {
@@ -67,7 +68,7 @@ extension Endpoints {
     /// Deletes the account under all its names. The shards would find its other users by themselves, but later.
     private func delete(_ operation: DeleteUser, _ call: Call) async throws -> Done {
         let name: ScreenName = operation.screenName
-        let found: AccountLocation = try await call.run(AccountCall(name: name, searchesLists: true))
+        let found: AccountLocation = try await call.run(AccountCall(name: name, search: .withoutID))
         // The account may be deleted already. Every shard knows its names and its id then.
         if operation.block, knowsAccounts { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
         for key in found.keys {
@@ -92,7 +93,8 @@ extension UserRow {
 extension API.UserRecord {
     fileprivate init(_ record: Checks.UserRecord) {
         self.init()
-        screenName = record.user.screenName.withoutVariant.folded
+        let key: ScreenName = record.user.screenName
+        screenName = (key.isID ? record.currentName ?? key.withoutVariant : key).folded
         currentName = record.currentName?.folded
         accountID = record.user.accountID?.text
         addedAt = record.addedAt.date

@@ -249,7 +249,9 @@ struct ColumnChoice {
 
     /// The column of ids that has the accounts, unless they fit the names that weak evidence has found.
     private func onlyIDs(among filled: [Column], rather weak: Column?) throws(TableError) -> Column? {
-        let found: [Column] = filled.filter { holdsIDs($0) || filled.count == 1 && hasIDs(inColumn: $0.index) }
+        let found: [Column] = filled.filter {
+            holdsIDs($0) || filled.count == 1 && hasIDs(inColumn: $0.index) && !numbersRows($0)
+        }
         guard let first = found.first, weak.map({ fits(first, platforms(in: $0)) }) != true else { return nil }
         func id(_ column: Column, _ row: Record) -> AccountID? {
             let text: String = row.account(at: column.index)
@@ -260,6 +262,12 @@ struct ColumnChoice {
             throw twoColumns(first, other)
         }
         return first
+    }
+
+    /// Whether the column counts from 0 or 1.
+    private func numbersRows(_ column: Column) -> Bool {
+        let numbers: [Int?] = rows.map { Int($0[column.index]) }
+        return (0...1).contains { first in numbers.elementsEqual(first..<first + numbers.count) { $0 == $1 } }
     }
 
     /// Whether the column of accounts has ids in place of names. Digits under a heading of names are names.

@@ -91,6 +91,8 @@ struct CheckRun: Sendable {
             if let reason = ending.unreachable, await !hasAnswers(node) {
                 throw CommandFailure("nothing was checked, and nothing is written: \(reason)")
             }
+            // Two names may have turned out to be one account.
+            for case let last? in try await node.datasets.progress(of: [record]) { summary.accounts = last.accounts() }
             summary.remarks = ending.remarks
             summary.unreadLists = ending.unreadLists
             try await write(record, from: node.datasets, failed: ending.failed, counting: &summary)

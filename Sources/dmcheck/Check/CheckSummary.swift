@@ -6,7 +6,7 @@ import Tables
 /// What a check tells about its answer table. The counts are of rows, also of those that `--only` leaves out.
 struct CheckSummary: Encodable, Sendable {
     let column: String
-    let accounts: Int
+    var accounts: Int
     private(set) var rows: Int = 0
     private(set) var invalid: Int = 0
     private(set) var notChecked: Int = 0

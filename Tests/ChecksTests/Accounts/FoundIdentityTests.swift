@@ -37,10 +37,10 @@ struct FoundIdentityTests {
         let old = try world.shards.addDataset(["shop=1"])
         try world.work()
         try world.shards.recheck(old)
-        let lease = try #require(try world.shards.lease(world.olga).first)
+        let lease = try #require(try world.shards.lease(world.ann).first)
         try world.shards.add(["shop"], mark: nil)
         world.accounts[1]?.verdict = .nonDM
-        try world.report(lease, by: world.olga)
+        try world.report(lease, by: world.ann)
         #expect(try world.table(old) == ["1 new_shop non_dm renamed"])
     }
 

@@ -80,7 +80,7 @@ final class SimulatedAccounts {
         let id = SimulatedPlatform.id(number)
         let name = deleted.count == 1 ? ScreenName(id: id) : platform.accounts[number].name
         deleted.insert(number)
-        organiser.send(AccountCall(name: name, searchesLists: true).by(caller)) { [unowned self] answer in
+        organiser.send(AccountCall(name: name, search: .withoutID).by(caller)) { [unowned self] answer in
             let found = try? answer.get()
             for key in found?.account == id ? found?.keys ?? [] : [ScreenName(id: id)] {
                 organiser.send(

@@ -95,6 +95,16 @@ struct AccountRouteTests {
         }
     }
 
+    @Test("an account answers to a new name that only a list has shown")
+    func I12_listedName() async throws {
+        try await checked { world in
+            world.names["2"] = "ben_new"
+            _ = try await world.node.api.operate(.POST, "/v1/rechecks", ["service": "followings", "users": ["amy"]])
+            try await world.work()
+            #expect(try await world.node.user("ben_new")["screenName"] == "ben")
+        }
+    }
+
     @Test("a name means its new owner, but not in the rows that came before")
     func I12_takeover() async throws {
         try await checked { world in
