@@ -31,7 +31,7 @@ package struct AccountCall: OperatorCall {
     /// When the lists of all shards are asked for the id of a name.
     package enum Search: Sendable { case never, withoutUser, withoutID }
 
-    private(set) var name: ScreenName
+    package private(set) var name: ScreenName
     let search: Search
     /// What the lists have said, while the user with that id is looked for.
     private var fromLists: AccountLocation?

@@ -61,11 +61,11 @@ struct MixedListTests {
     func longest() async throws {
         let label = String(repeating: "a", count: 63)
         let handles = (100..<600).map { "\($0)-\(label.dropLast(6)).\(label).\(label).\(label)" }
-        let did = "did:web:" + String(repeating: "A", count: 120)
+        func did(_ handle: String) -> String { "did:web:" + handle.prefix(3) + String(repeating: "A", count: 117) }
         let note = JSON.string(String(repeating: "n", count: 200))
         try await TestNode.run(shards: 1) { node in
             try await node.set(["bucketSize": 500], of: bluesky)
-            let users = handles.map { JSON.object(["screenName": .string($0), "accountID": .string(did)]) }
+            let users = handles.map { JSON.object(["screenName": .string($0), "accountID": .string(did($0))]) }
             let list: JSON = ["users": .array(users), "mark": ["service": .string(bluesky)]]
             #expect(try await node.api.operate(.POST, "/v1/users", list).json["marked"].int == 500)
             let volunteer = try await node.registered(1)
@@ -76,7 +76,7 @@ struct MixedListTests {
             let wrongIDs = [handles[0]: "did:plc:other", handles[1]: "7"]
             let rows = lease.names.map { name -> JSON in
                 [
-                    "screenName": .string(name), "accountID": .string(wrongIDs[name] ?? did), "verdict": "dm",
+                    "screenName": .string(name), "accountID": .string(wrongIDs[name] ?? did(name)), "verdict": "dm",
                     "note": note, "checkedAt": "2026-01-01T00:00:00.000Z",
                 ]
             }
@@ -95,7 +95,7 @@ struct MixedListTests {
                 #expect(page["items"][0]["screenName"].string == handles[1])
             }
             let export = try await node.api.operate(.GET, "/v1/export?format=csv&service=\(bluesky)").text
-            #expect(export.contains("\(handles[3]),\(did),done,dm"))
+            #expect(export.contains("\(handles[3]),\(did(handles[3])),done,dm"))
             #expect(!export.contains(handles[2]))
         }
     }

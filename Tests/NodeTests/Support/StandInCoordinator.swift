@@ -125,6 +125,7 @@ final class StandInCoordinator: CallPerforming {
             if call.name.folded == "broken" { throw .internalError("a planted cause") }
             guard call.name.folded == "known" else { throw .notFound("No such user.") }
             return StandInRecords.user(call.name, details)
+        case let call as AccountCall: return AccountLocation(call.name)
         case is MarkCall: return MarkTally()
         case is RecheckCall: return RecheckTally()
         case is JobCall: return 0
