@@ -60,6 +60,20 @@ package struct ReinstateClient: APIOperation {
     @Path package var id: ClientID = .blank
 }
 
+package struct VouchForClient: APIOperation {
+    package static let endpoint: Endpoint<Client> = Endpoint<Client>(
+        Self(), .POST, "/v1/clients/{id}/vouch", "Let a client's results decide, and measure other clients",
+        access: .operator, answers: .json(200, "The client"), problems: [.notFound, .conflict])
+    @Path package var id: ClientID = .blank
+}
+
+package struct UnvouchClient: APIOperation {
+    package static let endpoint: Endpoint<Client> = Endpoint<Client>(
+        Self(), .DELETE, "/v1/clients/{id}/vouch", "Treat a vouched client like any other from now on",
+        access: .operator, answers: .json(200, "The client"), problems: [.notFound, .conflict])
+    @Path package var id: ClientID = .blank
+}
+
 package struct ResetClient: APIOperation {
     package static let endpoint = Endpoint<Client>(
         Self(), .POST, "/v1/clients/{id}/reset", "End its leases and let the id register again", access: .operator,
@@ -102,6 +116,12 @@ extension Call {
     public static func reinstate(_ id: String) -> Self where Answer == Client {
         Self(ReinstateClient()) { $0.$id = id }
     }
+
+    /// Vouches for a client: its results decide, settle disputes and measure other clients.
+    public static func vouch(_ id: String) -> Self where Answer == Client { Self(VouchForClient()) { $0.$id = id } }
+
+    /// Ends that. The verdicts that it has made stay.
+    public static func unvouch(_ id: String) -> Self where Answer == Client { Self(UnvouchClient()) { $0.$id = id } }
 
     /// Ends a client's leases and lets its id register with a new secret and screen name.
     public static func reset(_ id: String) -> Self where Answer == Client { Self(ResetClient()) { $0.$id = id } }
@@ -188,9 +208,11 @@ public struct Client: Model {
     public var invite: String?
     /// Shown to operators once one of its results was compared.
     public var reliability: Reliability?
+    /// Whether an operator has vouched for it; shown to operators.
+    public var vouched: Bool?
 
     package static let schemaNote =
-        "reason: why it is throttled or quarantined; invite, reliability: for operators; "
+        "reason: why it is throttled or quarantined; invite, reliability, vouched: for operators; "
         + "statistics.agreementRate: for operators only, once sampling or known answers are in use"
     package init() {}
 }

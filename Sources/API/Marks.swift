@@ -184,10 +184,12 @@ public struct Counts: Model {
     @Always public var oldestWaitingSeconds: Double? = nil
     /// What discovery has added and left out, if lists are in use.
     public var discovery: DiscoveryCounts?
+    /// Why tasks do not move, and what to do; `nil` if nothing holds them up.
+    public var waitingFor: [String]?
 
     package static let schemaNote =
         "byVerdict: users by their current verdict, conditional ones left out; "
-        + "possiblyRenamed: users under whose name a client found another account"
+        + "possiblyRenamed: users under whose name a client found another account; waitingFor: why work does not move"
     package init() {}
 
     /// Tasks that are neither done nor failed.

@@ -18,6 +18,7 @@ package struct CreateInvite: APIOperation {
     )
     @Field(.range(1...CommonLimits.usesPerInvite)) package var uses = 0
     @Field(.range(1...CommonLimits.tokenSeconds)) package var expiresInSeconds = 0
+    @Field(note: "true: its clients are vouched for") package var vouch: Bool? = nil
 }
 
 extension Call {
@@ -27,6 +28,11 @@ extension Call {
     /// Creates an invite for `uses` registrations.
     public static func createInvite(uses: Int, expiresInSeconds: Int) -> Self where Answer == Invite {
         Self(CreateInvite(uses: uses, expiresInSeconds: expiresInSeconds))
+    }
+
+    /// Creates an invite whose clients are vouched for.
+    public static func createVouchingInvite(uses: Int, expiresInSeconds: Int) -> Self where Answer == Invite {
+        Self(CreateInvite(uses: uses, expiresInSeconds: expiresInSeconds, vouch: true))
     }
 
     /// Changes the given settings, also those that only a newer node knows. Nested settings are objects.

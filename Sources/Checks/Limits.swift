@@ -57,6 +57,10 @@ package enum Limits {
     /// A crowd is this many clients among a shard's ``recentLeases``.
     static let crowd = 12
     static let recentLeases = 64
+    /// A vouched client is at work for this long after it was vouched for or has asked for a lease.
+    static let presenceSeconds: Int = 3600
+    /// The users of one dispute or spot check that a vouched client gets. That many are enough to find a liar out.
+    static let vouchedSample: Int = 20
     /// In a crowd, the clients over which the confirmations of one full bucket are spread.
     static let confirmersPerLease = 6
     /// How long a spot check may wait for others to share a lease with, in seconds.

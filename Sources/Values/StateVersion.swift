@@ -22,4 +22,6 @@ package enum StateVersion {
     package static let longHistories: UInt32 = 6
     /// Added found ids and names, keys of the form `id:ID`, lists with ids and the setting `resumeDaily`.
     package static let accounts: UInt32 = 7
+    /// Added vouching, the revision of judgements, and the acceptance of results that nobody confirms.
+    package static let roots: UInt32 = 7
 }

@@ -143,7 +143,9 @@ struct SlotChecker {
             guard slots[place]?.lease == lease else { return }
             slots[place]?.isAsking = false
             slots[place]?.isCounted = true
-        case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .account: break
+        case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .account, .measured,
+            .rootChanged:
+            break
         }
     }
 

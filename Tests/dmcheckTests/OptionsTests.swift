@@ -111,6 +111,22 @@ struct OptionsTests {
         await #expect(throws: (any Error).self) { try await settings(["DMCHECK_MEMORY": "64"]) }
     }
 
+    @Test("a volunteer sends an operator's token only to the addresses that belong to it")
+    func ownCluster() {
+        func own(_ urls: [String], token: String? = nil, _ environment: [String: String] = [:]) -> [String]? {
+            OwnCluster(
+                urls: urls, authority: nil, tokenFile: token, environment: environment, folder: "data",
+                read: { $0 == "data/operator.token" ? Data() : nil }
+            ).map { $0.urls + [$0.tokenFile] }
+        }
+        let (other, mine, local) = ("https://other.example", "https://mine.example", "https://127.0.0.1:7480")
+        #expect(own([other]) == nil && own([], ["DMCHECK_URL": other]) == nil)
+        #expect(own([other], ["DMCHECK_TOKEN_FILE": "t"]) == nil)
+        #expect(own([other], ["DMCHECK_TOKEN_FILE": "t", "DMCHECK_URL": mine]) == [mine, "t"])
+        #expect(own([local], ["DMCHECK_TOKEN_FILE": "t"]) == [local, "t"])
+        #expect(own([mine], token: "t") == [mine, "t"])
+    }
+
     @Test("join addresses come from flags, the environment (with commas) or the file (a list)")
     func join() async throws {
         let path = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).json"

@@ -12,6 +12,8 @@ package struct VolunteerRun: Sendable {
     /// Saves the state for the next start. Returns whether that succeeded.
     let save: @Sendable (SavedWork) -> Bool
     let tell: @Sendable (VolunteerNotice, VolunteerTotals) -> Void
+    /// Runs after the registration, before the first lease.
+    package var afterRegistering: @Sendable () async -> Void = {}
 
     package init(
         client: ClusterClient, profile: Profile, invite: String?, checker: any Checker,
@@ -83,7 +85,10 @@ package struct VolunteerRun: Sendable {
             switch call {
             case .register:
                 // The registration time is the node's current time.
-                return .answer(id, .registered, nodeTime: try await enrolment.register().lastRegisteredAt)
+                let registered: Client = try await enrolment.register()
+                let answer: VolunteerInput = .answer(id, .registered, nodeTime: registered.lastRegisteredAt)
+                await afterRegistering()
+                return answer
             case .listServices:
                 let page = try await client.send(
                     .services(offeredTo: profile.id).asking("limit", "\(CommonLimits.pageItems)"))

@@ -176,9 +176,9 @@ final class BucketStore {
     }
 
     /// Fails a bounded number of users that were set apart or held and got no verdict within `maxWaitSeconds`. Skips
-    /// services that are not active.
+    /// services that are not active. From state version 7 on, ``Acceptance`` ends the wait of held users.
     func giveUpApart() throws {
-        for queue in tasks.queues.all {
+        for queue in tasks.queues.all where queue.role != .held || !context.hasRoots {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             let due = context.now.adding(seconds: -service.settings.maxWaitSeconds)
             let entries =

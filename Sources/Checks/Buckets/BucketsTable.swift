@@ -33,6 +33,12 @@ struct BucketsTable {
         try sql.first("SELECT * FROM buckets WHERE first = ?", first, read: bucket)
     }
 
+    /// The first bucket of the key's queue that begins at the key or later.
+    func bucket(from key: TaskKey) throws -> Bucket? {
+        try sql.first("SELECT * FROM buckets WHERE first >= ? ORDER BY first LIMIT 1", key, read: bucket)
+            .flatMap { $0.queue == key.queue ? $0 : nil }
+    }
+
     /// The bucket that contains a task; `nil` if the task is not in a bucket yet.
     func bucket(containing key: TaskKey) throws -> Bucket? {
         try sql.first("SELECT * FROM buckets WHERE first <= ? ORDER BY first DESC LIMIT 1", key, read: bucket)

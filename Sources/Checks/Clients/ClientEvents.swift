@@ -2,8 +2,10 @@
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .graph, .revert, .datasetDropped, .account: break
-        case .trustChanged(let client, let status): try distrustAllies(of: client, status)
+        case .graph, .revert, .datasetDropped, .account, .rootChanged: break
+        case .trustChanged(let client, let status):
+            try distrustAllies(of: client, status)
+            if status.isQuarantined, context.hasRoots { try revisit(allies: status.allies) }
         case .leaseDead(_, let slot, let lease, _): try leaseDied(slot, lease)
         case .leaseEnded(_, let slot, let lease, let ending, let users, _):
             try leaseEnded(slot, lease, ending, users: users)
@@ -15,7 +17,8 @@ extension ClientStore {
                 client.counters.judged += judged
                 client.lastAccessAt = max(client.lastAccessAt, at)
             }
-        case .compared(let id, let evidence): try recordEvidence(evidence, about: id)
+        case .compared(let id, let evidence): try recordEvidence(evidence, about: id, hasRoot: false)
+        case .measured(let id, let evidence): try recordEvidence(evidence, about: id, hasRoot: true)
         case .faults(let id, let fault, let count, let lease, _):
             _ = try countFault(id, fault, count: count, lease: lease)
         }

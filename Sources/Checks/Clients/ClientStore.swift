@@ -121,6 +121,7 @@ final class ClientStore {
     func record(of client: HomeClient) throws -> ClientRecord {
         var record = client.record(at: context.now)
         record.reliability = try reputations.reliability(of: client.id)
+        record.isVouched = try record.reliability != nil && reputations.isVouched(client.id)
         record.isAgreementSecret = context.configuration.services.contains(where: isMeasuring)
         return record
     }

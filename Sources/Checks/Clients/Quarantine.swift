@@ -71,21 +71,40 @@ extension ClientStore {
 /// The rule for unreliable results. ``TrackRecord`` weighs the evidence.
 extension ClientStore {
     /// Records the evidence, and updates the client's trust or quarantines it.
-    func recordEvidence(_ evidence: Evidence, about id: ClientID) throws {
+    func recordEvidence(_ evidence: Evidence, about id: ClientID, hasRoot: Bool) throws {
         try update(id) { client in
             client.counters.agreeing += evidence.total.agreed
             client.counters.judged += evidence.total.compared
         }
-        switch try reputations.add(evidence, about: id) {
+        switch try reputations.add(evidence, about: id, hasRoot: hasRoot) {
         case nil: break
         case .trusted: try activity.add("trusted", of: id, at: context.now, service: evidence.service)
         case .trustLost(let since):
             try activity.add("trustLost", of: id, at: context.now, service: evidence.service)
             try requeueUnconfirmed(of: id, since: since)
         case .unreliable(let since):
-            // The client sees the reason, so it has no figures.
-            _ = try quarantine(id, reason: "the agreement of its results for \(evidence.service) is too low")
+            _ = try quarantine(id, reason: Self.unreliable(in: evidence.service))
             try requeueUnconfirmed(of: id, since: since)
+        }
+    }
+
+    /// The client sees the reason, so it has no figures.
+    private static func unreliable(in service: ServiceName) -> String {
+        "the agreement of its results for \(service) is too low"
+    }
+
+    /// Revises the judgements that rest on a client which is now quarantined. Its allies lose the trust that they earned
+    /// from it, and those whom it has outvoted are reinstated.
+    func revisit(allies: [ClientID]) throws {
+        for id in allies {
+            guard let since = try reputations.withdrawBorrowedTrust(of: id) else { continue }
+            try activity.add("trustLost", of: id, at: context.now)
+            try requeueUnconfirmed(of: id, since: since)
+        }
+        // An operator's own order stands.
+        for (id, service) in try reputations.victims()
+        where try clients.find(id)?.reason == Self.unreliable(in: service) {
+            _ = try reinstate(id)
         }
     }
 
@@ -110,6 +129,15 @@ extension ClientStore {
         try reputations.quarantine(id)
         try activity.add(
             "quarantined", of: id, at: context.now, details: [.init(name: "reason", value: .text(reason))])
+        return .done
+    }
+
+    func vouch(_ vouching: Vouching, for id: ClientID) throws -> Outcome {
+        guard context.hasRoots else { return .refused(.notConfigured) }
+        guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
+        if try reputations.vouch(vouching, for: id) {
+            try activity.add(vouching == .withdrawn ? "unvouched" : "vouched", of: id, at: context.now)
+        }
         return .done
     }
 

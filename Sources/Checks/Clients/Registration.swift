@@ -204,7 +204,7 @@ extension ClientStore {
         if client.endsInReset {
             client.reason = nil
             client.throttledUntil = nil
-            try reputations.clear(id)
+            try reputations.clear(id, keepingVouch: false)
         }
         try clients.save(client)
         try activity.add(client.endsInReset ? "reset" : "unregistered", of: id, at: context.now)

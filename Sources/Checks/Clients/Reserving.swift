@@ -109,6 +109,7 @@ extension ClientStore {
             if answer.retryAfterSeconds != nil { try countRefusal(reservation.client, cap: answer.cap) }
             return .reserved(answer)
         case .open(let client, let service, let answer, let count, let room):
+            try reputations.noteVisit(of: client.id, to: service.name)
             return .reserved(try open(count, room: room, for: client, service, reservation, answer))
         }
     }

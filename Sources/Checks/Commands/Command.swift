@@ -78,6 +78,7 @@ package indirect enum Command: Hashable, Sendable {
     case undoRevert(RevertID)
     case quarantine(ClientID, reason: String)
     case reinstate(ClientID)
+    case vouch(ClientID, Vouching)
     /// Stores the usage of the networks that belong to this shard, for the next leader.
     case keepSources([SourceRecord])
 
@@ -140,6 +141,7 @@ extension Command {
             Needs(version: StateVersion.relationsAndTrust, service: service)
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
         case .dataset: Needs(version: StateVersion.datasets)
+        case .vouch: Needs(version: StateVersion.roots)
         case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
             .fault, .touch, .beginUnregister, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources,
@@ -162,7 +164,7 @@ extension Command {
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
             .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob, .deleteAccount,
-            .adoptDeletion:
+            .adoptDeletion, .vouch:
             nil
         }
     }
@@ -174,7 +176,9 @@ extension ShardMachine {
         context.begin(stamp: entry.stamp, seed: entry.seed)
         switch entry.command {
         case .configure(let configuration):
+            let sampled: [ServiceName] = context.sampledServices
             try context.configure(configuration)
+            try parts.trust.review(sampled.filter { !context.sampledServices.contains($0) })
             parts.leases.noteAllLive()
             return .done
         case .digest: return .digest(try beginDigest())
@@ -184,6 +188,7 @@ extension ShardMachine {
             try parts.graphWork.step()
             try parts.revertJobs.step()
             try parts.datasets.step()
+            try parts.acceptance.step()
             return .jobStep(more: hasJobs)
         case .purge:
             try parts.purge()
@@ -238,6 +243,7 @@ extension ShardMachine {
         case .undoRevert(let id): return try home.reverts.undo(id)
         case .quarantine(let id, let reason): return try home.quarantine(id, reason: reason)
         case .reinstate(let id): return try home.reinstate(id)
+        case .vouch(let id, let vouching): return try home.vouch(vouching, for: id)
         case .keepSources(let records): return try home.keep(records)
         }
     }
@@ -267,7 +273,7 @@ private struct CommandField: Numbered {
         case addUsers = 40, mark = 41, markUnmarked = 42, recheck = 43, recheckOlder = 44, deleteUser = 45
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
         case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
-        case deleteAccount = 110, adoptDeletion = 111
+        case deleteAccount = 110, adoptDeletion = 111, vouch = 120
     }
 
     func write(to writer: inout ByteWriter) {
@@ -307,6 +313,7 @@ private struct CommandField: Numbered {
         case .undoRevert(let id): writer.value(Tag.undoRevert, id.encoded())
         case .quarantine(let client, let reason): writer.message(Tag.quarantine, client, reason)
         case .reinstate(let client): writer.message(Tag.reinstate, client)
+        case .vouch(let client, let vouching): writer.message(Tag.vouch, client, vouching)
         case .keepSources(let records): writer.value(Tag.keepSources, records)
         case .addUsers(let users, let marking, let replacing):
             writer.message(Tag.addUsers, users.encodedRows(), marking, replacing)
@@ -368,6 +375,7 @@ private struct CommandField: Numbered {
         case .undoRevert: command = try .undoRevert(RevertID(encoded: payload.value()))
         case .quarantine: command = try .quarantine(payload.field(1), reason: payload.field(2))
         case .reinstate: command = try .reinstate(payload.field(1))
+        case .vouch: command = try .vouch(payload.field(1), payload.field(2))
         case .keepSources: command = try .keepSources(payload.value())
         case .addUsers:
             command = try .addUsers(payload.rows(1), mark: payload.field(2), replacingAccounts: payload.field(3))

@@ -57,8 +57,8 @@ final class LeaseEnding {
         }
         countAttempt(of: lease, how, left: left, &bucket)
         try raiseMarked(&bucket)
-        if settings.trust == .sampled, let sampled = context.service(service) {
-            try held.collect(from: &bucket, for: sampled, lane: tasks.lane(of: bucket.first))
+        if bucket.observed, let sampled = context.service(service) {
+            try held.collect(from: &bucket, after: lease, for: sampled, lane: tasks.lane(of: bucket.first))
             observed = isObserved(bucket, how)
         }
         if bucket.attempts >= settings.maxAttempts {

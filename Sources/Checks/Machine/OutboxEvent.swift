@@ -23,14 +23,17 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         client: ClientID, counts: [VerdictCount], conclusive: Int, agreeing: Int, judged: Int, at: Timestamp)
     /// Results of the client were compared with other clients' or with known answers.
     case compared(client: ClientID, Evidence)
+    /// The same while a vouched client is at work.
+    case measured(client: ClientID, Evidence)
     /// From the client's home shard to all shards.
     case trustChanged(client: ClientID, TrustStatus)
+    case rootChanged(client: ClientID, RootStatus)
     /// Rows for users that are not in the bucket.
     case faults(client: ClientID, fault: ClientFault, count: Int, lease: LeaseID, at: Timestamp)
 
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
-        case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110
+        case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -46,6 +49,8 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
             writer.put(Tag.resultsAccepted, client, counts, conclusive, agreeing, judged, at)
         case .compared(let client, let evidence): writer.put(Tag.compared, client, evidence)
         case .trustChanged(let client, let status): writer.put(Tag.trustChanged, client, status)
+        case .measured(let client, let evidence): writer.put(Tag.measured, client, evidence)
+        case .rootChanged(let client, let status): writer.put(Tag.rootChanged, client, status)
         case .faults(let client, let fault, let count, let lease, let at):
             writer.put(Tag.faults, client, fault, count, lease, at)
         }
@@ -71,6 +76,8 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
                 judged: reader.take(), at: reader.take())
         case .compared: self = try .compared(client: reader.take(), reader.take())
         case .trustChanged: self = try .trustChanged(client: reader.take(), reader.take())
+        case .measured: self = try .measured(client: reader.take(), reader.take())
+        case .rootChanged: self = try .rootChanged(client: reader.take(), reader.take())
         case .faults:
             self = try .faults(
                 client: reader.take(), fault: reader.take(), count: reader.take(), lease: reader.take(),
@@ -87,12 +94,14 @@ extension OutboxEvent {
         case .graph, .compared, .trustChanged, .revert: context.hasVersion3
         case .datasetDropped: context.hasDatasets
         case .account: context.hasAccounts
+        case .measured, .rootChanged: context.hasRoots
         }
     }
 
     /// Whether nobody waits for it, so that its delivery can wait for other events.
     package var isRoutine: Bool {
         if case .compared(_, let evidence) = self { return evidence.isRoutine }
+        if case .measured(_, let evidence) = self { return evidence.isRoutine }
         if case .account(.pointers(let pointers)) = self { return pointers.allSatisfy { $0.kind == .id } }
         return false
     }
@@ -113,7 +122,9 @@ extension ShardMachine {
 
     package func take(_ event: OutboxEvent, from source: ShardID) throws {
         switch event {
-        case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared: try home.take(event)
+        case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared, .measured: try home.take(event)
+        case .rootChanged(let client, let status):
+            if try parts.trust.statuses.set(status, of: client) { try parts.trust.review(context.sampledServices) }
         case .trustChanged(let client, let status):
             try parts.trust.statuses.set(status, of: client)
             try home.take(event)

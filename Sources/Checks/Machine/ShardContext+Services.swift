@@ -29,3 +29,7 @@ extension ShardContext {
         }
     }
 }
+
+extension ShardContext {
+    var sampledServices: [ServiceName] { configuration.services.filter { $0.settings.trust == .sampled }.map(\.name) }
+}

@@ -110,6 +110,7 @@ final class ShardContext {
 
     /// Whether state version 7 is in force.
     var hasAccounts: Bool { configuration.stateVersion >= StateVersion.accounts }
+    var hasRoots: Bool { configuration.stateVersion >= StateVersion.roots }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

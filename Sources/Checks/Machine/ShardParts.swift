@@ -26,6 +26,7 @@ final class ShardParts {
     let graphWork: GraphWork
     let datasetCalls: DatasetCalls
     let accountWork: AccountWork
+    let acceptance: Acceptance
     private let discovery: Discovery
 
     // Queries
@@ -115,7 +116,10 @@ final class ShardParts {
             mismatches: mismatches, graph: graph, datasets: datasets, identities: identities)
         revertJobs = try RevertJobs(
             context: context, channels: channels, tasks: tasks, revertMarks: observations.revertMarks, marker: marker,
-            reader: workReader, redecision: redecision)
+            reader: workReader, redecision: redecision, statuses: trust.statuses)
+        acceptance = Acceptance(
+            context: context, buckets: buckets, observations: observations, graph: graph, datasets: datasets,
+            identities: identities)
         let discovered: DiscoveredUsers = DiscoveredUsers(
             context: context, users: users, tasks: tasks, graph: graph, marker: marker, adding: adding,
             discovery: discovery, keys: keys)
@@ -156,7 +160,10 @@ final class ShardParts {
     }
 
     /// Whether a durable job waits.
-    var hasJobs: Bool { jobs.hasWork || graph.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork }
+    var hasJobs: Bool {
+        jobs.hasWork || graph.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork
+            || acceptance.hasWork
+    }
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
@@ -186,6 +193,7 @@ final class ShardParts {
     /// Deletes expired refusals and exclusions, and fails users that were set apart for too long. The work is bounded.
     func purge() throws {
         try buckets.giveUpApart()
+        try acceptance.endOverdue()
         try discovery.resumeIfDue()
         try refusals.purge(before: context.now.adding(seconds: -Limits.refusalSeconds), limit: Limits.purgeRows)
         try buckets.exclusions.purge(at: context.now, limit: Limits.purgeRows)

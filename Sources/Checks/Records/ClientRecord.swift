@@ -69,6 +69,7 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package var reliability: Reliability?
     /// Whether a service uses sampling or known answers. The agreement would then tell a client when it was checked.
     package var isAgreementSecret = false
+    package var isVouched: Bool = false
 
     package init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,
@@ -88,17 +89,18 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let (id, screenName) = try (coder.next(\.id), coder.next(\.screenName))
         let (hasReliability, isSecret): (UInt8, UInt8) = (0x80, 0x40)
-        let byID: UInt8 = 0x20
+        let (byID, isVouched): (UInt8, UInt8) = (0x20, 0x10)
         let head = try coder.next {
             $0.state.position | hasReliability.when($0.reliability != nil) | isSecret.when($0.isAgreementSecret)
-                | byID.when($0.capability.byID)
+                | byID.when($0.capability.byID) | isVouched.when($0.isVouched)
         }
         var record = try Self(
-            id: id, screenName: screenName, state: ClientState(position: head & 0x1F), reason: coder.next(\.reason),
+            id: id, screenName: screenName, state: ClientState(position: head & 0x0F), reason: coder.next(\.reason),
             firstRegisteredAt: coder.next(\.firstRegisteredAt), lastRegisteredAt: coder.next(\.lastRegisteredAt),
             lastAccessAt: coder.next(\.lastAccessAt), capability: coder.next(\.capability),
             statistics: coder.next(\.statistics))
         record.isAgreementSecret = head.has(isSecret)
+        record.isVouched = head.has(isVouched)
         record.capability.byID = head.has(byID)
         record.reliability = try coder.next(if: head.has(hasReliability), \.reliability)
         return record

@@ -48,6 +48,8 @@ struct ReportInProgress {
     /// Reads the earlier observations. `nil` if there can be none.
     var reader: VoteReader?
     var comparison: Comparison?
+    /// Whether the client is vouched for, and other clients' results would not count alone.
+    var isFinal: Bool = false
     /// The positions in the order that the client was shown, which reports usually follow.
     var order: [Int] = []
 

@@ -88,6 +88,8 @@ final class ReportJudge {
         report.sightsAll = identities.isInUse
         report.order = leaseReader.shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, for: service, context: context, trust: trust)
+        report.isFinal =
+            (bucket.redundancy > 1 || report.comparison?.isSampled == true) && trust.statuses.isVouched(lease.client)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
         for row in rows.indices {
             let result = rows[row]
@@ -220,9 +222,12 @@ final class ReportJudge {
     {
         let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
         let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
+        if report.isFinal { row.isFinal = !row.isConditional && row.verdict != .unknown }
         report.comparison?.setTerms(of: &row, after: others)
         guard !others.isEmpty else {
-            guard redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional else { return false }
+            guard row.isFinal || redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional else {
+                return false
+            }
             if report.needsSighting(row) { report.sight([row]) }
             return true
         }

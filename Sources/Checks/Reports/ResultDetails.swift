@@ -20,7 +20,9 @@ package struct ResultDetails: Hashable, Sendable {
     /// The field that stores the flags, as one bit for each. Its name is short because most rows of Bluesky have it.
     package static let flagsField: String = "f"
     /// The flags that a checker may set. Their order is stored: only append.
-    package static let flagWords: [String] = ["followingOnly", "demo", "conditional", "optedOut", "listShort"]
+    package static let flagWords: [String] = [
+        "followingOnly", "demo", "conditional", "optedOut", "listShort", "disputed",
+    ]
 
     /// What the checker says beside the verdict, in the order of ``flagWords``. Setting drops all other words, so a newer
     /// checker loses no result, and no text of a volunteer reaches a table.

@@ -43,10 +43,11 @@ final class RevertJobs {
     private let marker: TaskMarker
     private let reader: WorkReader
     private let redecision: Redecision
+    private let statuses: TrustStatuses
 
     init(
         context: ShardContext, channels: Channels, tasks: TaskStore, revertMarks: RevertMarks, marker: TaskMarker,
-        reader: WorkReader, redecision: Redecision
+        reader: WorkReader, redecision: Redecision, statuses: TrustStatuses
     ) throws {
         self.context = context
         self.channels = channels
@@ -55,6 +56,7 @@ final class RevertJobs {
         self.marker = marker
         self.reader = reader
         self.redecision = redecision
+        self.statuses = statuses
         sql = context.sql
         hasWork = try oldest() != nil
     }
@@ -124,11 +126,16 @@ final class RevertJobs {
     private func requeueUnconfirmed(_ lease: Lease, _ work: ClientWork) throws {
         let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
         guard lease.reported, context.refusal(for: marking) == nil else { return }
+        let crew: Crew = statuses.crew(of: marking.service, at: context.now)
         for user in try reader.users(of: lease, in: work)
         where user.observation != nil && user.current.rests(on: lease.id) {
-            let isUnconfirmed = try user.current.sources.allSatisfy { source in
-                try source.client == lease.client || find(source.client, nil)?.work.includes(source) == true
+            let others: [Observation] = try user.current.sources.filter { source in
+                try source.client != lease.client && (!crew.hasRoot || crew.trusted.contains(source.client))
+                    && find(source.client, nil)?.work.includes(source) != true
             }
+            // Where one other client agrees with a liar, that client has probably erred.
+            let needed: Int = crew.hasRoot && crew.quarantined.contains(lease.client) ? 2 : 1
+            let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
             if isUnconfirmed { _ = try marker.recheck(user.user, marking, tasks.queues.queue(marking)) }
         }
     }

@@ -21,7 +21,8 @@ struct BucketMixer {
     func bucket() throws -> Bucket? {
         let base = try chooseBase()
         if base?.isolatedSince != nil { return base }
-        let known = try knownAnswers()
+        let isVouched: Bool = trust.statuses.isVouched(order.client)
+        let known = try isVouched ? [] : knownAnswers()
         let offers = try held.offers(for: order, in: service, limit: max(1, size - known.count)).filter {
             try !isBlocked($0.bucket)
         }
@@ -34,7 +35,8 @@ struct BucketMixer {
         var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
         for answer in known { try builder.add(answer, for: order.client) }
         for offer in offers where builder.bucket.count < size { try builder.take(offer.count, from: offer.bucket) }
-        if let base, builder.bucket.count < size { try fill(&builder, like: base) }
+        // Nothing needs to be hidden from a vouched client, and its look-ups are scarce.
+        if let base, builder.bucket.count < size, !isVouched || offers.isEmpty { try fill(&builder, like: base) }
         return try builder.finish()
     }
 
@@ -109,7 +111,7 @@ struct BucketMixer {
     /// Known answers that the client has not seen, and that nobody holds now.
     private func knownAnswers() throws -> [KnownAnswers.Row] {
         guard trust.known.count(in: service.name) > 0 else { return [] }
-        let isTrusted = trust.statuses.trusted(for: service.name).contains(order.client)
+        let isTrusted = trust.statuses.crew(of: service.name, at: context.now).trusted.contains(order.client)
         let share = isTrusted ? min(service.settings.spotCheckShare, Limits.knownShare) : Limits.knownShare
         let whole = ServiceSettings.wholeShare
         let wanted = (size * share + context.draw(1, below: whole)) / whole

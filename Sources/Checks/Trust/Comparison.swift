@@ -7,6 +7,7 @@ final class Comparison {
     private let trust: TrustStore
     private let lease: Lease
     private let service: Service
+    private let crew: Crew
     private let isTrusted: Bool
     private let isQuarantined: Bool
     private let hasKnown: Bool
@@ -24,7 +25,8 @@ final class Comparison {
         self.lease = lease
         self.service = service
         isSampled = service.settings.trust == .sampled
-        isTrusted = trust.statuses.trusted(for: service.name).contains(lease.client)
+        crew = trust.statuses.crew(of: service.name, at: context.now)
+        isTrusted = crew.trusted.contains(lease.client)
         isQuarantined = trust.statuses.quarantined.contains(lease.client)
         hasKnown = trust.known.count(in: service.name) > 0
     }
@@ -34,12 +36,17 @@ final class Comparison {
     /// The spot check is drawn here, when the client can no longer change its answer.
     func setTerms(of row: inout ObservationRow, after others: [Observation]) {
         row.ignored = isQuarantined ? [lease.client] : others.compactMap { counts($0) ? nil : $0.client }
-        let standsAlone =
-            !isSampled
-            || isTrusted && !others.contains { counts($0) && !$0.row.isConditional }
-                && context.draw(row.position, below: ServiceSettings.wholeShare)
-                    >= service.settings.spotCheckShare
-        row.needsSecond = !standsAlone
+        guard isSampled, !row.isFinal else { return }
+        let position: Int = row.position
+        var isDrawn: Bool {
+            context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare
+        }
+        row.needsSecond = !isTrusted || others.contains { counts($0) && !$0.row.isConditional } || isDrawn
+        // Newcomers do not confirm each other. A trusted client's confirmation is drawn for a spot check like its other results.
+        guard crew.hasRoot, !isQuarantined,
+            !isTrusted || !others.contains(where: { crew.trusted.contains($0.client) }) && isDrawn
+        else { return }
+        row.ignored = others.map(\.client).filter { !crew.trusted.contains($0) }
     }
 
     /// Records how an observation compares with the earlier ones. Conditional results are no evidence, and neither is
@@ -56,9 +63,18 @@ final class Comparison {
         if earlier.isDisputed { for vote in earlier { note(vote.lease) { $0.disputes -= 1 } } }
         if all.isDisputed, !decides { for vote in all { note(vote.lease) { $0.disputes += 1 } } }
         guard decides else { return }
+        guard !own.row.isFinal else {
+            for vote in earlier where vote.row.isConclusive && own.row.isConclusive {
+                note(vote.lease) { $0.withKnown.count(agrees: vote.row.agrees(with: own.row)) }
+            }
+            return
+        }
         let winners = all.filter { counts($0) && $0.row.agrees(with: own.row) }.map(\.client)
         // `unknown` contradicts no answer. A client that reports it too often is not lying, so it gets no accusers.
         for vote in all where winners.count > 1 && (own.row.isConclusive || !vote.row.isConclusive) {
+            guard !crew.hasRoot || winners.contains(where: { $0 != vote.client && crew.trusted.contains($0) }) else {
+                continue
+            }
             let agrees = vote.row.agrees(with: own.row)
             note(vote.lease) {
                 $0.withVerdicts.count(agrees: agrees)
@@ -86,9 +102,10 @@ final class Comparison {
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try leases.find(id) else { continue }
             (found.granted, found.voices) = (compared.granted, voices)
-            found.isRoutine =
-                found.total.disagreed == 0 && trust.statuses.trusted(for: service.name).contains(compared.client)
-            channels.emit(.compared(client: compared.client, found), to: compared.home)
+            found.isRoutine = found.total.disagreed == 0 && crew.trusted.contains(compared.client)
+            let event: OutboxEvent =
+                crew.hasRoot ? .measured(client: compared.client, found) : .compared(client: compared.client, found)
+            channels.emit(event, to: compared.home)
         }
     }
 

@@ -16,9 +16,13 @@ struct Voters: Hashable, PackedRecord {
     var all: [Voter]
     /// Whether they disagree, or several of their results are conditional.
     var isDisputed: Bool
+    /// Whether one of them was trusted when it reported, while a vouched client was at work.
+    var isSpotCheck: Bool = false
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(all: coder.next(\.all), isDisputed: coder.next(\.isDisputed))
+        try Self(
+            all: coder.next(\.all), isDisputed: coder.next(\.isDisputed),
+            isSpotCheck: coder.trailing { $0.isSpotCheck ? true : nil } ?? false)
     }
 }
 

@@ -42,9 +42,10 @@ final class HeldUsers {
     func hasUsers(for order: GrantOrder) -> Bool { !entries(of: order.service, lane: order.lane).isEmpty }
 
     /// Moves the waiting users that have a result out of a bucket without a live lease. The caller saves the bucket.
-    func collect(from bucket: inout Bucket, for service: Service, lane: Lane) throws {
+    func collect(from bucket: inout Bucket, for service: Service, lane: Lane, wasSampled: Bool = false) throws {
         let settings: ServiceSettings = service.settings
-        guard settings.trust == .sampled, bucket.observed, bucket.waiting > 0 else { return }
+        guard settings.trust == .sampled || wasSampled, bucket.observed, bucket.waiting > 0 else { return }
+        let crew: Crew = trust.statuses.crew(of: service.name, at: context.now)
         var reader = try VoteReader(bucket, in: observations)
         var networks: [LeaseID: Source?] = [:]
         var positions: [Voters: [Int]] = [:]
@@ -65,6 +66,8 @@ final class HeldUsers {
                         ? try voter($0, in: service.name, &networks) : .init(client: $0.client)
                 },
                 isDisputed: isDoubted || counting.filter { !$0.row.isConditional }.isDisputed)
+            voters.isSpotCheck =
+                crew.hasRoot && counting.contains { !$0.row.isConditional && crew.trusted.contains($0.client) }
             if bucket[position].isMismatched {
                 let uid = try buckets.bucketUsers(bucket).entries[position].uid
                 voters.all += try mismatches.current(of: uid).map { Voters.Voter(client: $0.client) }
@@ -85,6 +88,15 @@ final class HeldUsers {
         }
     }
 
+    /// The same at the end of a lease. If sampling was turned off meanwhile, the results are then accepted.
+    func collect(from bucket: inout Bucket, after lease: Lease, for service: Service, lane: Lane) throws {
+        let wasSampled: Bool =
+            try service.settings.trust == .off && context.hasRoots && bucket.observed && bucket.waiting > 0
+            && trust.confirmations.network(of: lease, in: service.name) != nil
+        try collect(from: &bucket, for: service, lane: lane, wasSampled: wasSampled)
+        if wasSampled { try trust.review([service.name]) }
+    }
+
     private func voter(_ vote: Observation, in service: ServiceName, _ networks: inout [LeaseID: Source?]) throws
         -> Voters.Voter
     {
@@ -102,7 +114,9 @@ final class HeldUsers {
         let entries = entries(of: order.service, lane: order.lane)
         guard !entries.isEmpty else { return [] }
 
-        let trusted = trust.statuses.trusted(for: service.name)
+        let crew: Crew = trust.statuses.crew(of: service.name, at: context.now)
+        if crew.vouched.contains(order.client) { return offers(toVouched: order, among: entries, crew, limit: limit) }
+        let trusted: Set<ClientID> = crew.trusted
         // In a crowd, the results of one lease are spread over several clients.
         let portion = max(1, settings.bucketSize / Limits.confirmersPerLease)
         let doesCrowdMatter = entries.contains {
@@ -118,7 +132,9 @@ final class HeldUsers {
             else { continue }
             let seconds = Int(context.now.milliseconds - entry.epoch) / 1000
             let trustedVoters = voters.all.count { trusted.contains($0.client) }
-            if needsTrustedThird(voters, after: seconds, settings), !trusted.contains(order.client),
+            if crew.hasRoot, settings.trust == .sampled {
+                guard isAllowed(order.client, toConfirm: voters, after: seconds, crew, settings) else { continue }
+            } else if needsTrustedThird(voters, after: seconds, settings), !trusted.contains(order.client),
                 isCrowded || trusted.count > trustedVoters
             {
                 continue
@@ -129,6 +145,52 @@ final class HeldUsers {
             room -= count
         }
         return offers
+    }
+
+    /// A vouched client gets what tells most. That is a sample of each dispute and spot check, and then the results of
+    /// newcomers, who earn their trust with them. Whatever else waits comes last.
+    private func offers(toVouched order: GrantOrder, among entries: [ReadyBuckets.Entry], _ crew: Crew, limit: Int)
+        -> [Offer]
+    {
+        var (samples, newcomers, rest): ([Offer], [Offer], [Offer]) = ([], [], [])
+        for entry in entries where !buckets.isBarred(order, from: entry) {
+            guard let voters = trust.confirmations.voters[entry.first],
+                !voters.all.contains(where: { $0.client == order.client })
+            else { continue }
+            let offer: Offer = Offer(bucket: entry.first, count: entry.waiting, isDue: true)
+            if isForRoot(voters, crew) {
+                samples.append(Offer(bucket: entry.first, count: min(entry.waiting, Limits.vouchedSample), isDue: true))
+            } else if voters.all.contains(where: {
+                crew.trusted.contains($0.client) || crew.quarantined.contains($0.client)
+            }) {
+                rest.append(offer)
+            } else {
+                newcomers.append(offer)
+            }
+        }
+        var room: Int = limit
+        return (samples.isEmpty && newcomers.isEmpty ? rest : samples + newcomers).compactMap { offer in
+            let count: Int = min(offer.count, room)
+            room -= count
+            return count > 0 ? Offer(bucket: offer.bucket, count: count, isDue: true) : nil
+        }
+    }
+
+    /// Whether it tells about a client that others rely on. Once a voter is quarantined, there is nothing more to learn.
+    private func isForRoot(_ voters: Voters, _ crew: Crew) -> Bool {
+        (voters.isDisputed || voters.isSpotCheck) && !voters.all.contains { crew.quarantined.contains($0.client) }
+    }
+
+    /// While a vouched client is at work, only trusted ones confirm. Disputes and spot checks are kept for the vouched ones
+    /// for one lease duration.
+    private func isAllowed(
+        _ client: ClientID, toConfirm voters: Voters, after seconds: Int, _ crew: Crew, _ settings: ServiceSettings
+    ) -> Bool {
+        guard voters.all.contains(where: { $0.network != nil && !crew.quarantined.contains($0.client) }) else {
+            return true
+        }
+        let isKept: Bool = isForRoot(voters, crew) && seconds < min(settings.leaseSeconds, settings.maxWaitSeconds / 2)
+        return crew.trusted.contains(client) && !isKept
     }
 
     private func isIndependent(_ order: GrantOrder, of voters: Voters, _ settings: ServiceSettings) -> Bool {

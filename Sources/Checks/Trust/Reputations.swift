@@ -4,12 +4,35 @@ import ShardStore
 
 /// The evidence about the clients of a home shard. Every change of a client's ``TrustStatus`` is sent to all shards.
 final class Reputations {
+    /// What a client has to do with the roots of trust.
+    private struct Roots: Equatable, PackedRecord {
+        var status: RootStatus = RootStatus()
+        var isWithdrawn: Bool = false
+        /// For each track: the results that agreed with the roots since the client was last under suspicion.
+        var credits: [Int] = []
+
+        subscript(credit track: Int) -> Int {
+            get { credits.dropFirst(track).first ?? 0 }
+            set {
+                guard newValue != self[credit: track] else { return }
+                while credits.count <= track { credits.append(0) }
+                credits[track] = newValue
+            }
+        }
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                status: coder.next(\.status), isWithdrawn: coder.next(\.isWithdrawn), credits: coder.next(\.credits))
+        }
+    }
+
     private struct Reputation: PackedRecord {
         var reliability = Reliability()
         var tracks: [TrackRecord] = []
         var isQuarantined = false
         /// Leases from before this time no longer count for or against the client.
         var clearedAt = Timestamp(milliseconds: 0)
+        var roots: Roots = Roots()
 
         var status: TrustStatus {
             let allies = isQuarantined ? reliability.partners.filter { $0.agreement.agreed > 0 } : []
@@ -20,7 +43,8 @@ final class Reputations {
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
             try Self(
                 reliability: coder.next(\.reliability), tracks: coder.next(\.tracks),
-                isQuarantined: coder.next(\.isQuarantined), clearedAt: coder.next(\.clearedAt))
+                isQuarantined: coder.next(\.isQuarantined), clearedAt: coder.next(\.clearedAt),
+                roots: coder.trailing { $0.roots == Roots() ? nil : $0.roots } ?? Roots())
         }
     }
 
@@ -63,7 +87,7 @@ final class Reputations {
         return totals
     }
 
-    func add(_ evidence: Evidence, about client: ClientID) throws -> TrackRecord.Finding? {
+    func add(_ evidence: Evidence, about client: ClientID, hasRoot: Bool) throws -> TrackRecord.Finding? {
         guard let settings = context.service(evidence.service)?.settings else { return nil }
         var finding: TrackRecord.Finding?
         try update(client) { reputation in
@@ -72,13 +96,85 @@ final class Reputations {
             for partner in evidence.partners {
                 reputation.reliability.partners.add(partner.agreement, with: partner.client)
             }
-            guard evidence.granted >= reputation.clearedAt else { return }
+            guard evidence.granted >= reputation.clearedAt, reputation.roots.status.vouchedAt == nil else { return }
             let index = reputation.tracks.firstIndex { $0.service == evidence.service } ?? reputation.tracks.count
             if index == reputation.tracks.count { reputation.tracks.append(TrackRecord(service: evidence.service)) }
+            // The accusers of a quarantined client are kept, in case they are found out.
+            if context.hasRoots, reputation.tracks[index].isUnreliable { return }
+            if context.hasRoots {
+                reputation.roots[credit: index] += (hasRoot ? evidence.total : evidence.withKnown).agreed
+            }
             finding = reputation.tracks[index].add(
-                evidence, to: reputation.reliability, settings: settings, others: statuses)
+                evidence, to: reputation.reliability, settings: settings, others: statuses,
+                rootCredit: hasRoot ? reputation.roots[credit: index] : nil)
+            if !reputation.tracks[index].hasCredit { reputation.roots[credit: index] = 0 }
         }
         return finding
+    }
+
+    // MARK: Vouching
+
+    func isVouched(_ client: ClientID) throws -> Bool { try find(client)?.roots.status.vouchedAt != nil }
+
+    /// Returns whether anything has changed.
+    func vouch(_ vouching: Vouching, for client: ClientID) throws -> Bool {
+        let roots: Roots = try find(client)?.roots ?? Roots()
+        let isVouched: Bool = vouching != .withdrawn
+        guard isVouched != (roots.status.vouchedAt != nil), vouching != .invited || !roots.isWithdrawn else {
+            return false
+        }
+        try update(client) {
+            $0.roots.isWithdrawn = !isVouched
+            ($0.roots.status.vouchedAt, $0.roots.status.visits) = (isVouched ? context.now : nil, [])
+        }
+        return true
+    }
+
+    /// Lets the shards know that a vouched client is still at work.
+    func noteVisit(of client: ClientID, to service: ServiceName) throws {
+        guard statuses.isVouched(client), let last = try find(client)?.roots.status.lastVisit(to: service),
+            last.adding(seconds: Limits.presenceSeconds / 4) <= context.now
+        else { return }
+        try update(client) {
+            $0.roots.status.visits.removeAll { $0.service == service }
+            $0.roots.status.visits.append(RootStatus.Visit(service: service, at: context.now))
+        }
+    }
+
+    // MARK: Revising
+
+    /// Ends the trust that a client of this shard would not have without the quarantined ones. Returns when its record
+    /// begins; `nil` if it keeps its trust.
+    func withdrawBorrowedTrust(of client: ClientID) throws -> Timestamp? {
+        guard let reputation = try find(client), !reputation.isQuarantined else { return nil }
+        var (own, borrowed): (Int, Int) = (reputation.reliability.known.agreed, 0)
+        // The comparisons with vouched clients are among those with known answers.
+        for partner in reputation.reliability.partners where !statuses.isVouched(partner.client) {
+            if statuses.quarantined.contains(partner.client) {
+                borrowed += partner.agreed
+            } else {
+                own += partner.agreed
+            }
+        }
+        let tracks: [Int] = reputation.tracks.indices.filter {
+            let needed: Int = context.settings(reputation.tracks[$0].service).trustAfter
+            return reputation.tracks[$0].isTrusted && own < needed && borrowed * 2 >= needed
+        }
+        guard !tracks.isEmpty else { return nil }
+        try update(client) { changed in
+            for index in tracks {
+                changed.tracks[index].withdrawTrust(keeping: own)
+                changed.roots[credit: index] = min(own, changed.roots[credit: index])
+            }
+        }
+        return reputation.clearedAt
+    }
+
+    /// This shard's unreliable clients whose accusers are mostly quarantined. O(quarantined clients).
+    func victims() throws -> [(client: ClientID, service: ServiceName)] {
+        try statuses.quarantined.sorted().compactMap { client in
+            try find(client)?.tracks.first { $0.isAccused(mostlyBy: statuses.quarantined) }.map { (client, $0.service) }
+        }
     }
 
     /// For an unreliable client of this shard that was confirmed mostly by quarantined ones: when its record begins.
@@ -104,13 +200,14 @@ final class Reputations {
 
     /// Ends a quarantine. The client is then treated as new.
     func reinstate(_ client: ClientID) throws {
-        if try find(client)?.isQuarantined == true { try clear(client) }
+        if try find(client)?.isQuarantined == true { try clear(client, keepingVouch: true) }
     }
 
     /// Treats the client as new. Its totals stay.
-    func clear(_ client: ClientID) throws {
-        guard try find(client) != nil else { return }
-        try update(client) { $0 = Reputation(reliability: $0.reliability, clearedAt: context.now) }
+    func clear(_ client: ClientID, keepingVouch: Bool) throws {
+        guard var roots = try find(client)?.roots else { return }
+        if keepingVouch { roots.credits = [] } else { roots = Roots() }
+        try update(client) { $0 = Reputation(reliability: $0.reliability, clearedAt: context.now, roots: roots) }
     }
 
     private func find(_ client: ClientID) throws -> Reputation? {
@@ -119,14 +216,21 @@ final class Reputations {
 
     private func update(_ client: ClientID, _ change: (inout Reputation) -> Void) throws {
         var reputation = try find(client) ?? Reputation()
-        let before = reputation.status
+        let (before, rootBefore): (TrustStatus, RootStatus) = (reputation.status, reputation.roots.status)
         change(&reputation)
         let trusted = reputation.isQuarantined ? [] : reputation.tracks.filter(\.isTrusted)
         reputation.reliability.trustedFor = trusted.map(\.service)
+        reputation.roots.status.earnedFor = reputation.tracks.enumerated().filter { index, track in
+            track.isTrusted && !reputation.isQuarantined
+                && reputation.roots[credit: index] >= max(1, context.settings(track.service).trustAfter)
+        }.map(\.element.service)
         reputation.reliability.disputes = reputation.tracks.reduce(0) { $0 + $1.disputes }
         try sql.run(
             "INSERT OR REPLACE INTO reputations VALUES(?, ?, ?, ?)", client, reputation.reliability.agreement.compared,
             reputation.reliability.agreement.agreed, reputation.encoded())
+        for shard in context.shards where reputation.roots.status != rootBefore {
+            channels.emit(.rootChanged(client: client, reputation.roots.status), to: shard)
+        }
         guard reputation.isQuarantined != before.isQuarantined || reputation.reliability.trustedFor != before.trustedFor
         else { return }
         for shard in context.shards { channels.emit(.trustChanged(client: client, reputation.status), to: shard) }

@@ -38,6 +38,8 @@ struct TrackRecord: PackedRecord {
 
     /// The excess at which trust ends.
     private static let suspicion = 3 * ServiceSettings.wholeShare
+    /// The same against the roots. One lease has only a few spot checks, and a liar may take no second one.
+    private static let rootSuspicion: Int = 3 * ServiceSettings.wholeShare / 2
     /// The excess at which a client is unreliable, and the same for one that was wrong more often than right.
     private static let proof = 6 * ServiceSettings.wholeShare
     private static let earlyProof = 4 * ServiceSettings.wholeShare
@@ -46,9 +48,21 @@ struct TrackRecord: PackedRecord {
 
     init(service: ServiceName) { self.service = service }
 
-    /// - Parameter reliability: the client's totals, which already include `evidence`.
+    var hasCredit: Bool { credit > 0 }
+
+    /// Whether it is unreliable only on the word of other clients, and most of them are among `clients`.
+    func isAccused(mostlyBy clients: Set<ClientID>) -> Bool {
+        isUnreliable && wrongKnown == 0 && accusers.count(where: clients.contains) * 2 > accusers.count
+    }
+
+    mutating func withdrawTrust(keeping agreed: Int) { (isTrusted, credit) = (false, min(credit, agreed)) }
+
+    /// - Parameters:
+    ///   - reliability: the client's totals, which already include `evidence`.
+    ///   - rootCredit: the part of its credit that comes from the roots; `nil` if no vouched client is at work.
     mutating func add(
-        _ evidence: Evidence, to reliability: Reliability, settings: ServiceSettings, others: TrustStatuses
+        _ evidence: Evidence, to reliability: Reliability, settings: ServiceSettings, others: TrustStatuses,
+        rootCredit: Int?
     ) -> Finding? {
         file(evidence.total, at: evidence.granted)
         disputes = max(0, disputes + evidence.disputes)
@@ -61,18 +75,20 @@ struct TrackRecord: PackedRecord {
         if excess == 0 { (wrongKnown, accusers) = (0, []) }
         let partners = reliability.partners.filter { !others.quarantined.contains($0.client) }
         let allies = partners.count { $0.agreement.agreed > $0.agreement.disagreed && !accusers.contains($0.client) }
-        guard excess >= Self.suspicion else {
+        guard excess >= (rootCredit == nil ? Self.suspicion : Self.rootSuspicion) else {
             let opponents = partners.count { $0.agreement.agreed < $0.agreement.disagreed }
-            let isVouchedFor =
-                allies >= max(opponents, evidence.voices >= Limits.crowd ? Self.allies : 1)
+            let isBacked =
+                rootCredit != nil || allies >= max(opponents, evidence.voices >= Limits.crowd ? Self.allies : 1)
                 || reliability.known.agreed >= settings.trustAfter
-            guard !isTrusted, isVouchedFor, credit - disputes >= settings.trustAfter else { return nil }
+            guard !isTrusted, isBacked, rootCredit ?? credit >= disputes + settings.trustAfter else { return nil }
             isTrusted = true
             return .trusted
         }
         let wasTrusted = isTrusted
         (isTrusted, credit) = (false, 0)
-        let witnesses = min(Limits.accusers, witnesses(against: allies, among: evidence.voices, others))
+        let witnesses =
+            rootCredit == nil
+            ? min(Limits.accusers, witnesses(against: allies, among: evidence.voices, others)) : Limits.accusers
         isUnreliable =
             excess >= (isMostlyWrong ? Self.earlyProof : Self.proof) && accusers.count + wrongKnown >= witnesses
         let since = lastConfirmed(before: start, settings)

@@ -24,14 +24,43 @@ package struct TrustStatus: Hashable, Sendable, PackedRecord {
 /// A shard's copy of which clients in the cluster are trusted or quarantined. All of it is in memory.
 final class TrustStatuses {
     static let table = "CREATE TABLE trust_statuses(client INTEGER PRIMARY KEY, status BLOB NOT NULL) STRICT;"
+    static let rootsTable: String =
+        "CREATE TABLE root_statuses(client INTEGER PRIMARY KEY, status BLOB NOT NULL) STRICT;"
 
     private(set) var quarantined: Set<ClientID> = []
     private var trusted: [ServiceName: Set<ClientID>] = [:]
+    private var vouched: [ClientID: RootStatus] = [:]
+    private var earned: [ServiceName: Set<ClientID>] = [:]
     private let sql: StatementCache
 
     init(_ sql: StatementCache) throws {
         self.sql = sql
         try sql.forEach("SELECT client, status FROM trust_statuses") { try index($0.record(1), of: $0[0]) }
+        try sql.forEach("SELECT client, status FROM root_statuses") { try index(root: $0.record(1), of: $0[0]) }
+    }
+
+    func isVouched(_ client: ClientID) -> Bool { vouched[client] != nil && !quarantined.contains(client) }
+
+    func crew(of service: ServiceName, at now: Timestamp) -> Crew {
+        let roots: Set<ClientID> = Set(vouched.keys.filter(isVouched))
+        let since: Timestamp = now.adding(seconds: -Limits.presenceSeconds)
+        let hasRoot: Bool = roots.contains { vouched[$0]?.lastVisit(to: service).map { $0 > since } == true }
+        let relied: Set<ClientID> = hasRoot ? earned[service] ?? [] : trusted(for: service)
+        return Crew(hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined)
+    }
+
+    /// Returns whether the client is newly vouched for.
+    func set(_ status: RootStatus, of client: ClientID) throws -> Bool {
+        try sql.run("REPLACE INTO root_statuses VALUES(?, ?)", client, status.encoded())
+        for service in Array(earned.keys) { earned[service]?.remove(client) }
+        let wasVouched: Bool = vouched.removeValue(forKey: client) != nil
+        index(root: status, of: client)
+        return !wasVouched && status.vouchedAt != nil
+    }
+
+    private func index(root status: RootStatus, of client: ClientID) {
+        if status.vouchedAt != nil { vouched[client] = status }
+        for service in status.earnedFor { earned[service, default: []].insert(client) }
     }
 
     func trusted(for service: ServiceName) -> Set<ClientID> { trusted[service] ?? [] }

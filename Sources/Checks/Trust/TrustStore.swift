@@ -1,13 +1,33 @@
+import Coding
+
 /// What the shard of the users knows about trust. The evidence about a client is in its home shard: ``Reputations``.
 final class TrustStore {
     let statuses: TrustStatuses
     let confirmations: Confirmations
     let known: KnownAnswers
+    /// For each held queue that ``Acceptance`` has to go through: the next task.
+    private(set) var reviews: [TaskKey]
+    private let context: ShardContext
+    private let queues: TaskQueues
 
     init(context: ShardContext, queues: TaskQueues) throws {
         statuses = try TrustStatuses(context.sql)
         confirmations = try Confirmations(context.sql)
         known = try KnownAnswers(context, queues: queues)
+        (self.context, self.queues) = (context, queues)
+        reviews = try (context.load("reviews") as [Int64]? ?? []).map { try TaskKey(columnValue: $0).orMalformed() }
+    }
+
+    /// Has the held users of these services looked at again, because their results may count now.
+    func review(_ services: [ServiceName]) throws {
+        let held: [Int] = queues.all.filter { $0.role == .held && services.contains($0.service) }.map(\.id)
+        guard context.hasRoots, !held.isEmpty else { return }
+        try setReviews(reviews.filter { !held.contains($0.queue) } + held.map { TaskKey(queue: $0, number: 0) })
+    }
+
+    func setReviews(_ keys: [TaskKey]) throws {
+        reviews = keys
+        try context.store("reviews", keys.map(\.rawValue))
     }
 
     /// Whether the service uses sampling or known answers.

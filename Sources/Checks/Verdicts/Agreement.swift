@@ -51,7 +51,7 @@ struct Quorum {
             !$0.row.isConditional && ($0.row.agrees(with: row) || $0.yields(to: observation))
                 && !row.ignored.contains($0.client)
         }
-        return agreeing.count >= max(redundancy, row.needsSecond ? 2 : 1) ? agreeing : nil
+        return row.isFinal || agreeing.count >= max(redundancy, row.needsSecond ? 2 : 1) ? agreeing : nil
     }
 
     private mutating func replaceVote(by observation: Observation) {

@@ -17,6 +17,8 @@ struct ObservationRow: Equatable {
     var followsChecker: Bool
     /// Whether it makes no verdict alone, whatever the bucket's redundancy is.
     var needsSecond = false
+    /// Whether it makes a verdict alone, whatever the redundancy is: its client is vouched for.
+    var isFinal: Bool = false
     private var hasOwnName: Bool = false
 
     @inline(__always)
@@ -94,6 +96,7 @@ extension ObservationRow {
     private enum More {
         static let hasOwnName: UInt8 = 0x01
         static let hasOtherName: UInt8 = 0x02
+        static let isFinal: UInt8 = 0x04
         static let hasAccount: UInt8 = 0x08
         static let needsSecond: UInt8 = 0x10
         static let hasIgnored: UInt8 = 0x20
@@ -132,7 +135,7 @@ extension ObservationRow {
     @inline(__always)
     private func write(to writer: inout ByteWriter, at time: Timestamp) {
         let more =
-            More.needsSecond.when(needsSecond) | More.hasIgnored.when(hasIgnored)
+            More.needsSecond.when(needsSecond) | More.isFinal.when(isFinal) | More.hasIgnored.when(hasIgnored)
             | More.hasFields.when(details.hasFields) | More.hasAccount.when(_rare.isPresent && account != nil)
             | More.hasOwnName.when(hasOwnName) | More.hasOtherName.when(_rare.isPresent && rare?.otherName != nil)
         var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
@@ -153,7 +156,7 @@ extension ObservationRow {
         self.position = position
         verdict = try Verdict(rawValue: head & Head.verdict | (head & Head.fourthVerdictBit) >> 3).orMalformed()
         followsChecker = head.has(Head.followsChecker)
-        needsSecond = more.has(More.needsSecond)
+        (needsSecond, isFinal) = (more.has(More.needsSecond), more.has(More.isFinal))
         if more.has(More.hasIgnored) { ignored = try reader.take() }
         if more.has(More.hasAccount) { account = try reader.take(AccountID.self) }
         hasOwnName = more.has(More.hasOwnName)

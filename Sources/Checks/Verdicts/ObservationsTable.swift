@@ -10,7 +10,7 @@ struct ObservationRecord {
     var rows: [ObservationRow]
 }
 
-/// All reports, by bucket and in order. Append-only, except that a deleted user's rows are erased.
+/// All reports, by bucket and in order. Append-only, except for a deleted user's rows and for ``Acceptance``.
 final class ObservationsTable {
     /// Increases with every write, for caches.
     private(set) var version = 0
@@ -57,6 +57,15 @@ final class ObservationsTable {
         version += 1
         for record in try records(of: bucket) where record.rows.contains(where: { $0.position == position }) {
             try rewrite(record) { $0.position != position }
+        }
+    }
+
+    /// Replaces rows that a lease has reported, by their positions.
+    func replace(_ rows: [Int: ObservationRow], of bucket: TaskKey, by lease: Int64) throws {
+        version += 1
+        for var record in try records(of: bucket) where record.lease == lease {
+            record.rows = record.rows.map { rows[$0.position] ?? $0 }
+            try rewrite(record) { _ in true }
         }
     }
 

@@ -12,17 +12,21 @@ package struct Upserted<Record: Sendable>: Sendable {
 /// Registers a client. While enrollment is by invite, a new client needs an invite. An invite is counted once per
 /// client, so retries do not use it up. An invalid invite is refused without writing to the registry's log.
 ///
+/// An invite that vouches is counted after the registration, also while enrollment is open. If that fails, the client is
+/// registered all the same.
+///
 /// If the caller disconnects while an unregistration is in progress, the registration is dropped. The client may have
 /// asked to unregister since.
 package struct RegistrationCall: CoordinatorCall, Operation {
     package typealias Answer = Upserted<ClientRecord>
-    enum Step { case registered, refreshed, invited, rested }
+    enum Step { case registered, refreshed, invited, rested, looked, counted, vouched }
 
     package let client: ClientID
     package private(set) var registration: Registration
     private let inviteText: String?
     /// The digest of that text.
     private var invite: [UInt8]?
+    private var registered: Answer?
 
     package init(client: ClientID, registration: Registration, invite: String? = nil) {
         (self.client, self.registration, inviteText) = (client, registration, invite)
@@ -52,7 +56,23 @@ package struct RegistrationCall: CoordinatorCall, Operation {
             node.wake(after: Limits.registrationRetry, then(.rested))
         case .registered:
             guard case .outcome(.registered(let record, let created)) = reply else { throw reply.failure }
-            finish(Upserted(record, isNew: created), in: &node)
+            registered = Upserted(record, isNew: created)
+            // This node may not have heard of the invite yet.
+            if created, invite != nil, registration.invite == nil, node.registry.stateVersion >= StateVersion.roots {
+                return node.refreshRegistry(then(.looked))
+            }
+            try resume(at: .looked, with: reply, in: &node)
+        case .looked:
+            guard let invite, node.registry.invites.contains(where: { $0.digest == invite && $0.vouches }) else {
+                return try resume(at: .vouched, with: reply, in: &node)
+            }
+            node.admit(.useInvite(digest: invite, client), then(.counted))
+        case .counted:
+            guard case .registry(.done) = reply else { return try resume(at: .vouched, with: reply, in: &node) }
+            node.propose(.vouch(client, .invited), to: node.home(of: client), then(.vouched))
+        case .vouched:
+            guard let registered else { throw .unexpectedReply }
+            finish(registered, in: &node)
         case .refreshed:
             try reply.expect(registry: .current)
             if let invite { node.admit(.useInvite(digest: invite, client), then(.invited)) }

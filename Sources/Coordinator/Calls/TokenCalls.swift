@@ -12,6 +12,7 @@ package struct IssuedToken<Secret: Sendable>: Sendable {
 package struct TokenCall<Secret: Sendable>: OperatorCall {
     package typealias Answer = IssuedToken<Secret>
 
+    private(set) var needs: Needs = Needs()
     private let uses: Int
     private let mostUses: Int
     private let expiresInSeconds: Int
@@ -19,10 +20,16 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
     private let issue: @Sendable (inout NodeContext, _ expiresAt: Timestamp) -> (Secret, RegistryCommand)
 
     /// An invite to register. Its secret is 22 characters of base64url.
-    package static func invite(uses: Int, expiresInSeconds: Int) -> Self where Secret == String {
-        Self(uses: uses, mostUses: CommonLimits.usesPerInvite, expiresInSeconds: expiresInSeconds) { node, expiresAt in
+    package static func invite(uses: Int, expiresInSeconds: Int, vouches: Bool = false) -> Self where Secret == String {
+        let needs: Needs = Needs(version: vouches ? StateVersion.roots : 1)
+        return Self(needs: needs, uses: uses, mostUses: CommonLimits.usesPerInvite, expiresInSeconds: expiresInSeconds)
+        { node, expiresAt in
             let text: String = base64URL(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
-            return (text, .createInvite(digest: node.identity.inviteDigest(text), uses: uses, expiresAt: expiresAt))
+            return (
+                text,
+                .createInvite(
+                    digest: node.identity.inviteDigest(text), uses: uses, expiresAt: expiresAt, vouches: vouches)
+            )
         }
     }
 

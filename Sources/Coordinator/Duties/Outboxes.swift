@@ -262,7 +262,9 @@ extension OutboxEvent {
     fileprivate var followsEveryReport: Bool {
         switch self {
         case .leaseEnded, .resultsAccepted: true
-        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .account: false
+        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .account, .measured,
+            .rootChanged:
+            false
         }
     }
 }

@@ -45,6 +45,8 @@ package struct Registry: Hashable, Sendable {
         package var expiresAt: Timestamp
         /// Clients that have used it, in order: a use that is repeated counts once.
         package var clients: [ClientID]
+        /// Whether those clients are vouched for.
+        package var vouches: Bool = false
     }
 
     /// Rises with every change; 0 before the founding.
@@ -114,7 +116,8 @@ package struct Registry: Hashable, Sendable {
         case .putService(let name, let change): return put(name, change)
         case .setServiceState(let name, let state): return set(name, state)
         case .putSettings(let settings): return put(settings)
-        case .createInvite(let digest, let uses, let expiresAt): return create(digest, uses, expiresAt)
+        case .createInvite(let digest, let uses, let expiresAt, let vouches):
+            return create(Invite(digest: digest, uses: uses, expiresAt: expiresAt, clients: [], vouches: vouches))
         case .useInvite(let digest, let client): return use(digest, client)
         case .putMember(let member): return move(member)
         case .patchSettings(let change): return put(settings.changed(by: change))
@@ -208,11 +211,12 @@ package struct Registry: Hashable, Sendable {
         return .done
     }
 
-    private mutating func create(_ digest: [UInt8], _ uses: Int, _ expiresAt: Timestamp) -> RegistryOutcome {
+    private mutating func create(_ invite: Invite) -> RegistryOutcome {
+        let digest: [UInt8] = invite.digest
         invites.removeAll { $0.expiresAt <= time || $0.clients.count >= $0.uses && $0.digest != digest }
         if invites.contains(where: { $0.digest == digest }) { return .done }
         guard invites.count < Limits.invites else { return .refused(.tooManyInvites) }
-        invites.append(Invite(digest: digest, uses: uses, expiresAt: expiresAt, clients: []))
+        invites.append(invite)
         changed(configuration: false)
         return .done
     }
@@ -288,7 +292,7 @@ extension Registry.Invite: NumberedRecord {
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             digest: coder.field(1, \.digest), uses: coder.field(2, \.uses), expiresAt: coder.time(3, \.expiresAt),
-            clients: coder.rows(4, \.clients))
+            clients: coder.rows(4, \.clients), vouches: coder.field(5, \.vouches))
     }
 }
 

@@ -12,7 +12,7 @@ package enum RegistryCommand: Hashable, Sendable {
     case putService(ServiceName, ServiceChange)
     case setServiceState(ServiceName, Service.State)
     case putSettings(ClusterSettings)
-    case createInvite(digest: [UInt8], uses: Int, expiresAt: Timestamp)
+    case createInvite(digest: [UInt8], uses: Int, expiresAt: Timestamp, vouches: Bool = false)
     /// Counts a use of the invite by the client, once.
     case useInvite(digest: [UInt8], ClientID)
     /// Updates a member's own description, such as its addresses.
@@ -63,8 +63,10 @@ extension RegistryCommand: Numbered {
             }
         case .setServiceState(let name, let state): writer.message(Tag.setServiceState, name, state)
         case .putSettings(let settings): writer.value(Tag.putSettings, ClusterSettings.Stored(settings))
-        case .createInvite(let digest, let uses, let expiry):
-            writer.value(Tag.createInvite, Registry.Invite(digest: digest, uses: uses, expiresAt: expiry, clients: []))
+        case .createInvite(let digest, let uses, let expiry, let vouches):
+            writer.value(
+                Tag.createInvite,
+                Registry.Invite(digest: digest, uses: uses, expiresAt: expiry, clients: [], vouches: vouches))
         case .useInvite(let digest, let client): writer.message(Tag.useInvite, digest, client)
         case .putMember(let member): writer.value(Tag.putMember, member)
         case .patchSettings(let change): writer.value(Tag.patchSettings, change)
@@ -95,7 +97,8 @@ extension RegistryCommand: Numbered {
         case .putSettings: self = try .putSettings(payload.value(ClusterSettings.Stored.self).settings)
         case .createInvite:
             let invite = try payload.value(Registry.Invite.self)
-            self = .createInvite(digest: invite.digest, uses: invite.uses, expiresAt: invite.expiresAt)
+            self = .createInvite(
+                digest: invite.digest, uses: invite.uses, expiresAt: invite.expiresAt, vouches: invite.vouches)
         case .useInvite: self = try .useInvite(digest: payload.field(1), payload.field(2))
         case .putMember: self = try .putMember(payload.value())
         case .patchSettings: self = try .patchSettings(payload.value())

@@ -30,44 +30,50 @@ extension DatasetAccess {
     }
 
     private func obstacles() async throws -> Obstacles {
-        let busy: [ServiceName] = try await totals().services.filter { $0.counts.leased > 0 }.map(\.service)
-        return Obstacles(registry: try await run(RegistryReadCall()), busy: Set(busy))
+        try await Obstacles(reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()))
     }
 }
 
 /// What can keep the accounts of a dataset waiting.
 private struct Obstacles {
-    let registry: Registry
-    /// The services for which a volunteer holds a lease.
-    let busy: Set<ServiceName>
+    let reasons: WaitingReasons
+
+    private var registry: Registry { reasons.registry }
 
     func sentences(for record: DatasetRecord, _ progress: DatasetProgress) -> [String] {
         var sentences: [String] = []
+        var remedies: [String] = []
         for platform in Platform.allCases {
-            var unattended: Set<Question> = []
+            var unattended: [Question] = []
             for question in record.questions {
                 let count: Int = progress.accounts { $0.platform == platform && $0.waits(for: question) }
                 guard count > 0 else { continue }
                 if let fault = fault(of: question, on: platform) {
-                    sentences.append("\(Self.accounts(count, on: platform)) for \(question): \(fault).")
-                } else if !busy.contains(question.service(on: platform)) {
-                    unattended.insert(question)
+                    sentences.append("\(WaitingReasons.accounts(count, on: platform)) for \(question): \(fault).")
+                } else if let service = registry.service(question.service(on: platform)) {
+                    if reasons.counts(of: service.name).leased == 0 { unattended.append(question) }
+                    let remedy: String = WaitingReasons.howToConfirm(in: service)
+                    if !remedies.contains(remedy),
+                        progress.accounts(where: { $0.platform == platform && $0.needsSecondClient }) > 0
+                    {
+                        remedies.append(remedy)
+                    }
                 }
             }
             let count: Int = progress.accounts {
                 $0.platform == platform && !$0.needsSecondClient && unattended.contains(where: $0.waits)
             }
-            if count > 0 {
+            if count > 0, let service = unattended.first.flatMap({ registry.service($0.service(on: platform)) }) {
                 sentences.append(
-                    "\(Self.accounts(count, on: platform)) for a volunteer, and none is checking them now. "
-                        + "\(Self.howToWork(on: platform)), or hand out the link of \"dmcheck invite create\".")
+                    "\(WaitingReasons.accounts(count, on: platform)) for a volunteer, and none is checking them now. "
+                        + reasons.remedy(for: service))
             }
         }
         let undecided: Int = progress.accounts(where: \.needsSecondClient)
         if undecided > 0 {
             sentences.append(
-                "\(Self.accounts(undecided, on: nil)) for another volunteer, because the first result does not count "
-                    + "alone. Hand out the link of \"dmcheck invite create\".")
+                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm a result that does not count alone. "
+                    + remedies.joined(separator: " "))
         }
         return sentences
     }
@@ -79,22 +85,7 @@ private struct Obstacles {
         else {
             return "the cluster has no service \(name) of the right kind. Use \"dmcheck check\" for this question"
         }
-        return switch service.state {
-        case .active: nil
-        case .paused: "the service \(name) is paused. Run \"dmcheck service resume \(name)\""
-        case .revoked: "the service \(name) is revoked for good. Use \"dmcheck check\" for this question"
-        }
-    }
-
-    private static func accounts(_ count: Int, on platform: Platform?) -> String {
-        let place: String = platform.map { " on \($0.definition.title)" } ?? ""
-        return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
-    }
-
-    private static func howToWork(on platform: Platform) -> String {
-        guard platform.definition.terms.needsToken else { return "Run \"dmcheck work --checker \(platform)\"" }
-        return "Run \"dmcheck work --checker \(platform) --checker-token-file FILE\" "
-            + "(\"dmcheck login \(platform)\" writes the file)"
+        return WaitingReasons.fault(of: service)
     }
 }
 

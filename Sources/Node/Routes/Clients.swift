@@ -33,6 +33,12 @@ extension Endpoints {
             Route(ReinstateClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) { CommandCall(.reinstate($0), to: .client($0)) }
             },
+            Route(VouchForClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) { CommandCall(.vouch($0, .given), to: .client($0)) }
+            },
+            Route(UnvouchClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) { CommandCall(.vouch($0, .withdrawn), to: .client($0)) }
+            },
             Route(ResetClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) { ResetCall(client: $0) }
             },
@@ -117,6 +123,7 @@ extension Client {
         if isOwn, record.isAgreementSecret { statistics.agreementRate = nil }
         guard !isOwn, let measured = record.reliability else { return }
         invite = measured.invite?.description
+        if record.isVouched { vouched = true }
         if measured.agreement.compared > 0 || !measured.partners.isEmpty { reliability = API.Reliability(measured) }
     }
 }

@@ -11,10 +11,21 @@ extension Endpoints {
             Route(MarkUsers.self, handler: mark),
             Route(RecheckUsers.self, handler: recheck),
             Route(ShowJob.self) { try await status(of: $0.id, for: $1) },
-            Route(CountTasks.self) { operation, call in
-                Counts(try await counts(of: meantServices(operation.service), for: call), now: environment.now())
-            },
+            Route(CountTasks.self, handler: count),
         ]
+    }
+
+    private func count(_ operation: CountTasks, _ call: Call) async throws -> Counts {
+        let services: MeantServices = meantServices(operation.service)
+        var answer: Counts = Counts(try await counts(of: services, for: call), now: environment.now())
+        guard answer.pending + answer.bucketed > 0, let registry = environment.registry(),
+            answer.leased == 0 || services.all.count > 1
+                || registry.service(services.all[0])?.settings.trust == .sampled
+        else { return answer }
+        let reasons = WaitingReasons(registry: registry, totals: try await call.run(QueryCall.statistics()).totals)
+        let sentences: [String] = services.all.flatMap(reasons.sentences)
+        if !sentences.isEmpty { answer.waitingFor = sentences }
+        return answer
     }
 
     private func mark(_ operation: MarkUsers, _ call: Call) async throws -> MarkOutcome {

@@ -82,9 +82,17 @@ private struct LocalAPI: PageSource {
 
     func totals() async throws -> WorkTotals {
         let report: StatisticsReport = try await asProblem { try await endpoints.statistics(call) }
+        let totals: ShardStatistics = report.statistics.totals
+        let reasons: WaitingReasons? = endpoints.environment.registry().map {
+            WaitingReasons(registry: $0, totals: totals)
+        }
+        let services: [(name: ServiceName, counts: Counts)] = totals.services.map { part in
+            var counts: Counts = Counts(part.counts, now: report.now)
+            counts.waitingFor = reasons?.sentences(for: part.service)
+            return (part.service, counts)
+        }
         return WorkTotals(
-            stats: Stats(report),
-            services: report.statistics.totals.services.map { ($0.service, Counts($0.counts, now: report.now)) },
+            stats: Stats(report), services: services,
             servicesOfDM: endpoints.meantServices(nil).all, rowsPerUser: report.perUser(report.store.rows))
     }
 

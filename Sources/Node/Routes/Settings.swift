@@ -20,7 +20,8 @@ extension Endpoints {
 
     private func createInvite(_ operation: CreateInvite, _ call: Call) async throws -> Invite {
         let issued: IssuedToken<String> = try await call.run(
-            TokenCall.invite(uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
+            TokenCall.invite(
+                uses: operation.uses, expiresInSeconds: operation.expiresInSeconds, vouches: operation.vouch == true))
         let invite: String = issued.secret
         let members = environment.registry()?.members.filter { $0.state == .active } ?? []
         return .with {

@@ -27,7 +27,8 @@ struct ClientPages {
         async let activity = visit.paged("Activity", .clientActivity(id), cursor: "activity", table: HTML.events)
         let trusted = client.reliability?.trustedFor.map { HTML.pill("trusted: \($0)", "good") } ?? []
         return try await DashboardPage(
-            title: client.screenName, labels: [Self.state(client.state)] + trusted,
+            title: client.screenName,
+            labels: [Self.state(client.state)] + (client.vouched == true ? [.pill("vouched for", "good")] : trusted),
             sections: Self.evidence(client) + [reverts, results, activity])
     }
 

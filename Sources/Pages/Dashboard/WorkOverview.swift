@@ -26,8 +26,14 @@ struct WorkOverview {
     var sections: [HTML] {
         let columns: [HTML] = [.section("Verdicts", verdicts), .section("Clients", clients)]
         return [
-            "<section>\(progress)</section>", figures, "<div class=\"columns\">\(columns)</div>", byService, discovery,
+            "<section>\(progress)</section>", waiting, figures, "<div class=\"columns\">\(columns)</div>", byService,
+            discovery,
         ]
+    }
+
+    private var waiting: HTML {
+        let reasons: [HTML] = services.flatMap { $0.counts.waitingFor ?? [] }.map { "<p>\($0)</p>" }
+        return reasons.isEmpty ? "" : .section("Why work waits", "\(reasons)")
     }
 
     private var byService: HTML {

@@ -7,7 +7,8 @@ struct ClientCommand: AsyncParsableCommand {
         commandName: "client", abstract: "Manage the volunteers.",
         subcommands: [
             ClientRegisterCommand.self, ClientUnregisterCommand.self, List.self, Show.self, Activity.self,
-            ObservationsCommand.self, Groups.self, Quarantine.self, Reinstate.self, Reset.self, RevertCommand.self,
+            ObservationsCommand.self, Groups.self, Vouch.self, Unvouch.self, Quarantine.self, Reinstate.self,
+            Reset.self, RevertCommand.self,
             UnrevertCommand.self, RevertsCommand.self,
         ])
 
@@ -24,7 +25,8 @@ struct ClientCommand: AsyncParsableCommand {
                 return [
                     client.id, client.screenName, client.state, Wording.time(client.lastAccessAt),
                     "\(statistics.bucketsAssigned)", "\(statistics.bucketsDone)", "\(statistics.bucketsDead)",
-                    "\(statistics.bucketsReleased)", "\(statistics.bucketsHeld)", client.reliability?.summary ?? "-",
+                    "\(statistics.bucketsReleased)", "\(statistics.bucketsHeld)",
+                    client.vouched == true ? "vouched for" : client.reliability?.summary ?? "-",
                 ]
             }
         }
@@ -75,6 +77,30 @@ struct ClientCommand: AsyncParsableCommand {
                 ]
             }
         }
+    }
+
+    struct Vouch: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Vouch for a client: its results decide, settle disputes and measure the others.")
+
+        @Argument(help: "The client's id.")
+        var id: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws { try await cluster.perform(.vouch(id), "\(id) is vouched for") }
+    }
+
+    struct Unvouch: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Stop vouching for a client. Its verdicts stay until you revert them.")
+
+        @Argument(help: "The client's id.")
+        var id: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws { try await cluster.perform(.unvouch(id), "\(id) is no longer vouched for") }
     }
 
     struct Quarantine: AsyncParsableCommand {
@@ -138,6 +164,7 @@ extension Client {
             ),
             (name: "faults", value: statistics.faults.isEmpty ? "-" : Wording.tally(statistics.faults)),
         ]
+        if vouched == true { facts.append(("vouched for", "yes")) }
         if let invite { facts.append(("invite", invite)) }
         if let rate = statistics.agreementRate { facts.append(("agreement", Wording.number(rate * 100) + " %")) }
         return TextTable.facts(facts + (reliability?.facts ?? [("reliability", "not compared yet")]))

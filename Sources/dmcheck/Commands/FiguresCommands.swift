@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import Values
 
 struct CountsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -33,7 +34,7 @@ struct CountsCommand: AsyncParsableCommand {
             if let oldest = counts.oldestWaitingSeconds {
                 facts.append(("longest wait", Wording.duration(seconds: oldest)))
             }
-            return TextTable.facts(facts)
+            return ([TextTable.facts(facts)] + (counts.waitingFor ?? []).map { $0.shown() }).joined(separator: "\n")
         }
     }
 }

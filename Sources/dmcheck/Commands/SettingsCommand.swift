@@ -56,12 +56,37 @@ struct InviteCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("How long it lasts, as in 12h or 7d.", valueName: "age"))
         var expires = LengthOfTime.day
 
+        @Flag(help: "Vouch for those who use it: their results decide, and measure the other volunteers.")
+        var vouch: Bool = false
+
         @OptionGroup var secret: SecretOutput
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await secret.write(asJSON: cluster.json, \.linkOrInvite) {
-                try await cluster.answer(to: .createInvite(uses: uses, expiresInSeconds: expires.seconds))
+            let call: Call<Invite> =
+                vouch
+                ? .createVouchingInvite(uses: uses, expiresInSeconds: expires.seconds)
+                : .createInvite(uses: uses, expiresInSeconds: expires.seconds)
+            try await secret.write(asJSON: cluster.json, \.linkOrInvite) { try await cluster.answer(to: call) }
+            // The invite is made, so a failure here must not look like its own.
+            guard !vouch, let unchecked = try? await uncheckedServices(), let first = unchecked.first else { return }
+            Terminal.printError(
+                "dmcheck: a volunteer's word is final in \(unchecked.joined(separator: ", ")), because sampling is off. "
+                    + "For strangers, turn it on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
+            )
+        }
+
+        /// The services in which one result decides: those with unfinished tasks, or all if none has any.
+        private func uncheckedServices() async throws -> [String] {
+            try await cluster.connected { client in
+                var (all, busy): ([Service], [Service]) = ([], [])
+                for try await service in client.items(of: .services) where service.state != "revoked" {
+                    all.append(service)
+                    if try await client.send(.counts(service: service.name)).unfinished > 0 { busy.append(service) }
+                }
+                return (busy.isEmpty ? all : busy)
+                    .filter { $0.settings["trust"] != .string("sampled") && $0.settings["redundancy"] == .integer(1) }
+                    .map(\.name)
             }
         }
     }

@@ -12,6 +12,7 @@ struct WorkCommand: AsyncParsableCommand {
             dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json --checker 'exec:python3 check.py'
 
             Without a link or an address it works for the node on this machine (--data, DMCHECK_DATA, ./dmcheck-data).
+            With an operator's access to the node, the volunteer is vouched for, unless its checker is the demo.
 
             The profile is the volunteer's identity. It is created if the file does not exist. On SIGTERM or SIGINT, \
             or when its terminal closes, the volunteer reports its results and gives the rest back. After a crash it \
@@ -80,6 +81,11 @@ struct WorkCommand: AsyncParsableCommand {
     @Flag(name: .customLong("by-id"), help: "Your own checker asks by accountID, and keeps entries without a name.")
     var byID: Bool = false
 
+    @Option(
+        help: ArgumentHelp("An operator's token, with which the volunteer vouches for itself.", valueName: "file"),
+        completion: .file())
+    var tokenFile: String?
+
     func validate() throws {
         if direction != nil, service == nil { throw ValidationError("--direction needs --service.") }
         try volunteer.validate(with: node)
@@ -136,12 +142,21 @@ struct WorkCommand: AsyncParsableCommand {
             seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
             platform: platform, limit: limit, limitPerDay: limitPerDay, direction: direction)
         if byID || choice == .demo { configuration.isByID = true }
-        let run = VolunteerRun(
+        var run = VolunteerRun(
             client: client, profile: access.profile, invite: access.invite, checker: checker,
             configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
+        if choice != .demo, let own = ownCluster {
+            run.afterRegistering = { [id = access.profile.id] in
+                do {
+                    try await own.vouch(for: id)
+                } catch {
+                    Terminal.printError("dmcheck: warning: this volunteer is not vouched for: \(error)")
+                }
+            }
+        }
         let authority = access.authority
-        let outcome = try await ClusterClient.with(client) { client in
+        let outcome = try await ClusterClient.with(client) { [run] client in
             _ = try await authority?.check(client)
             let follower = Task { [stop = signals.stop] in
                 let end = await authority?.follow(client)
@@ -154,6 +169,12 @@ struct WorkCommand: AsyncParsableCommand {
         }
         journal.end()
         if case .failed(let reason) = outcome { throw CommandFailure(reason) }
+    }
+
+    private var ownCluster: OwnCluster? {
+        OwnCluster(
+            urls: node.url, authority: node.ca, tokenFile: tokenFile, environment: ProcessInfo.processInfo.environment,
+            folder: volunteer.local.folder, read: { FileManager.default.contents(atPath: $0) })
     }
 
     /// If the profile's folder is not writable, the volunteer runs without saved state, unless it has a daily limit.

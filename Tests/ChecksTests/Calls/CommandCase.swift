@@ -5,7 +5,7 @@ enum CommandCase: CallCase {
     case configure, digest, jobStep, purge, inbox, outboxDelivered
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
-    case quarantine, reinstate, keepSources
+    case quarantine, reinstate, vouch, keepSources
     case graph, dataset, reportedJob, deleteAccount, adoptDeletion
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case addKnown
@@ -35,6 +35,7 @@ enum CommandCase: CallCase {
         case .revert: self = .revert
         case .undoRevert: self = .undoRevert
         case .reinstate: self = .reinstate
+        case .vouch: self = .vouch
         case .keepSources: self = .keepSources
         case .addUsers: self = .addUsers
         case .addKnown: self = .addKnown
@@ -87,6 +88,7 @@ enum CommandCase: CallCase {
         case .revert: RevertSample.works.map { .revert($0) }
         case .undoRevert: [.undoRevert(RevertSample.id)]
         case .reinstate: [.reinstate(client)]
+        case .vouch: [.vouch(client, .given), .vouch(client, .withdrawn)]
         case .keepSources: [.keepSources([]), .keepSources(Sample.sources)]
         case .addUsers: [.addUsers(Sample.users, mark: marking), .addUsers([], mark: nil, replacingAccounts: true)]
         case .addKnown: [.addKnown(Sample.users.map { KnownAnswer(user: $0, verdict: .protected) }, .dmcheck)]
@@ -149,7 +151,7 @@ enum CommandCase: CallCase {
 }
 
 enum EventCase: CallCase {
-    case compared, trustChanged
+    case compared, trustChanged, measured, rootChanged
     case graph, datasetDropped, account
     case revert
     case leaseDead, leaseEnded, resultsAccepted, faults
@@ -165,6 +167,8 @@ enum EventCase: CallCase {
         case .resultsAccepted: self = .resultsAccepted
         case .compared: self = .compared
         case .trustChanged: self = .trustChanged
+        case .measured: self = .measured
+        case .rootChanged: self = .rootChanged
         case .faults: self = .faults
         }
     }
@@ -173,6 +177,8 @@ enum EventCase: CallCase {
         let (client, lease, slot, moment) = (Sample.client, Sample.lease, Sample.slot, Sample.moment)
         return switch self {
         case .compared: [.compared(client: Sample.client, Sample.evidence)]
+        case .measured: [.measured(client: Sample.client, Sample.evidence)]
+        case .rootChanged: [.rootChanged(client: Sample.client, RootStatus())]
         case .trustChanged:
             [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
         case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]

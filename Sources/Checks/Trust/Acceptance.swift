@@ -1,0 +1,128 @@
+/// Lets results count that wait for a confirmation, without a new look-up. It takes the need for one out of the stored
+/// observation, so the verdict is derived like any other.
+///
+/// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
+/// - When a client is vouched for, its results are.
+/// - After `maxWaitSeconds`, a trusted client's undisputed result is. The other users fail.
+final class Acceptance {
+    /// One lease's report on one bucket.
+    private struct Report: Hashable {
+        let bucket: TaskKey
+        let lease: Int64
+    }
+
+    private let context: ShardContext
+    private let buckets: BucketStore
+    private let observations: ObservationStore
+    private let graph: Graph
+    private let datasets: Datasets
+    private let identities: Identities
+
+    init(
+        context: ShardContext, buckets: BucketStore, observations: ObservationStore, graph: Graph, datasets: Datasets,
+        identities: Identities
+    ) {
+        self.context = context
+        self.buckets = buckets
+        self.observations = observations
+        self.graph = graph
+        self.datasets = datasets
+        self.identities = identities
+    }
+
+    private var tasks: TaskStore { buckets.tasks }
+    private var trust: TrustStore { buckets.trust }
+
+    var hasWork: Bool { !trust.reviews.isEmpty }
+
+    /// Goes through the next held buckets that are to be reviewed, also those whose users have failed.
+    func step() throws {
+        var rows: Int = 0
+        while rows < Limits.rowsPerEntry, let next = trust.reviews.first {
+            let later: [TaskKey] = Array(trust.reviews.dropFirst())
+            guard var bucket = try buckets.table.bucket(from: next) else { return try trust.setReviews(later) }
+            rows += try 1 + accept(in: &bucket, isOverdue: false)
+            try trust.setReviews([bucket.end] + later)
+        }
+    }
+
+    /// Ends the wait of some held users that have reached `maxWaitSeconds`.
+    func endOverdue() throws {
+        var rows: Int = 0
+        for queue in tasks.queues.all where queue.role == .held && context.hasRoots {
+            guard let service = context.service(queue.service), service.state == .active else { continue }
+            let due: Int64 = context.now.adding(seconds: -service.settings.maxWaitSeconds).milliseconds
+            for entry in (buckets.ready[queue.id]?.entries ?? []).prefix(while: { $0.epoch <= due }) {
+                guard rows < Limits.rowsPerEntry, var bucket = try buckets.table.bucket(at: entry.first) else { return }
+                rows += try 1 + accept(in: &bucket, isOverdue: true)
+                buckets.fail(&bucket, .noAgreement)
+                try buckets.readyChanged(&bucket)
+                buckets.forgetNames(in: bucket.first)
+            }
+        }
+    }
+
+    /// Accepts what may be accepted, and saves the bucket. Returns the number of users that were read.
+    private func accept(in bucket: inout Bucket, isOverdue: Bool) throws -> Int {
+        let service: ServiceName = tasks.service(of: bucket.first)
+        let crew: Crew = trust.statuses.crew(of: service, at: context.now)
+        let positions: [Int] = bucket.outcomes.indices.filter {
+            bucket[$0].isWaiting && !bucket[$0].isMismatched || bucket[$0].failure == .noAgreement
+        }
+        var changes: [Report: [Int: ObservationRow]] = [:]
+        for position in positions {
+            let key: TaskKey = bucket.first.advanced(by: position)
+            var checks: CheckReader = CheckReader(upTo: key, in: observations)
+            guard let uid = try tasks.table.task(key)?.uid, let user = try buckets.users.find(uid: uid),
+                try tasks.latest(of: user, service: service) == key, let check = try checks.next(),
+                let (report, agreeing) = decision(in: check, of: user, crew, isOverdue: isOverdue),
+                let row = agreeing.last?.row
+            else { continue }
+            let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict
+            tasks.queues.count(service) {
+                $0[check.state] -= 1
+                $0.done += 1
+                if let old { $0.byVerdict[Int(old.rawValue)] -= 1 }
+                $0.byVerdict[Int(row.verdict.rawValue)] += 1
+            }
+            bucket[position] = .verdict(row.verdict)
+            changes[report, default: [:]][row.position] = row
+            datasets.noteChange(ofUser: uid)
+            identities.note([(uid, Sighting(agreeing.map(\.row), lease: report.lease))])
+            if row.verdict == .listed { graph.noteChange(of: graph.ownerID(uid, service)) }
+            if row.verdict == .skipped || old == .skipped { graph.noteSkipping(of: graph.ownerID(uid, service)) }
+        }
+        for (report, rows) in changes.sorted(by: { ($0.key.bucket, $0.key.lease) < ($1.key.bucket, $1.key.lease) }) {
+            try observations.table.replace(rows, of: report.bucket, by: report.lease)
+        }
+        guard !changes.isEmpty else { return positions.count }
+        if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
+        return positions.count
+    }
+
+    /// The observations that make a verdict if the last of them is stored as it is returned, and where that one is.
+    private func decision(in check: Check, of user: UserRow, _ crew: Crew, isOverdue: Bool) -> (Report, [Observation])?
+    {
+        func counts(_ said: Observation) -> Bool { said.counts(for: user, asOf: nil) }
+        let all: [Observation] = Quorum(check.tasks.flatMap(\.observations).filter(counts)).votes
+        let votes: [Observation] = all.filter { !$0.row.isConditional && !crew.quarantined.contains($0.client) }
+        let vouched: Observation? = votes.last { crew.vouched.contains($0.client) && $0.row.verdict != .unknown }
+        let mayAccept: Bool =
+            context.settings(check.tasks[0].service).trust == .off
+            || isOverdue && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
+        guard var chosen = vouched ?? (mayAccept ? votes.last : nil) else { return nil }
+        (chosen.row.needsSecond, chosen.row.isFinal) = (false, vouched != nil)
+        chosen.row.ignored = all.map(\.client).filter(crew.quarantined.contains)
+        if vouched == nil, votes.isDisputed { chosen.row.details.flags.append(AnswerFlag.disputed.rawValue) }
+
+        var changed: [ObservedTask] = check.tasks
+        guard let place = changed.lastIndex(where: { $0.observations.contains { $0.lease == chosen.lease } }),
+            let bucket = changed[place].bucket
+        else { return nil }
+        changed[place].observations = changed[place].observations.map { $0.lease == chosen.lease ? chosen : $0 }
+        guard let agreeing = Check(tasks: changed, state: check.state).decisions(counting: counts).last,
+            agreeing.last?.lease == chosen.lease
+        else { return nil }
+        return (Report(bucket: bucket, lease: chosen.leaseNumber), agreeing)
+    }
+}

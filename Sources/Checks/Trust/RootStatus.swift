@@ -1,0 +1,50 @@
+import Coding
+
+/// An operator's word about a client. The raw values are stored: never renumber them.
+package enum Vouching: UInt8, Hashable, Sendable, CodedByProxy {
+    case given = 1
+    /// By an invite. It does not overrule an operator who has withdrawn it.
+    case invited = 2
+    case withdrawn = 3
+}
+
+/// How a client stands to the *roots* of trust, which are the vouched clients and the known answers.
+package struct RootStatus: Hashable, Sendable, PackedRecord {
+    /// When a vouched client last asked for work of a service, to a quarter of ``Limits/presenceSeconds``.
+    struct Visit: Hashable, Sendable, PackedRecord {
+        let service: ServiceName
+        let at: Timestamp
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(service: coder.next(\.service), at: coder.next(\.at))
+        }
+    }
+
+    /// `nil` unless it is vouched for.
+    package var vouchedAt: Timestamp?
+    var visits: [Visit] = []
+    /// The services in which it has earned trust against the roots, or against clients that have done so.
+    package var earnedFor: [ServiceName] = []
+
+    package init() {}
+
+    func lastVisit(to service: ServiceName) -> Timestamp? { visits.first { $0.service == service }?.at ?? vouchedAt }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var status: Self = Self()
+        status.vouchedAt = try coder.next(\.vouchedAt)
+        status.visits = try coder.next(\.visits)
+        status.earnedFor = try coder.next(\.earnedFor)
+        return status
+    }
+}
+
+/// Whom a shard relies on in one service, at one time.
+struct Crew {
+    /// Whether a vouched client is at work. Then no verdict is made without a trusted client.
+    let hasRoot: Bool
+    let vouched: Set<ClientID>
+    /// With the vouched ones. While one is at work, only trust that was earned against the roots counts.
+    let trusted: Set<ClientID>
+    let quarantined: Set<ClientID>
+}

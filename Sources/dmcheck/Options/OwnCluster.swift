@@ -1,0 +1,47 @@
+import CheckClient
+import Foundation
+
+/// The cluster that whoever runs `dmcheck work` operates, if there is one.
+///
+/// A volunteer may work for anybody's cluster, so an operator's token is sent only to the addresses that belong to it.
+package struct OwnCluster: Hashable, Sendable {
+    package let urls: [String]
+    package let authority: String?
+    package let tokenFile: String
+
+    /// - Parameters:
+    ///   - urls: the addresses of `--url`.
+    ///   - tokenFile: `--token-file`, which goes with those addresses.
+    package init?(
+        urls: [String], authority: String?, tokenFile: String?, environment: [String: String], folder: String,
+        read: (String) -> Data?
+    ) {
+        let isNamed: Bool = tokenFile != nil
+        let isInEnvironment: Bool = environment["DMCHECK_TOKEN_FILE"]?.isEmpty == false
+        let isLocal: Bool =
+            environment["DMCHECK_URL"] == nil && (try? NodeAddress.list(urls))?.allSatisfy(\.isLoopback) == true
+        let takesOptions: Bool = isNamed || isInEnvironment && isLocal
+        let location: ClusterLocation = ClusterLocation(
+            urls: takesOptions ? urls : [], authority: takesOptions ? authority : nil, tokenFile: tokenFile,
+            environment: isNamed || isInEnvironment ? environment : [:], folder: folder, read: read)
+        guard let file = location.tokenFile, !location.urls.isEmpty else { return nil }
+        (self.urls, self.authority, self.tokenFile) = (location.urls, location.authority, file)
+    }
+
+    /// Vouches for the client. Nothing happens if it works for another cluster.
+    func vouch(for id: String) async throws {
+        guard let token = FileManager.default.contents(atPath: tokenFile) else {
+            throw CommandFailure("cannot read the operator's token from \(tokenFile)")
+        }
+        let client: ClusterClient = try ClusterClient(
+            nodes: NodeAddress.given(urls), credential: Credential(token: String(decoding: token, as: UTF8.self)),
+            trust: authority.map { .authority(file: $0) } ?? .system, patienceSeconds: 3,
+            proxies: ProxySettings(environment: ProcessInfo.processInfo.environment, exceptLoopback: true))
+        do {
+            _ = try await ClusterClient.with(client) { try await $0.send(.vouch(id)) }
+        } catch {
+            // An older node does not know the call.
+            guard case ClientError.refused(let problem) = error, problem.status == 404 else { throw error }
+        }
+    }
+}
