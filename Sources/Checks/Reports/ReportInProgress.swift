@@ -73,10 +73,10 @@ struct ReportInProgress {
         return ordered
     }
 
-    /// Whether a verdict with this row may change who its user is.
-    @inline(__always)
-    func needsSighting(_ row: ObservationRow) -> Bool {
-        sightsAll || row.identifies || row.verdict == .nonexistent && users.entries[row.position].user?.accountID != nil
+    /// Whether a verdict with this row may change who its user is. It mutates nothing, but would otherwise copy `self`.
+    mutating func needsSighting(_ row: ObservationRow) -> Bool {
+        if sightsAll || row.identifies { return true }
+        return row.verdict == .nonexistent ? users.entries[row.position].user?.accountID != nil : false
     }
 
     /// Notes what the rows that make one verdict confirm. The deciding row is the last.

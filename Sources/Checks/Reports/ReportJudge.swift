@@ -152,7 +152,7 @@ final class ReportJudge {
             // It was found by its name.
             if context.hasAccounts, observation.foundName == nil { observation.foundName = .own }
         }
-        if !context.hasAccounts { observation.foundName = nil }
+        if observation.foundName != nil, !context.hasAccounts { observation.foundName = nil }
         switch try report.kind.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row

@@ -60,7 +60,7 @@ struct ObservationRow: Equatable {
     }
 
     /// Whether it says something that the user's row does not: an id, or a new name.
-    var identifies: Bool { _rare.isPresent && (rare?.account != nil || rare?.otherName != nil) }
+    @inline(__always) var identifies: Bool { _rare.isPresent && (rare?.account != nil || rare?.otherName != nil) }
 
     private mutating func changeRare(_ change: (inout Rare) -> Void) {
         var parts: Rare = rare ?? Rare()
