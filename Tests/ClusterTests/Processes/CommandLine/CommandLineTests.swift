@@ -170,6 +170,8 @@ extension RealNodes {
             let isNotice = line.contains("--json") && run.errorOutput.hasPrefix("dmcheck: created the new service")
             if line.first == "restore" {
                 #expect(run.errorOutput.hasPrefix("dmcheck: warning: users and datasets that were deleted after"))
+            } else if line.starts(with: ["invite", "create"]) {
+                #expect(run.errorOutput.contains("word is final") && run.errorOutput.contains("trust=sampled"))
             } else {
                 #expect(run.errorOutput.isEmpty || isNotice, "\(line)")
             }
