@@ -94,7 +94,7 @@ extension ClientStore {
     }
 
     /// Revises the judgements that rest on a client which is now quarantined. Its allies lose the trust that they earned
-    /// from it, and those whom it has outvoted are reinstated.
+    /// from it, and the clients that it has outvoted are reinstated.
     func revisit(allies: [ClientID]) throws {
         for id in allies {
             guard let since = try reputations.withdrawBorrowedTrust(of: id) else { continue }

@@ -39,7 +39,7 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Whom a shard relies on in one service, at one time.
+/// The clients that a shard relies on in one service, at one time.
 struct Crew {
     /// Whether a vouched client is at work. Then no verdict is made without a trusted client.
     let hasRoot: Bool

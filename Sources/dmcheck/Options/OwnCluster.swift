@@ -1,7 +1,7 @@
 import CheckClient
 import Foundation
 
-/// The cluster that whoever runs `dmcheck work` operates, if there is one.
+/// The volunteer's own cluster, if the person who runs `dmcheck work` is an operator.
 ///
 /// A volunteer may work for anybody's cluster, so an operator's token is sent only to the addresses that belong to it.
 package struct OwnCluster: Hashable, Sendable {
