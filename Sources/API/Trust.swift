@@ -158,6 +158,8 @@ public struct ClientGroup: Model {
     public var outside = Agreement()
     /// The invites that members share.
     public var invites: [SharedInvite] = []
+    /// Whether this is the larger of two camps at work. It is listed for comparison, and nothing else speaks against it.
+    public var majority: Bool = false
 
     package static let schemaName = "AgreementGroup"
     package static let schemaNote = "inside: comparisons between members; outside: with others and with known answers"

@@ -54,12 +54,15 @@ package enum Limits {
     static let periodsPerClient = 32
     /// Clients that must have outvoted a client in a crowd before it is quarantined. A wrong known answer counts as one.
     static let accusers = 6
-    /// A crowd is this many clients among a shard's ``recentLeases``.
+    /// The clients at work are counted up to this number. A client remembers a majority of fewer as its partners.
+    static let countedCrew: Int = 2 * partnersPerClient
+    /// A crowd is this many clients at work, or among a shard's ``recentLeases``.
     static let crowd = 12
     static let recentLeases = 64
-    /// A vouched client is at work for this long after it was vouched for or has asked for a lease.
+    /// A client is at work for this long after it has registered, was vouched for or has asked for a lease.
     static let presenceSeconds: Int = 3600
-    /// The users of one dispute or spot check that a vouched client gets. That many are enough to find a liar out.
+    /// The users of one dispute or spot check that a vouched client gets. That many are enough to find a liar out. While
+    /// others are at work, it gets no more new users at a time either.
     static let vouchedSample: Int = 20
     /// In a crowd, the clients over which the confirmations of one full bucket are spread.
     static let confirmersPerLease = 6

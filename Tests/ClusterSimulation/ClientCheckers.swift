@@ -144,7 +144,7 @@ struct SlotChecker {
             slots[place]?.isAsking = false
             slots[place]?.isCounted = true
         case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .account, .measured,
-            .rootChanged:
+            .rootChanged, .review:
             break
         }
     }

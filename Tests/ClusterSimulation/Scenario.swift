@@ -21,6 +21,8 @@ package struct Scenario {
     package var hasDatasets = false
     /// Whether accounts change their names during a crawl, next to the other work.
     package var hasAccounts = false
+    /// Whether a liar's lists are reverted and restored, next to the other work.
+    package var hasInventions = false
     /// The duration of the phase with new work and failures.
     package var length = Duration.seconds(60)
     package var failures = FailureMix()
@@ -257,6 +259,13 @@ extension Scenario {
         scenario.hasAccounts = true
         scenario.volunteers = 1
         scenario.users = 20
+        return scenario
+    }
+
+    /// Reverts that withdraw discovered users, under the same failures.
+    package static var inventions: Scenario {
+        var scenario = Scenario.accounts
+        (scenario.hasAccounts, scenario.hasInventions) = (false, true)
         return scenario
     }
 

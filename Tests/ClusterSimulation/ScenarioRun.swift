@@ -19,6 +19,7 @@ final class ScenarioRun {
     private let crawl: SimulatedCrawl?
     private let datasets: SimulatedDatasets?
     private let accounts: SimulatedAccounts?
+    private let inventions: SimulatedInventions?
     private let caller: Caller
 
     init(_ scenario: Scenario, seed: UInt64) throws {
@@ -49,6 +50,7 @@ final class ScenarioRun {
         reader = Reader(caller: caller, userOperator: userOperator, findings: findings)
         crawl = scenario.crawls ? SimulatedCrawl(caller: caller, seed: seed) : nil
         datasets = scenario.hasDatasets ? SimulatedDatasets(caller: caller, cluster: cluster) : nil
+        inventions = scenario.hasInventions ? SimulatedInventions(caller: caller, cluster: cluster) : nil
         accounts = scenario.hasAccounts ? SimulatedAccounts(caller: caller, cluster: cluster, seed: seed) : nil
         auditor.watch(cluster)
         scenario.trace?.follow(cluster)
@@ -108,6 +110,7 @@ final class ScenarioRun {
         crawl?.start(in: cluster)
         datasets?.start()
         accounts?.start()
+        try inventions?.start()
         if scenario.failures.flood > 0 { cluster.add(flood) }
         let clients = volunteers.map(\.id)
         let end = cluster.time + scenario.length
@@ -135,6 +138,7 @@ final class ScenarioRun {
         try awaitBalance()
         try crawl?.finish(in: cluster, within: scenario.settling)
         try datasets?.finish(within: scenario.settling)
+        try inventions?.finish(within: scenario.settling)
         try accounts?.finish(within: scenario.settling)
         let isOver = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }

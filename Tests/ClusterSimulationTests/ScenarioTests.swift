@@ -170,6 +170,13 @@ struct ScenarioTests {
     @Test("the graph is the true one after renames, deletions and a revert", arguments: Seeds.some(4, from: 13_001))
     func accounts(seed: UInt64) throws { _ = try run(.accounts, seed: seed, atLeast: Floor(grants: 20, reports: 0)) }
 
+    @Test(
+        "a revert withdraws what only its lists brought, and an undo brings it back",
+        arguments: Seeds.some(4, from: 13_001))
+    func inventions(seed: UInt64) throws {
+        _ = try run(.inventions, seed: seed, atLeast: Floor(grants: 20, reports: 0))
+    }
+
     @Test("with sampled trust the work ends and a liar is contained", arguments: Seeds.some(3, from: 11_001))
     func trust(seed: UInt64) throws {
         let result = try run(.trust, seed: seed, atLeast: Floor(grants: 30, reports: 100))

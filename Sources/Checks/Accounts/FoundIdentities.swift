@@ -12,11 +12,12 @@ final class FoundIdentities {
     private let keys: UserKeys
     private let marker: TaskMarker
     private let marking: DatasetMarking
+    private let mismatches: MismatchRules
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
         observations: ObservationStore, datasets: Datasets, identities: Identities, sightings: SightingReader,
-        keys: UserKeys, marker: TaskMarker, marking: DatasetMarking
+        keys: UserKeys, marker: TaskMarker, marking: DatasetMarking, mismatches: MismatchRules
     ) {
         self.context = context
         self.users = users
@@ -30,6 +31,7 @@ final class FoundIdentities {
         self.keys = keys
         self.marker = marker
         self.marking = marking
+        self.mismatches = mismatches
     }
 
     /// Takes a new verdict. It is the newest, so no other has to be read.
@@ -60,6 +62,31 @@ final class FoundIdentities {
         }
         try setName(sightings.lastName(of: user)?.found ?? user.ownName, of: user)
         identities.noteChange(of: user.uid)
+    }
+
+    /// Takes back an id that only reverted lists have given, unless a check has found it too.
+    func withdrawListedID(of listed: UserRow) throws {
+        guard listed.marks.contains(.listedID), let id = listed.account, listed.name?.isID == false else { return }
+        try mismatches.dismiss(of: listed)
+        guard var user = try users.find(uid: listed.uid) else { return }
+        guard try !sightings.isConfirmed(id, of: user, shownAfter: 0) else { return try setID(id, of: &user) }
+        user.past.withdrawnID = id
+        try users.saveNameAndPast(of: &user)
+        // The other clients have looked up the name.
+        let byID: [Int64] = try tasks.chain(from: user.last).flatMap { try leases.leases(covering: $0.key) }
+            .filter(\.isByID).map(\.number)
+        guard let first = byID.min() else { return try setID(nil, of: &user) }
+        try withdraw(id, from: &user, shownAfter: first - 1)
+    }
+
+    func restoreListedID(of listed: UserRow) throws {
+        var user: UserRow = listed
+        let id: AccountID? = exchange(&user.past.withdrawnID, with: nil)
+        try users.saveNameAndPast(of: &user)
+        guard user.account == nil else { return }
+        try setID(id, of: &user)
+        try users.mark(user.uid, .foundID, false)
+        try users.mark(user.uid, .listedID)
     }
 
     private func setID(_ id: AccountID?, of user: inout UserRow) throws {

@@ -144,6 +144,7 @@ struct BucketCache {
 /// - 0x1F: reopened by a revert while the bucket is leased; waits for the next lease.
 /// - 0x20: moved. 0x21: deleted.
 /// - 0x22 plus the raw value of a ``TaskFailure``: failed.
+/// - 0x3F: withdrawn, because only reverted lists have brought the user.
 ///
 /// The two high bits, ``reported`` and ``raised``, describe a waiting position under the current lease.
 struct PositionOutcome: Equatable {
@@ -156,6 +157,7 @@ struct PositionOutcome: Equatable {
     static let known = PositionOutcome(byte: 0x1E)
     static let moved = PositionOutcome(byte: 0x20)
     static let deleted = PositionOutcome(byte: 0x21)
+    static let withdrawn: PositionOutcome = PositionOutcome(byte: 0x3F)
 
     static func verdict(_ verdict: Verdict) -> PositionOutcome { PositionOutcome(byte: verdict.rawValue) }
 
@@ -175,7 +177,7 @@ struct PositionOutcome: Equatable {
     private static let cores: UInt64 = {
         let verdicts: [UInt8] = Verdict.allCases.flatMap { [$0.rawValue, conditionalBit | $0.rawValue] }
         let others: [PositionOutcome] =
-            [.waiting, .reopened, .known, .moved, .deleted] + TaskFailure.allCases.map(failed)
+            [.waiting, .reopened, .known, .moved, .deleted, .withdrawn] + TaskFailure.allCases.map(failed)
         return (verdicts + others.map(\.core) + [mismatchCode, outdatedCode]).reduce(0) { $0 | 1 << $1 }
     }()
 

@@ -44,6 +44,7 @@ final class BucketForming {
                 case .waiting: PositionOutcome.waiting.byte
                 case .moved: PositionOutcome.moved.byte
                 case .deleted: PositionOutcome.deleted.byte
+                case .withdrawn: PositionOutcome.withdrawn.byte
                 }
             })
         if bucket.hasEarlier { try inherit(range, &bucket) }

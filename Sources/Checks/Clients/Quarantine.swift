@@ -101,6 +101,11 @@ extension ClientStore {
             try activity.add("trustLost", of: id, at: context.now)
             try requeueUnconfirmed(of: id, since: since)
         }
+        try reputations.reviewContested()
+        try reinstateVictims()
+    }
+
+    func reinstateVictims() throws {
         // An operator's own order stands.
         for (id, service) in try reputations.victims()
         where try clients.find(id)?.reason == Self.unreliable(in: service) {

@@ -85,6 +85,7 @@ extension ClientStore {
                 at: context.now)
             try clients.save(client)
             if let invite = registration.invite { try reputations.setInvite(invite, of: id) }
+            if !context.sampledServices.isEmpty { try reputations.noteWork(of: id) }
             try activity.add("registered", of: id, at: context.now)
             return .registered(try record(of: client), created: true)
         }

@@ -155,8 +155,7 @@ final class DatasetMarking {
         let marking = Marking(service: service.name, lane: lane)
         let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking))
         if findings.state == .unmarked, service.schema == .users {
-            let owner: OwnerID = graph.ownerID(user.uid, service.name)
-            try graph.lists.save(ListOwner(id: owner, depth: ListOwner.outsideCrawl))
+            try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
         }
         user = try users.find(uid: user.uid) ?? user
         return isNew ? .requeued : .running

@@ -67,11 +67,12 @@ final class Granting {
     private let leaseReader: LeaseReader
     private let choice: BucketChoice
     private let held: HeldUsers
+    private let acceptance: Acceptance
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
         refusals: Refusals, observations: ObservationStore, trust: TrustStore, leaseReader: LeaseReader,
-        choice: BucketChoice, held: HeldUsers
+        choice: BucketChoice, held: HeldUsers, acceptance: Acceptance
     ) {
         self.context = context
         self.users = users
@@ -84,6 +85,7 @@ final class Granting {
         self.leaseReader = leaseReader
         self.choice = choice
         self.held = held
+        self.acceptance = acceptance
     }
 
     /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.
@@ -97,6 +99,7 @@ final class Granting {
             var bucket = try suitableBucket(for: order, from: queue)
         else {
             try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
+            try acceptance.endLoneWait(for: order)
             return .nothingToGrant
         }
         buckets.withdraw(bucket)

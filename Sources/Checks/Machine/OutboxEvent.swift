@@ -12,6 +12,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     /// From the catalog to all shards: the rows of this dataset are to be erased.
     case datasetDropped(DatasetID)
     case revert(RevertEvent)
+    case review(ReviewEvent)
     case account(AccountEvent)
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
@@ -34,6 +35,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
         case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
+        case review = 122
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -41,6 +43,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .graph(let event): writer.put(Tag.graph, event)
         case .datasetDropped(let id): writer.put(Tag.datasetDropped, id)
         case .revert(let event): writer.put(Tag.revert, event)
+        case .review(let event): writer.put(Tag.review, event)
         case .account(let event): writer.put(Tag.account, event)
         case .leaseDead(let client, let slot, let lease, let at): writer.put(Tag.leaseDead, client, slot, lease, at)
         case .leaseEnded(let client, let slot, let lease, let ending, let users, let at):
@@ -61,6 +64,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .graph: self = try .graph(reader.take())
         case .datasetDropped: self = try .datasetDropped(reader.take())
         case .revert: self = try .revert(reader.take())
+        case .review: self = try .review(reader.take())
         case .account: self = try .account(reader.take())
         case .leaseDead:
             self = try .leaseDead(client: reader.take(), slot: reader.take(), lease: reader.take(), at: reader.take())
@@ -94,7 +98,7 @@ extension OutboxEvent {
         case .graph, .compared, .trustChanged, .revert: context.hasVersion3
         case .datasetDropped: context.hasDatasets
         case .account: context.hasAccounts
-        case .measured, .rootChanged: context.hasRoots
+        case .measured, .rootChanged, .review: context.hasRoots
         }
     }
 
@@ -125,12 +129,17 @@ extension ShardMachine {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared, .measured: try home.take(event)
         case .rootChanged(let client, let status):
             if try parts.trust.statuses.set(status, of: client) { try parts.trust.review(context.sampledServices) }
+            try home.take(event)
         case .trustChanged(let client, let status):
             try parts.trust.statuses.set(status, of: client)
             try home.take(event)
         case .graph(let event): try parts.graphWork.take(event, from: source)
         case .account(let event): try parts.accountWork.take(event, from: source)
         case .datasetDropped(let id): try parts.datasets.drop(id)
+        case .review(.wanted(let order)): try home.reverts.wantReview(for: order)
+        case .review(.begin(let order, let stage)): try parts.revertJobs.start(stage, of: order)
+        case .review(.finished(let order, let stage)): try home.reverts.noteEnd(of: stage, for: order, in: source)
+        case .review(let event): try parts.listReview.take(event, from: source)
         case .revert(.order(let order)): try parts.revertJobs.start(order)
         case .revert(.distrust(let work)): try parts.revertJobs.distrust(work)
         case .revert(.progress(let order, let counts, let isDone)):

@@ -23,11 +23,13 @@ final class ShardParts {
     let reporting: Reporting
     let jobs: UserJobs
     let revertJobs: RevertJobs
+    let listReview: ListReview
     let graphWork: GraphWork
     let datasetCalls: DatasetCalls
     let accountWork: AccountWork
     let acceptance: Acceptance
     private let discovery: Discovery
+    private let withdrawals: Withdrawals
 
     // Queries
     let leaseReader: LeaseReader
@@ -55,7 +57,7 @@ final class ShardParts {
         buckets = try BucketStore(
             table: bucketsTable, context: context, users: users, tasks: tasks, trust: trust, datasets: datasets,
             identities: identities)
-        observations = try ObservationStore(context: context, tasks: tasks, leases: leases)
+        observations = try ObservationStore(context: context, tasks: tasks, leases: leases, statuses: trust.statuses)
 
         // Users and their tasks
         let marker: TaskMarker = TaskMarker(users: users, tasks: tasks, buckets: buckets)
@@ -96,9 +98,13 @@ final class ShardParts {
             context: context, tasks: tasks, buckets: buckets, observations: observations, trust: trust,
             tombstones: users.tombstones, graph: graph, leaseReader: leaseReader, mismatches: mismatches,
             identities: identities)
+        acceptance = Acceptance(
+            context: context, buckets: buckets, observations: observations, graph: graph, datasets: datasets,
+            identities: identities)
         granting = Granting(
             context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, refusals: refusals,
-            observations: observations, trust: trust, leaseReader: leaseReader, choice: choice, held: held)
+            observations: observations, trust: trust, leaseReader: leaseReader, choice: choice, held: held,
+            acceptance: acceptance)
         holding = LeaseHolding(
             context: context, channels: channels, tasks: tasks, buckets: buckets, leases: leases, refusals: refusals,
             leaseReader: leaseReader, ending: ending)
@@ -114,21 +120,26 @@ final class ShardParts {
         let redecision: Redecision = Redecision(
             context: context, users: users, tasks: tasks, buckets: buckets, observations: observations,
             mismatches: mismatches, graph: graph, datasets: datasets, identities: identities)
-        revertJobs = try RevertJobs(
-            context: context, channels: channels, tasks: tasks, revertMarks: observations.revertMarks, marker: marker,
-            reader: workReader, redecision: redecision, statuses: trust.statuses)
-        acceptance = Acceptance(
-            context: context, buckets: buckets, observations: observations, graph: graph, datasets: datasets,
-            identities: identities)
-        let discovered: DiscoveredUsers = DiscoveredUsers(
-            context: context, users: users, tasks: tasks, graph: graph, marker: marker, adding: adding,
-            discovery: discovery, keys: keys)
-        graphWork = GraphWork(
-            context: context, users: users, queues: queues, graph: graph, erasure: erasure, discovery: discovery,
-            discovered: discovered, deleting: deleting)
         let marking: DatasetMarking = DatasetMarking(
             context: context, users: users, queues: queues, observations: observations, graph: graph,
             datasets: datasets, marker: marker, adding: adding, keys: keys, identities: identities)
+        let found: FoundIdentities = FoundIdentities(
+            context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, observations: observations,
+            datasets: datasets, identities: identities, sightings: sightings, keys: keys, marker: marker,
+            marking: marking, mismatches: mismatches)
+        withdrawals = try Withdrawals(
+            context: context, channels: channels, lists: lists, datasets: datasets, marker: marker, keys: keys,
+            found: found)
+        listReview = ListReview(context: context, channels: channels, lists: lists, withdrawals: withdrawals)
+        revertJobs = try RevertJobs(
+            context: context, channels: channels, tasks: tasks, revertMarks: observations.revertMarks, marker: marker,
+            reader: workReader, redecision: redecision, statuses: trust.statuses, review: listReview)
+        let discovered: DiscoveredUsers = DiscoveredUsers(
+            context: context, users: users, tasks: tasks, graph: graph, marker: marker, adding: adding,
+            discovery: discovery, keys: keys, withdrawals: withdrawals)
+        graphWork = GraphWork(
+            context: context, users: users, queues: queues, graph: graph, erasure: erasure, discovery: discovery,
+            discovered: discovered, deleting: deleting)
         let answers: AnswerReader = AnswerReader(
             users: users, tasks: tasks, observations: observations, graph: graph, identities: identities,
             sightings: sightings)
@@ -136,10 +147,6 @@ final class ShardParts {
             context: context, users: users, datasets: datasets, marking: marking, answers: answers, lists: lists)
 
         // Accounts
-        let found: FoundIdentities = FoundIdentities(
-            context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, observations: observations,
-            datasets: datasets, identities: identities, sightings: sightings, keys: keys, marker: marker,
-            marking: marking)
         accountWork = try AccountWork(
             context: context, channels: channels, users: users, identities: identities, found: found,
             sightings: sightings, answers: answers, datasets: datasets, graph: graph, graphWork: graphWork,
@@ -167,6 +174,7 @@ final class ShardParts {
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
+        try withdrawals.leasesEnded(graph.takeEndedLeases())
         try accountWork.finishEntry()
         try graphWork.finishEntry()
         try forming.formDue()

@@ -11,10 +11,11 @@ final class DiscoveredUsers {
     private let adding: AddingUsers
     private let discovery: Discovery
     private let keys: UserKeys
+    private let withdrawals: Withdrawals
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, graph: Graph, marker: TaskMarker,
-        adding: AddingUsers, discovery: Discovery, keys: UserKeys
+        adding: AddingUsers, discovery: Discovery, keys: UserKeys, withdrawals: Withdrawals
     ) {
         self.context = context
         self.users = users
@@ -24,6 +25,7 @@ final class DiscoveredUsers {
         self.adding = adding
         self.discovery = discovery
         self.keys = keys
+        self.withdrawals = withdrawals
     }
 
     private var ledger: DiscoveryLedger { graph.ledger }
@@ -31,7 +33,7 @@ final class DiscoveredUsers {
     func receive(_ findings: [GraphEvent.Finding], from source: ShardID) throws {
         var settlements: [GraphEvent.Settlement] = []
         for service in Set(findings.map(\.service)).sorted() {
-            let targets = targets(of: service)
+            let targets = context.discoveryTargets(of: service)
             var claim = GraphEvent.BudgetClaim(service: service, first: try ledger.nextCandidateID(), count: 0)
             for finding in findings where finding.service == service {
                 for listed in finding.users {
@@ -50,7 +52,7 @@ final class DiscoveredUsers {
     }
 
     func admit(_ claim: GraphEvent.BudgetClaim, allowed: Int) throws {
-        let targets = targets(of: claim.service)
+        let targets = context.discoveryTargets(of: claim.service)
         let candidates = try ledger.takeCandidates(claim)
         var settlements: [GraphEvent.Settlement] = []
         var allowed = allowed
@@ -71,13 +73,6 @@ final class DiscoveredUsers {
         if let source = candidates.first?.source { try graph.send(.settled(settlements), to: source) }
     }
 
-    /// The services that can take the users which `name` finds.
-    private func targets(of name: ServiceName) -> [ServiceName] {
-        guard let service = context.service(name) else { return [] }
-        return service.discoversFor.compactMap(context.service)
-            .filter { $0.state != .revoked && $0.platform == service.platform }.map(\.name)
-    }
-
     /// Notes a path to a user. Returns why it leads to no new work, or `nil` if it does.
     private func reach(_ listed: UserReference, at depth: Int, for targets: [ServiceName]) throws -> DiscoveryStop? {
         let name: ScreenName = listed.screenName
@@ -85,7 +80,8 @@ final class DiscoveredUsers {
             return try graph.hides(name, listed.accountID) || users.tombstones.generation(of: name) > 0
                 ? .deleted : nil
         }
-        let marked = try targets.filter { try tasks.latest(of: user, service: $0) != nil }
+        try withdrawals.claim(user, as: listed.accountID, for: targets)
+        let marked = try targets.filter { try tasks.isMarked(user, for: $0) }
         for service in marked { try discovery.lowerDepth(of: user.uid, in: service, to: depth) }
         return marked.count == targets.count ? .alreadyMarked : nil
     }
@@ -94,14 +90,26 @@ final class DiscoveredUsers {
         // A list never changes the account id of an existing user.
         if try users.find(reference.screenName) == nil {
             _ = try adding.add([reference], mark: nil, replacingAccounts: false)
+            if context.hasRoots, reference.accountID != nil, let user = try users.find(reference.screenName) {
+                try users.mark(user.uid, .listedID)
+            }
         }
         for service in targets {
             let marking = Marking(service: service, lane: .normal)
             guard let user = try users.find(reference.screenName),
                 try marker.mark(user, marking, tasks.queues.queue(marking))
             else { continue }
-            try graph.lists.save(ListOwner(id: graph.ownerID(user.uid, service), depth: depth))
+            try graph.lists.add(graph.ownerID(user.uid, service), depth: depth)
         }
+    }
+}
+
+extension ShardContext {
+    /// The services that can take the users which `name` finds.
+    func discoveryTargets(of name: ServiceName) -> [ServiceName] {
+        guard let source = service(name) else { return [] }
+        return source.discoversFor.compactMap(service).filter { $0.state != .revoked && $0.platform == source.platform }
+            .map(\.name)
     }
 }
 

@@ -29,7 +29,7 @@ final class Discovery {
         guard owner.depth != ListOwner.outsideCrawl, let history = try ListHistory(owner, in: lists),
             let number = try history.currentList(),
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
-            again || list.state == .complete
+            again || list.state == .complete || list.state == .interrupted
         else { return }
         let service = history.service
         var isRepeated = list.state == .followed
@@ -67,9 +67,14 @@ final class Discovery {
     func collect(
         _ job: GraphJob, into findings: inout [ShardID: [GraphEvent.Finding]], _ rows: inout Int
     ) throws -> Int64? {
-        guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
+        guard var list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let history = try ListHistory(owner, in: lists)
         else { return nil }
+        if context.hasRoots, try !history.counts(list.id.number) {
+            list.state = .interrupted
+            try graph.lists.save(list)
+            return nil
+        }
         let service: Service = history.service
         let witnesses: Int = try owner.lists > 1 ? history.witnesses() : 1
         var users: [ShardID: [UserReference]] = [:]

@@ -53,6 +53,8 @@ final class DiscoveryLedger {
     static let secondsPerDay: Int = 86_400
 
     var flow = Flow() { didSet { if flow != oldValue { isFlowChanged = true } } }
+    /// Whether a ``ListReview`` is sending names.
+    var isPaused: Bool = false
     private var isFlowChanged = false
     private let context: ShardContext
     private let sql: StatementCache
@@ -72,7 +74,7 @@ final class DiscoveryLedger {
     /// When the waiting lists are due, if that is in the future.
     var nextWakeUp: Timestamp? { flow.due.flatMap { $0 > context.now ? $0 : nil } }
 
-    var maySend: Bool { nextWakeUp == nil && flow.inFlight < Limits.discoveryWindow }
+    var maySend: Bool { !isPaused && nextWakeUp == nil && flow.inFlight < Limits.discoveryWindow }
 
     // MARK: Candidates
 
@@ -126,7 +128,7 @@ final class DiscoveryLedger {
 
     /// Takes as much of the claim as today's budget allows, and returns that number. Days begin at midnight UTC.
     func spend(_ claim: GraphEvent.BudgetClaim) throws -> Int {
-        let (service, day) = (claim.service.text, context.now.milliseconds / 1000 / Int64(Self.secondsPerDay))
+        let (service, day) = (claim.service.text, Self.day(of: context.now))
         let used =
             try sql.first("SELECT used FROM discovery_budgets WHERE service = ? AND day = ?", service, day) {
                 try $0.count(0)
@@ -136,6 +138,14 @@ final class DiscoveryLedger {
         try sql.run("REPLACE INTO discovery_budgets VALUES(?, ?, ?)", service, day, used + allowed)
         return allowed
     }
+
+    func refund(_ count: Int, to service: ServiceName) throws {
+        try sql.run(
+            "UPDATE discovery_budgets SET used = max(0, used - ?) WHERE service = ? AND day = ?", count, service,
+            Self.day(of: context.now))
+    }
+
+    static func day(of time: Timestamp) -> Int64 { time.milliseconds / 1000 / Int64(secondsPerDay) }
 
     // MARK: What was left out
 

@@ -27,6 +27,8 @@ final class Graph {
     private var changed: [OwnerID] = []
     /// Those whose list may have been skipped, or may no longer be.
     private var skipping: [OwnerID] = []
+    /// The leases that have ended in this log entry.
+    private var ended: [Lease] = []
 
     init(_ context: ShardContext, channels: Channels, queues: TaskQueues, tombstones: Tombstones) throws {
         self.context = context
@@ -109,6 +111,7 @@ final class Graph {
     /// Drops the lists that a lease leaves incomplete.
     func leaseEnded(_ lease: Lease) throws {
         guard isInUse else { return }
+        ended.append(lease)
         for var list in try lists.open(under: lease.number) {
             list.state = .dropped
             list.overlaps = []
@@ -126,6 +129,8 @@ final class Graph {
         defer { (changed, skipping) = ([], []) }
         return (changed, skipping)
     }
+
+    func takeEndedLeases() -> [Lease] { ended.isEmpty ? [] : exchange(&ended, with: []) }
 
     // MARK: Jobs
 

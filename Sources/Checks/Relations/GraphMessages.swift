@@ -156,6 +156,7 @@ extension Sequence<OutboxEvent> {
         for event in self {
             if case .graph(let event) = event { rows += event.rows }
             if case .account(let event) = event { rows += event.rows }
+            if case .review(let event) = event { rows += event.rows }
             guard rows <= Limits.rowsPerEntry || events.isEmpty else { break }
             events.append(event)
         }

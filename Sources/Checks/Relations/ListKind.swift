@@ -166,7 +166,7 @@ final class ListKind: ResultKind {
         case .open: context.note(.partStored(lease.id))
         // A known answer is not a user. Its list is taken like any other, but not kept.
         case .complete where owner.id.uid < 0: try graph.jobs.add(.dropList, list)
-        case .complete, .followed: graph.noteChange(of: owner.id)
+        case .complete, .followed, .interrupted: graph.noteChange(of: owner.id)
         case .dropped: try graph.jobs.add(.dropList, list)
         }
     }

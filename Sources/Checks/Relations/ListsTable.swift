@@ -71,6 +71,8 @@ struct StoredList: PackedRecord {
         case open = 0, complete = 1, dropped = 2
         /// Complete, and discovery has taken it up.
         case followed = 3
+        /// It was reverted before discovery had sent all of its names.
+        case interrupted = 4
     }
 
     var id: ListID
@@ -141,6 +143,11 @@ struct ListsTable {
 
     func save(_ owner: ListOwner) throws {
         try sql.run("REPLACE INTO list_owners VALUES(?, ?, ?, ?)", owner.id, owner.depth, owner.lists, owner.chunks)
+    }
+
+    /// Adds an owner. One that was withdrawn keeps its lists.
+    func add(_ id: OwnerID, depth: Int) throws {
+        try sql.run("INSERT INTO list_owners VALUES(?1, ?2, 0, 0) ON CONFLICT DO UPDATE SET depth = ?2", id, depth)
     }
 
     func delete(_ owner: OwnerID) throws {

@@ -117,7 +117,7 @@ final class Redecision {
         // A volunteer is working on the user. Its result is still accepted.
         if isLeased, before.isOpen { return before }
         if current.isOfLatestTask, let verdict = current.verdict { return .verdict(verdict) }
-        if pass.isUndo, before.verdict == nil { return before }
+        if pass.isUndo && before.verdict == nil || before == .withdrawn { return before }
         var after = isLeased ? PositionOutcome.reopened : .waiting
         after.raised = before.isWaiting && before.raised
         return after

@@ -10,11 +10,17 @@ private struct RevertJob: PackedRecord {
     var cursor: Int64 = 0
     var counts = WorkCounts()
     var isDone = false
+    /// Whether one of the leases was for lists.
+    var hasLists: Bool = false
+    /// What follows the pass over the leases, if any shard had lists.
+    var review: ListReview.Progress?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             order: coder.next(\.order), work: coder.next(\.work), cursor: coder.next(\.cursor),
-            counts: coder.next(\.counts), isDone: coder.next(\.isDone))
+            counts: coder.next(\.counts), isDone: coder.next(\.isDone),
+            hasLists: coder.trailing { $0.hasLists || $0.review != nil ? $0.hasLists : nil } ?? false,
+            review: coder.trailing(\.review))
     }
 }
 
@@ -33,7 +39,7 @@ final class RevertJobs {
         CREATE INDEX leases_client ON leases(client);
         """
 
-    private(set) var hasWork: Bool = false
+    private var hasJobs: Bool = false
     private let sql: StatementCache
 
     private let context: ShardContext
@@ -44,10 +50,11 @@ final class RevertJobs {
     private let reader: WorkReader
     private let redecision: Redecision
     private let statuses: TrustStatuses
+    private let review: ListReview
 
     init(
         context: ShardContext, channels: Channels, tasks: TaskStore, revertMarks: RevertMarks, marker: TaskMarker,
-        reader: WorkReader, redecision: Redecision, statuses: TrustStatuses
+        reader: WorkReader, redecision: Redecision, statuses: TrustStatuses, review: ListReview
     ) throws {
         self.context = context
         self.channels = channels
@@ -57,9 +64,12 @@ final class RevertJobs {
         self.reader = reader
         self.redecision = redecision
         self.statuses = statuses
+        self.review = review
         sql = context.sql
-        hasWork = try oldest() != nil
+        try lookAhead()
     }
+
+    var hasWork: Bool { hasJobs && !review.isWaiting }
 
     /// Starts a revert, or replaces it by its undo. A repeated order is answered with the progress.
     func start(_ order: RevertOrder) throws {
@@ -70,8 +80,20 @@ final class RevertJobs {
             work.to = min(work.to ?? end, end)
             return try add(RevertJob(order: order, work: work))
         }
-        guard known.order != order else { return try report(known) }
+        guard known.order != order else {
+            // After a restore, the home shard begins the review anew.
+            var repeated: RevertJob = known
+            if known.review != nil { (repeated.review, repeated.isDone) = (nil, true) }
+            return try report(repeated)
+        }
         try add(RevertJob(order: order, work: known.work, counts: known.counts))
+    }
+
+    /// Starts a stage of the review, unless the revert was undone since.
+    func start(_ stage: ReviewStage, of order: RevertOrder) throws {
+        guard var job = try find(order.work.client, order.id), job.order == order else { return }
+        (job.review, job.isDone) = (ListReview.Progress(stage: stage), false)
+        try add(job)
     }
 
     /// Starts to queue the users again whose verdict rests only on distrusted work.
@@ -84,20 +106,31 @@ final class RevertJobs {
     /// One bounded step of the oldest job.
     func step() throws {
         guard hasWork, var job = try oldest() else { return }
-
-        let next = try reader.visitLeases(of: job.work, after: job.cursor) { lease in
-            switch job.order {
-            case let order? where order.undoneAt == nil: job.counts.add(try revert(lease, order.id, job.work))
-            case let order?: try restore(lease, order.id, job.work)
-            case nil: try requeueUnconfirmed(lease, job.work)
-            }
+        if var progress = job.review, let order = job.order {
+            job.isDone = try review.step(&progress, of: order.id)
+            job.review = progress
+        } else {
+            try visitLeases(for: &job)
         }
-        if let next { job.cursor = next } else { job.isDone = true }
         try sql.run(
             "UPDATE revert_jobs SET job = ?, turn = iif(?, NULL, turn) WHERE client = ? AND revert = ?", job.encoded(),
             job.isDone, job.work.client, job.order?.id.rawValue ?? 0)
         try report(job)
-        if job.isDone { hasWork = try oldest() != nil }
+        if job.isDone { try lookAhead() }
+    }
+
+    private func visitLeases(for job: inout RevertJob) throws {
+        let next = try reader.visitLeases(of: job.work, after: job.cursor) { lease in
+            switch job.order {
+            case let order? where order.undoneAt == nil: job.counts.add(try revert(lease, order.id, job.work))
+            case let order?: try restore(lease, order.id, job.work)
+            case nil: return try requeueUnconfirmed(lease, job.work)
+            }
+            if context.hasRoots, lease.reported, context.schema(of: tasks.service(of: lease.first)) == .users {
+                job.hasLists = true
+            }
+        }
+        if let next { job.cursor = next } else { job.isDone = true }
     }
 
     /// Every order that has reached this shard.
@@ -144,6 +177,11 @@ final class RevertJobs {
 
     private func report(_ job: RevertJob) throws {
         guard let order = job.order else { return }
+        if let stage = job.review?.stage {
+            if job.isDone { channels.emit(.review(.finished(order, stage)), to: order.id.home) }
+            return
+        }
+        if job.isDone, job.hasLists { channels.emit(.review(.wanted(order)), to: order.id.home) }
         channels.emit(.revert(.progress(order, job.counts, isDone: job.isDone)), to: order.id.home)
     }
 
@@ -153,7 +191,13 @@ final class RevertJobs {
             INSERT OR REPLACE INTO revert_jobs
             VALUES(?, ?, (SELECT coalesce(max(turn), 0) + 1 FROM revert_jobs WHERE turn IS NOT NULL), ?)
             """, job.work.client, job.order?.id.rawValue ?? 0, job.encoded())
-        hasWork = true
+        try lookAhead()
+    }
+
+    private func lookAhead() throws {
+        let next: RevertJob? = try oldest()
+        hasJobs = next != nil
+        review.begin(next?.review?.stage)
     }
 
     private func oldest() throws -> RevertJob? {

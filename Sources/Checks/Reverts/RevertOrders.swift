@@ -19,11 +19,16 @@ private struct StoredRevert: PackedRecord {
     var results: Int
     /// By the shard's index.
     var parts: [Part]
+    /// Whether a shard has reverted or restored lists, so that a ``ListReview`` follows. It has a table of its own.
+    var hasLists: Bool = false
+    /// The stage of that review, which `parts` are then about.
+    var stage: ReviewStage?
 
     var record: RevertRecord {
-        RevertRecord(
+        let done: Int = Int(stage?.rawValue ?? 0) * parts.count + parts.count(where: \.isDone)
+        return RevertRecord(
             order: order, counts: parts.reduce(into: WorkCounts()) { $0.add($1.counts) }, shards: parts.count,
-            shardsDone: parts.count(where: \.isDone))
+            shardsDone: hasLists ? done / (ReviewStage.allCases.count + 1) : done)
     }
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -39,6 +44,7 @@ final class RevertOrders {
         ) STRICT;
         CREATE INDEX reverts_client ON reverts(client);
         """
+    static let reviewsTable: String = "CREATE TABLE revert_reviews(id INTEGER PRIMARY KEY, stage INTEGER) STRICT;"
 
     private let context: ShardContext
     private let channels: Channels
@@ -82,7 +88,36 @@ final class RevertOrders {
         guard var revert = try find(order.id), shard.index < revert.parts.count else { return }
         let wasDone = revert.record.isDone
         // The end of the revert says nothing about its undo.
-        revert.parts[shard.index] = StoredRevert.Part(counts: counts, isDone: isDone && order == revert.order)
+        revert.parts[shard.index].counts = counts
+        if revert.stage == nil { revert.parts[shard.index].isDone = isDone && order == revert.order }
+        try advance(&revert, wasDone: wasDone)
+    }
+
+    func wantReview(for order: RevertOrder) throws {
+        guard var revert = try find(order.id), revert.order == order else { return }
+        revert.hasLists = true
+        try save(revert)
+    }
+
+    func noteEnd(of stage: ReviewStage, for order: RevertOrder, in shard: ShardID) throws {
+        guard var revert = try find(order.id), revert.order == order, revert.stage == stage,
+            shard.index < revert.parts.count
+        else { return }
+        let wasDone: Bool = revert.record.isDone
+        revert.parts[shard.index].isDone = true
+        try advance(&revert, wasDone: wasDone)
+    }
+
+    /// Saves the revert. When all shards have finished, the next stage begins, or the revert is done.
+    private func advance(_ revert: inout StoredRevert, wasDone: Bool) throws {
+        let order: RevertOrder = revert.order
+        if revert.hasLists, revert.parts.allSatisfy(\.isDone),
+            let next = revert.stage == nil ? .doubting : revert.stage?.next
+        {
+            revert.stage = next
+            for index in revert.parts.indices { revert.parts[index].isDone = false }
+            for shard in context.shards { channels.emit(.review(.begin(order, next)), to: shard) }
+        }
         try save(revert)
         let record = revert.record
         guard record.isDone, !wasDone else { return }
@@ -107,12 +142,13 @@ final class RevertOrders {
             guard known == nil || order.undoneAt != nil && known?.order.undoneAt == nil else { continue }
             try save(StoredRevert(order: order, results: 0, parts: context.shards.map { _ in .init() }))
         }
-        for var revert in try sql.all("SELECT revert FROM reverts ORDER BY number", read: Self.revert) {
+        for var revert in try sql.all("SELECT revert FROM reverts ORDER BY number", read: revert) {
             try send(&revert)
         }
     }
 
     private func send(_ revert: inout StoredRevert) throws {
+        revert.stage = nil
         for index in revert.parts.indices { revert.parts[index].isDone = false }
         try save(revert)
         for shard in context.shards { channels.emit(.revert(.order(revert.order)), to: shard) }
@@ -128,17 +164,25 @@ final class RevertOrders {
         try sql.run(
             "INSERT INTO reverts(id, client, revert) VALUES(?1, ?2, ?3) ON CONFLICT(id) DO UPDATE SET revert = ?3",
             revert.order.id.rawValue, revert.order.work.client, revert.encoded())
+        guard revert.hasLists else { return }
+        try sql.run("REPLACE INTO revert_reviews VALUES(?, ?)", revert.order.id.rawValue, revert.stage)
     }
 
     private func find(_ id: RevertID) throws -> StoredRevert? {
-        try sql.first("SELECT revert FROM reverts WHERE id = ?", id.rawValue, read: Self.revert)
+        try sql.first("SELECT revert FROM reverts WHERE id = ?", id.rawValue, read: revert)
     }
 
     private func all(of client: ClientID) throws -> [StoredRevert] {
-        try sql.all("SELECT revert FROM reverts WHERE client = ? ORDER BY number", client, read: Self.revert)
+        try sql.all("SELECT revert FROM reverts WHERE client = ? ORDER BY number", client, read: revert)
     }
 
-    private static func revert(_ row: StoredRow) throws -> StoredRevert { try row.record(0) }
+    private func revert(_ row: StoredRow) throws -> StoredRevert {
+        var revert: StoredRevert = try row.record(0)
+        try sql.forEach("SELECT stage FROM revert_reviews WHERE id = ?", revert.order.id.rawValue) {
+            (revert.hasLists, revert.stage) = (true, try $0[0])
+        }
+        return revert
+    }
 }
 
 extension ClientStore {

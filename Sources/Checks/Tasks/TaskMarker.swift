@@ -15,6 +15,7 @@ final class TaskMarker {
     /// - Returns: whether the user was not marked before.
     func mark(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
         if let key = try tasks.latest(of: user, service: marking.service) {
+            if try tasks.isWithdrawn(key, of: user) { return try recheck(user, marking, queue) }
             if marking.lane == .urgent { try raise(key, user: user) }
             return false
         }
@@ -45,6 +46,21 @@ final class TaskMarker {
             $0.pending += 1
         }
         return true
+    }
+
+    /// Takes back a task that is neither leased nor done. The user is then unmarked for its service.
+    func withdraw(_ task: TaskStatus, of user: UserRow) throws {
+        try users.mark(user.uid, .withdrawn)
+        tasks.queues.count(tasks.service(of: task.key)) {
+            $0[task.state] -= 1
+            $0[.unmarked] += 1
+        }
+        guard case (var bucket, let position)? = task.bucket else {
+            tasks.queues[task.key.queue].waiting -= 1
+            return try tasks.table.mark(task.key, .withdrawn)
+        }
+        bucket[position] = .withdrawn
+        if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
     }
 
     /// Moves a waiting task from the normal to the urgent lane. A leased task must not be leased twice, so it moves

@@ -38,7 +38,7 @@ struct TaskQueue: PackedRecord {
 
 /// One service's tasks by state and users by verdict. Updated in the same apply as the tasks.
 struct ServiceCounts: Equatable, PackedRecord {
-    /// Live users that this service ever marked.
+    /// Live users that this service has marked, and not withdrawn.
     var marked = 0
     var pending = 0
     var bucketed = 0
@@ -48,10 +48,11 @@ struct ServiceCounts: Equatable, PackedRecord {
     /// Users by their current verdict, at the verdict's raw value.
     var byVerdict = Verdict.zeroCounts
 
+    /// For `unmarked`, which is the state of a withdrawn task, only changes have a meaning.
     subscript(state: TaskState) -> Int {
         get {
             switch state {
-            case .unmarked: 0
+            case .unmarked: -marked
             case .pending: pending
             case .bucketed: bucketed
             case .leased: leased
@@ -61,7 +62,7 @@ struct ServiceCounts: Equatable, PackedRecord {
         }
         set {
             switch state {
-            case .unmarked: break
+            case .unmarked: marked = -newValue
             case .pending: pending = newValue
             case .bucketed: bucketed = newValue
             case .leased: leased = newValue

@@ -28,7 +28,7 @@ extension TaskKey: ColumnProxy {
 
 /// The state of a task that is not in a bucket. The raw values are stored: never renumber them.
 enum TaskMark: Int64, ColumnProxy {
-    case waiting = 0, moved = 1, deleted = 2
+    case waiting = 0, moved = 1, deleted = 2, withdrawn = 3
 }
 
 struct Task {
@@ -48,6 +48,7 @@ struct TaskStatus {
 
     var state: TaskState {
         if outcome.failure != nil { return .failed }
+        if outcome == .withdrawn { return .unmarked }
         guard let bucket else { return .pending }
         if !outcome.isWaiting { return .done }
         return bucket.bucket.state == .leased ? .leased : .bucketed

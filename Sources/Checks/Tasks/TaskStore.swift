@@ -49,6 +49,7 @@ final class TaskStore {
             switch try table.task(key)?.mark {
             case .moved: .moved
             case .deleted: .deleted
+            case .withdrawn: .withdrawn
             case .waiting, nil: .waiting
             }
         return TaskStatus(key: key, bucket: nil, outcome: outcome)
@@ -57,6 +58,15 @@ final class TaskStore {
     /// The user's latest task of a service.
     func latest(of user: UserRow, service: ServiceName) throws -> TaskKey? {
         try latest(from: user.last, of: user.uid, service: service, before: nil)
+    }
+
+    func isWithdrawn(_ key: TaskKey, of user: UserRow) throws -> Bool {
+        try user.marks.contains(.withdrawn) && status(of: key).outcome == .withdrawn
+    }
+
+    /// Whether the user has a task of the service that is not withdrawn.
+    func isMarked(_ user: UserRow, for service: ServiceName) throws -> Bool {
+        try latest(of: user, service: service).map { try !isWithdrawn($0, of: user) } ?? false
     }
 
     /// The task of the same user and service before this one.

@@ -3,7 +3,8 @@
 ///
 /// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
 /// - When a client is vouched for, its results are.
-/// - After `maxWaitSeconds`, a trusted client's undisputed result is. The other users fail.
+/// - A trusted client's undisputed result is, when nobody has taken it for two lease durations and the client finds no
+///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
 final class Acceptance {
     /// One lease's report on one bucket.
     private struct Report: Hashable {
@@ -59,6 +60,23 @@ final class Acceptance {
                 try buckets.readyChanged(&bucket)
                 buckets.forgetNames(in: bucket.first)
             }
+        }
+    }
+
+    /// Ends the wait of some results of a client for which the shard has no work.
+    func endLoneWait(for order: GrantOrder) throws {
+        guard context.hasRoots, let service = context.service(order.service), service.state == .active,
+            let queue = tasks.queues.find(Marking(service: order.service, lane: order.lane), role: .held),
+            case let crew = trust.statuses.crew(of: order.service, at: context.now), crew.trusted.contains(order.client)
+        else { return }
+        let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
+        var rows: Int = 0
+        for entry in (buckets.ready[queue]?.entries ?? []).prefix(while: { $0.epoch <= due }) {
+            let voters: [ClientID] = trust.confirmations.voters[entry.first]?.all.map(\.client) ?? []
+            guard rows < Limits.rowsPerEntry, voters.filter({ !crew.quarantined.contains($0) }) == [order.client],
+                var bucket = try buckets.table.bucket(at: entry.first)
+            else { continue }
+            rows += try 1 + accept(in: &bucket, isOverdue: true)
         }
     }
 

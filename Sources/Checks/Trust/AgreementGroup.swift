@@ -11,19 +11,33 @@ package struct AgreementGroup: Sendable {
     package var outside = Agreement()
     /// The invites that several members registered with, most used first.
     package var invites: [(invite: InviteID, clients: Int)]
+    /// Whether it is the larger of two camps. Nothing else speaks against it.
+    package var isMajority: Bool = false
     private var known = Agreement()
 
     /// Finds the groups, largest first. Clients that outnumber their opponents are not a group, unless quarantines
-    /// or known answers speak against them.
+    /// or known answers speak against them, or their opponents are a group at work too.
     package static func all(among records: [ClientRecord]) -> [AgreementGroup] {
         let compared = records.filter { $0.reliability?.partners.isEmpty == false }.sorted { $0.id < $1.id }
         let clusters = Clustering(compared).clusters
         let active = clusters.map { $0.members.count { compared[$0].state != .quarantined } }
-        return clusters.filter { $0.members.count > 1 }
-            .compactMap { cluster -> AgreementGroup? in
-                let group = AgreementGroup(cluster, of: compared)
-                return group.isSuspect(opponents: cluster.neighbours.keys.reduce(0) { $0 + active[$1] }) ? group : nil
+        var (suspects, others): ([Int: AgreementGroup], [Int: AgreementGroup]) = ([:], [:])
+        for (index, cluster) in clusters.enumerated() where cluster.members.count > 1 {
+            let group = AgreementGroup(cluster, of: compared)
+            if group.isSuspect(opponents: cluster.neighbours.keys.reduce(0) { $0 + active[$1] }) {
+                suspects[index] = group
+            } else if group.known.compared == 0 {
+                others[index] = group
             }
+        }
+        let majorities: [AgreementGroup] = others.compactMap { index, other in
+            var group: AgreementGroup = other
+            group.isMajority = clusters[index].neighbours.contains {
+                suspects[$0.key] != nil && active[$0.key] > 1 && $0.value.disagreed > $0.value.agreed
+            }
+            return group.isMajority ? group : nil
+        }
+        return (suspects.values + majorities)
             .sorted { ($1.clients.count, $0.clients[0]) < ($0.clients.count, $1.clients[0]) }
     }
 

@@ -22,22 +22,57 @@ struct BucketMixer {
         let base = try chooseBase()
         if base?.isolatedSince != nil { return base }
         let isVouched: Bool = trust.statuses.isVouched(order.client)
-        let known = try isVouched ? [] : knownAnswers()
-        let offers = try held.offers(for: order, in: service, limit: max(1, size - known.count)).filter {
+        let portion: Int? = base.flatMap { self.portion(of: $0, isVouched: isVouched) }
+        let known = try isVouched ? [] : knownAnswers(among: plannedSize(withNew: base == nil ? 0 : portion ?? size))
+        let cover: Int = isVouched ? 0 : min(portion ?? 0, size / 2)
+        let offers = try held.offers(for: order, in: service, limit: max(1, size - known.count - cover)).filter {
             try !isBlocked($0.bucket)
         }
         guard base != nil || !offers.isEmpty else { return nil }
         // Moving a user costs a few rows. So on a busy shard, spot checks wait until they fill a lease.
         let isCheap = size <= Limits.smallLease || offers.reduce(0) { $0 + $1.count } >= size
         let isDue = !offers.isEmpty && isCheap || offers.contains(where: \.isDue)
-        if let base, known.isEmpty, !isDue, base.waiting >= size || offers.isEmpty && !canTopUp(base) { return base }
+        if let base, portion == nil, known.isEmpty, !isDue, base.waiting >= size || offers.isEmpty && !canTopUp(base) {
+            return base
+        }
 
         var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
         for answer in known { try builder.add(answer, for: order.client) }
         for offer in offers where builder.bucket.count < size { try builder.take(offer.count, from: offer.bucket) }
         // Nothing needs to be hidden from a vouched client, and its look-ups are scarce.
-        if let base, builder.bucket.count < size, !isVouched || offers.isEmpty { try fill(&builder, like: base) }
+        if let base, builder.bucket.count < size, !isVouched || offers.isEmpty {
+            try fill(&builder, like: base, upTo: min(size, builder.bucket.count + (portion ?? size)))
+        }
         return try builder.finish()
+    }
+
+    /// Whether leases come in all sizes, so that a small one does not give a check away. A short list is not worth it.
+    private var variesSizes: Bool {
+        service.settings.trust == .sampled && size > Limits.smallLease
+            && tasks.queues.counts[service.name]?.marked ?? 0 > 2 * Limits.smallLease
+            && trust.statuses.crewSize(at: context.now) > 1
+    }
+
+    /// How many new users the lease gets, if not as many as fit. The shard's last ones go out about half at a time, so
+    /// that some are left to go with the checks that they cause. A vouched client gets few, and soon comes back for checks.
+    private func portion(of base: Bucket, isVouched: Bool) -> Int? {
+        guard base.isFresh, variesSizes else { return nil }
+        guard !isVouched else {
+            let roots: Int = trust.statuses.crew(of: service.name, at: context.now).vouched.count
+            return trust.statuses.crewSize(at: context.now) > roots ? Limits.vouchedSample : nil
+        }
+        var left: Int = tasks.queues[queue].waiting
+        for entry in buckets.ready[queue]?.entries ?? [] where entry.isFresh {
+            left += entry.waiting
+            guard left < 2 * size else { return nil }
+        }
+        return max(1, left / 4 + context.draw(2, below: left / 2 + 1))
+    }
+
+    /// The size that the lease will have, about. Known answers are a share of it.
+    private func plannedSize(withNew count: Int) throws -> Int {
+        guard count < size, trust.known.count(in: service.name) > 0, variesSizes else { return size }
+        return min(size, try held.offers(for: order, in: service, limit: size).reduce(count) { $0 + $1.count })
     }
 
     /// The bucket that would be granted without mixing. Its users that already have a result are held first: they were
@@ -87,7 +122,7 @@ struct BucketMixer {
 
     /// Fills the bucket with new users. Users that were leased before pass on their attempts, so they are not mixed with
     /// other new ones.
-    private func fill(_ builder: inout BucketBuilder, like base: Bucket) throws {
+    private func fill(_ builder: inout BucketBuilder, like base: Bucket, upTo size: Int) throws {
         builder.bucket.inheritAttempts(of: base)
         guard base.isFresh else { return try builder.take(size - builder.bucket.count, from: base.first) }
         var blocked: Set<TaskKey> = []
@@ -109,7 +144,7 @@ struct BucketMixer {
     }
 
     /// Known answers that the client has not seen, and that nobody holds now.
-    private func knownAnswers() throws -> [KnownAnswers.Row] {
+    private func knownAnswers(among size: Int) throws -> [KnownAnswers.Row] {
         guard trust.known.count(in: service.name) > 0 else { return [] }
         let isTrusted = trust.statuses.crew(of: service.name, at: context.now).trusted.contains(order.client)
         let share = isTrusted ? min(service.settings.spotCheckShare, Limits.knownShare) : Limits.knownShare

@@ -98,7 +98,7 @@ final class Comparison {
     func save(leases: LeasesTable, channels: Channels) throws {
         for (uid, task) in shown { try trust.known.show(uid, to: lease.client, as: task) }
         guard !evidence.isEmpty else { return }
-        let voices = try trust.confirmations.independentClients(in: service)
+        let voices = try trust.voices(in: service)
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try leases.find(id) else { continue }
             (found.granted, found.voices) = (compared.granted, voices)

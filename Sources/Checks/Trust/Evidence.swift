@@ -18,7 +18,7 @@ package struct Evidence: Hashable, Sendable, PackedRecord {
     let service: ServiceName
     /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
     package var granted = Timestamp(milliseconds: 0)
-    /// How many clients work for the service; see ``Confirmations/independentClients(in:)``.
+    /// How many clients work for the service; see ``TrustStore/voices(in:)``.
     package var voices = 0
     /// Whether it only confirms a trusted client, so that its delivery can wait.
     package var isRoutine = false

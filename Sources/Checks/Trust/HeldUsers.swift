@@ -122,7 +122,7 @@ final class HeldUsers {
         let doesCrowdMatter = entries.contains {
             $0.waiting > portion || trust.confirmations.voters[$0.first]?.isDisputed == true
         }
-        let isCrowded = try doesCrowdMatter && trust.confirmations.independentClients(in: service) >= Limits.crowd
+        let isCrowded = try doesCrowdMatter && trust.voices(in: service) >= Limits.crowd
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
@@ -135,7 +135,7 @@ final class HeldUsers {
             if crew.hasRoot, settings.trust == .sampled {
                 guard isAllowed(order.client, toConfirm: voters, after: seconds, crew, settings) else { continue }
             } else if needsTrustedThird(voters, after: seconds, settings), !trusted.contains(order.client),
-                isCrowded || trusted.count > trustedVoters
+                isCrowded && trust.statuses.contested.isEmpty || trusted.count > trustedVoters
             {
                 continue
             }

@@ -104,12 +104,28 @@ final class Reputations {
             if context.hasRoots {
                 reputation.roots[credit: index] += (hasRoot ? evidence.total : evidence.withKnown).agreed
             }
+            let rivalry: Rivalry = rivalry(of: reputation)
             finding = reputation.tracks[index].add(
                 evidence, to: reputation.reliability, settings: settings, others: statuses,
-                rootCredit: hasRoot ? reputation.roots[credit: index] : nil)
+                rootCredit: hasRoot ? reputation.roots[credit: index] : nil,
+                rivalry: context.hasRoots && rivalry.isCrewSmall ? rivalry : nil)
             if !reputation.tracks[index].hasCredit { reputation.roots[credit: index] = 0 }
         }
         return finding
+    }
+
+    private func rivalry(of reputation: Reputation) -> Rivalry {
+        Rivalry(among: reputation.reliability.partners, statuses, at: context.now)
+    }
+
+    /// Lets the shards count a client among the crew, unless enough others are counted.
+    func noteWork(of client: ClientID) throws {
+        guard context.hasRoots,
+            try find(client)?.roots.status.seenAt.map({ $0.adding(seconds: Limits.presenceSeconds / 4) <= context.now })
+                ?? true,
+            statuses.crewSize(at: context.now, within: Limits.presenceSeconds / 2) < Limits.countedCrew
+        else { return }
+        try update(client) { $0.roots.status.seenAt = context.now }
     }
 
     // MARK: Vouching
@@ -170,11 +186,21 @@ final class Reputations {
         return reputation.clearedAt
     }
 
-    /// This shard's unreliable clients whose accusers are mostly quarantined. O(quarantined clients).
+    /// This shard's unreliable clients whose accusers are mostly quarantined, or have turned out to be a camp without a
+    /// majority. O(quarantined clients).
     func victims() throws -> [(client: ClientID, service: ServiceName)] {
         try statuses.quarantined.sorted().compactMap { client in
-            try find(client)?.tracks.first { $0.isAccused(mostlyBy: statuses.quarantined) }.map { (client, $0.service) }
+            guard let reputation = try find(client) else { return nil }
+            let rivalry: Rivalry = rivalry(of: reputation)
+            let doubted: Set<ClientID> =
+                statuses.quarantined.union(rivalry.isCrewSmall && !rivalry.isOutnumbered ? statuses.contested : [])
+            return reputation.tracks.first { $0.isAccused(mostlyBy: doubted) }.map { (client, $0.service) }
         }
+    }
+
+    /// Looks at this shard's contested clients again, after one of their opponents may have been quarantined.
+    func reviewContested() throws {
+        for client in statuses.contested.sorted() where try find(client) != nil { try update(client) { _ in } }
     }
 
     /// For an unreliable client of this shard that was confirmed mostly by quarantined ones: when its record begins.
@@ -224,6 +250,12 @@ final class Reputations {
             track.isTrusted && !reputation.isQuarantined
                 && reputation.roots[credit: index] >= max(1, context.settings(track.service).trustAfter)
         }.map(\.element.service)
+        let isRooted: Bool =
+            reputation.roots.status.vouchedAt != nil
+            || reputation.tracks.indices.contains {
+                reputation.roots[credit: $0] >= max(1, context.settings(reputation.tracks[$0].service).trustAfter)
+            }
+        reputation.roots.status.isContested = context.hasRoots && !isRooted && rivalry(of: reputation).isContested
         reputation.reliability.disputes = reputation.tracks.reduce(0) { $0 + $1.disputes }
         try sql.run(
             "INSERT OR REPLACE INTO reputations VALUES(?, ?, ?, ?)", client, reputation.reliability.agreement.compared,

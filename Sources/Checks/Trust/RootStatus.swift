@@ -8,7 +8,7 @@ package enum Vouching: UInt8, Hashable, Sendable, CodedByProxy {
     case withdrawn = 3
 }
 
-/// How a client stands to the *roots* of trust, which are the vouched clients and the known answers.
+/// How a client stands to the *roots* of trust, which are the vouched clients and the known answers, and to the crew.
 package struct RootStatus: Hashable, Sendable, PackedRecord {
     /// When a vouched client last asked for work of a service, to a quarter of ``Limits/presenceSeconds``.
     struct Visit: Hashable, Sendable, PackedRecord {
@@ -25,6 +25,10 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
     var visits: [Visit] = []
     /// The services in which it has earned trust against the roots, or against clients that have done so.
     package var earnedFor: [ServiceName] = []
+    /// When it was last at work with sampling on, as exact as a visit.
+    var seenAt: Timestamp?
+    /// See ``Rivalry/isContested``. A client that the roots back is not.
+    var isContested: Bool = false
 
     package init() {}
 
@@ -35,6 +39,8 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
         status.vouchedAt = try coder.next(\.vouchedAt)
         status.visits = try coder.next(\.visits)
         status.earnedFor = try coder.next(\.earnedFor)
+        status.seenAt = try coder.next(\.seenAt)
+        status.isContested = try coder.next(\.isContested)
         return status
     }
 }

@@ -60,9 +60,10 @@ struct TrackRecord: PackedRecord {
     /// - Parameters:
     ///   - reliability: the client's totals, which already include `evidence`.
     ///   - rootCredit: the part of its credit that comes from the roots; `nil` if no vouched client is at work.
+    ///   - rivalry: `nil` unless the crew is counted, and small.
     mutating func add(
         _ evidence: Evidence, to reliability: Reliability, settings: ServiceSettings, others: TrustStatuses,
-        rootCredit: Int?
+        rootCredit: Int?, rivalry: Rivalry?
     ) -> Finding? {
         file(evidence.total, at: evidence.granted)
         disputes = max(0, disputes + evidence.disputes)
@@ -77,10 +78,15 @@ struct TrackRecord: PackedRecord {
         let allies = partners.count { $0.agreement.agreed > $0.agreement.disagreed && !accusers.contains($0.client) }
         guard excess >= (rootCredit == nil ? Self.suspicion : Self.rootSuspicion) else {
             let opponents = partners.count { $0.agreement.agreed < $0.agreement.disagreed }
-            let isBacked =
-                rootCredit != nil || allies >= max(opponents, evidence.voices >= Limits.crowd ? Self.allies : 1)
-                || reliability.known.agreed >= settings.trustAfter
-            guard !isTrusted, isBacked, rootCredit ?? credit >= disputes + settings.trustAfter else { return nil }
+            let isRooted: Bool = rootCredit != nil || reliability.known.agreed >= settings.trustAfter
+            if !isRooted, rivalry?.isContested == true {
+                defer { isTrusted = false }
+                return isTrusted ? .trustLost(since: lastConfirmed(before: periods.count - 1, settings)) : nil
+            }
+            let needed: Int = evidence.voices >= Limits.crowd ? Self.allies : min(Self.allies, (rivalry?.crew ?? 0) / 2)
+            guard !isTrusted, isRooted || allies >= max(opponents, needed, 1),
+                rootCredit ?? credit >= disputes + settings.trustAfter
+            else { return nil }
             isTrusted = true
             return .trusted
         }
@@ -89,8 +95,13 @@ struct TrackRecord: PackedRecord {
         let witnesses =
             rootCredit == nil
             ? min(Limits.accusers, witnesses(against: allies, among: evidence.voices, others)) : Limits.accusers
-        isUnreliable =
-            excess >= (isMostlyWrong ? Self.earlyProof : Self.proof) && accusers.count + wrongKnown >= witnesses
+        let isWitnessed: Bool =
+            if let rivalry, !accusers.isEmpty {
+                rivalry.isOutnumbered || wrongKnown >= Limits.accusers
+            } else {
+                accusers.count + wrongKnown >= witnesses
+            }
+        isUnreliable = isWitnessed && excess >= (isMostlyWrong ? Self.earlyProof : Self.proof)
         let since = lastConfirmed(before: start, settings)
         return isUnreliable ? .unreliable(since: since) : wasTrusted ? .trustLost(since: since) : nil
     }

@@ -28,6 +28,8 @@ final class TrustStatuses {
         "CREATE TABLE root_statuses(client INTEGER PRIMARY KEY, status BLOB NOT NULL) STRICT;"
 
     private(set) var quarantined: Set<ClientID> = []
+    private(set) var contested: Set<ClientID> = []
+    private var seen: [ClientID: Timestamp] = [:]
     private var trusted: [ServiceName: Set<ClientID>] = [:]
     private var vouched: [ClientID: RootStatus] = [:]
     private var earned: [ServiceName: Set<ClientID>] = [:]
@@ -49,6 +51,19 @@ final class TrustStatuses {
         return Crew(hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined)
     }
 
+    /// The number of clients that were at work within the last `seconds`. Those that a camp has quarantined stay in it,
+    /// so that a minority cannot remove newcomers one by one.
+    func crewSize(at now: Timestamp, within seconds: Int = Limits.presenceSeconds) -> Int {
+        let since: Timestamp = now.adding(seconds: -seconds)
+        let outvoted: Set<ClientID> = contested.intersection(quarantined)
+        return outvoted.count + seen.count { $0.value > since && !quarantined.contains($0.key) }
+    }
+
+    /// Whether only clients of a camp stand behind a verdict.
+    func areContested(_ clients: some Collection<ClientID>) -> Bool {
+        !contested.isEmpty && !clients.isEmpty && clients.allSatisfy(contested.contains)
+    }
+
     /// Returns whether the client is newly vouched for.
     func set(_ status: RootStatus, of client: ClientID) throws -> Bool {
         try sql.run("REPLACE INTO root_statuses VALUES(?, ?)", client, status.encoded())
@@ -60,6 +75,8 @@ final class TrustStatuses {
 
     private func index(root status: RootStatus, of client: ClientID) {
         if status.vouchedAt != nil { vouched[client] = status }
+        if status.isContested { contested.insert(client) } else { contested.remove(client) }
+        seen[client] = status.seenAt
         for service in status.earnedFor { earned[service, default: []].insert(client) }
     }
 

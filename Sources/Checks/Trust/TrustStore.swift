@@ -30,6 +30,12 @@ final class TrustStore {
         try context.store("reviews", keys.map(\.rawValue))
     }
 
+    /// How many clients work for a service, up to ``Limits/crowd``. One shard sees too few leases to tell that alone.
+    func voices(in service: Service) throws -> Int {
+        let crew: Int = service.settings.trust == .sampled ? statuses.crewSize(at: context.now) : 0
+        return try crew >= Limits.crowd ? Limits.crowd : confirmations.independentClients(in: service)
+    }
+
     /// Whether the service uses sampling or known answers.
     func measuresClients(_ service: Service) -> Bool {
         service.settings.trust == .sampled || known.areUsed(in: service.name)

@@ -93,7 +93,9 @@ final class MismatchRules {
             if account.isRounded(from: known) { return user }
             if account == known {
                 // No revert can take it back any more.
-                if user.marks.contains(.foundID) { try users.mark(user.uid, .foundID, false) }
+                if !user.marks.isDisjoint(with: [.foundID, .listedID]) {
+                    try users.mark(user.uid, [.foundID, .listedID], false)
+                }
                 guard replacing, user.possiblyRenamed else { return user }
             } else {
                 guard replacing || known.isRounded(from: account) || user.marks.contains(.foundID) else { return nil }
@@ -112,6 +114,13 @@ final class MismatchRules {
             try checkAgain(user, isOtherAccount: false)
         }
         return try users.find(uid: user.uid)
+    }
+
+    /// Forgets the mismatches with an id that is taken back, and retries the user.
+    func dismiss(of user: UserRow) throws {
+        guard try !table.all(of: user.uid).isEmpty else { return }
+        try checkAgain(user, isOtherAccount: false)
+        try table.erase(user.uid)
     }
 
     /// Clears a waiting task's mismatch and returns its bucket to normal leasing, even while it is leased.

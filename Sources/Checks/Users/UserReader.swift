@@ -125,6 +125,7 @@ final class UserReader {
             // A plain verdict of a finished task has no flags, so most users need no second reading.
             if context.hasDatasets, state != .unmarked,
                 state != .done || row.details.hasFields || row.verdict == .skipped
+                    || observations.statuses.areContested(row.clients)
             {
                 let findings = try Findings(of: user, for: service, in: observations)
                 (row.flags, row.unconfirmedVerdict) = (findings.flags, findings.unconfirmed?.row.verdict)

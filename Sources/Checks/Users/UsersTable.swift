@@ -27,6 +27,10 @@ struct UserRow {
         /// Other users have the same id.
         static let twins: Marks = Marks(rawValue: 8)
         fileprivate static let past: Marks = Marks(rawValue: 16)
+        /// Only lists have given the id, so a revert can take it back.
+        static let listedID: Marks = Marks(rawValue: 32)
+        /// One of its tasks was withdrawn, now or earlier.
+        static let withdrawn: Marks = Marks(rawValue: 64)
     }
 
     var possiblyRenamed: Bool { marks.contains(.mismatch) }
@@ -41,12 +45,14 @@ struct UserPast: Equatable, PackedRecord {
     var formerName: ScreenName?
     /// The numbers of the leases that may have shown an id which was taken back since. Their results do not count.
     var doubtedLeases: Range<Int64> = 0..<0
+    /// The id that only reverted lists have given.
+    var withdrawnID: AccountID?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let name: ScreenName? = try coder.next(\.formerName)
         let (first, end) = try (coder.next(\.doubtedLeases.lowerBound), coder.next(\.doubtedLeases.upperBound))
         try coder.require(first <= end, "leases")
-        return Self(formerName: name, doubtedLeases: first..<end)
+        return Self(formerName: name, doubtedLeases: first..<end, withdrawnID: try coder.trailing(\.withdrawnID))
     }
 }
 
@@ -151,7 +157,7 @@ final class UsersTable {
     /// Sets the account id and clears `possiblyRenamed`.
     func setAccount(_ user: inout UserRow, _ account: AccountID?, isFound: Bool = false) throws {
         user.account = account
-        user.marks.subtract([.mismatch, .foundID])
+        user.marks.subtract([.mismatch, .foundID, .listedID])
         if isFound, account != nil { user.marks.insert(.foundID) }
         try sql.run("UPDATE users SET account = ?, flags = ? WHERE uid = ?", account, user.marks.rawValue, user.uid)
     }

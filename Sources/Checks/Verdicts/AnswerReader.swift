@@ -97,12 +97,13 @@ final class AnswerReader {
         let rows: [UserRow] = try users.users(after + 1...Int64.max, limit: limit)
         let items: [AccountAnswer] = try rows.compactMap { user in
             guard let platform = user.name?.platform, user.last != nil,
-                try service.map({ try tasks.latest(of: user, service: $0) != nil }) ?? true,
+                try service.map({ try tasks.isMarked(user, for: $0) }) ?? true,
                 asOf.map({ user.added <= $0 }) ?? true
             else { return nil }
             let asked: [Question] = try Question.allCases.filter {
-                try tasks.latest(of: user, service: $0.service(on: platform)) != nil
+                try tasks.isMarked(user, for: $0.service(on: platform))
             }
+            guard !asked.isEmpty || !user.marks.contains(.withdrawn) else { return nil }
             return try answer(about: user, to: asked, asOf: asOf)
         }
         return Listing(items: items, next: rows.count == limit ? rows.last?.uid.encoded() : nil)

@@ -9,6 +9,8 @@ struct Findings {
     private(set) var undecided: [Observation] = []
     /// The state of the latest task.
     private(set) var state: TaskState = .unmarked
+    /// Whether the latest verdict rests on one of two camps.
+    private var isContested: Bool = false
     /// Reads the decisions, starting with `decision`.
     private var past: DecisionReader?
 
@@ -22,18 +24,19 @@ struct Findings {
         var reader = try DecisionReader(of: user, for: service, asOf: asOf, in: store)
         var checks: [Check] = []
         while reader.pending.isEmpty, let check = try reader.readCheck() { checks.append(check) }
-        for check in checks.reversed() { take(check) { $0.counts(for: user, asOf: asOf) } }
+        for check in checks.reversed() { take(check, store.statuses) { $0.counts(for: user, asOf: asOf) } }
         // A vote that came after the verdict of its check waits for nothing.
         if state == .done { undecided = [] }
         past = reader
     }
 
-    private mutating func take(_ check: Check, counting counts: (Observation) -> Bool) {
+    private mutating func take(_ check: Check, _ statuses: TrustStatuses, counting counts: (Observation) -> Bool) {
         var quorum = Quorum()
         (undecided, state) = ([], check.state)
         for task in check.tasks {
             for observation in task.observations where counts(observation) {
-                if quorum.add(observation, redundancy: task.redundancy) != nil {
+                if let agreeing = quorum.add(observation, redundancy: task.redundancy) {
+                    isContested = statuses.areContested(agreeing.lazy.map(\.client))
                     (decision, conditional, undecided) = (observation, nil, [])
                 } else if observation.row.isConditional {
                     conditional = observation
@@ -68,6 +71,7 @@ struct Findings {
         if state == .failed { flags.insert(.failed) }
         if conditional != nil { flags.insert(.conditional) }
         if !undecided.isEmpty { flags.insert(isDisputed ? .disputed : .unconfirmed) }
+        if isContested, conditional == nil { flags.insert(.disputed) }
         if shown?.row.verdict == .skipped { flags.insert(.listSkipped) }
         return flags
     }

@@ -23,9 +23,11 @@ final class ObservationStore {
 
     private let context: ShardContext
     let tasks: TaskStore
+    let statuses: TrustStatuses
     private let leases: LeasesTable
 
-    init(context: ShardContext, tasks: TaskStore, leases: LeasesTable) throws {
+    init(context: ShardContext, tasks: TaskStore, leases: LeasesTable, statuses: TrustStatuses) throws {
+        self.statuses = statuses
         self.context = context
         self.tasks = tasks
         self.leases = leases

@@ -263,7 +263,7 @@ extension OutboxEvent {
         switch self {
         case .leaseEnded, .resultsAccepted: true
         case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .account, .measured,
-            .rootChanged:
+            .rootChanged, .review:
             false
         }
     }

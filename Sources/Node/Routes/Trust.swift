@@ -119,6 +119,7 @@ extension ClientGroup {
         self.init()
         clients = group.clients.map(\.description)
         quarantined = group.quarantined
+        majority = group.isMajority
         invites = group.invites.map { shared in
             .with {
                 $0.invite = shared.invite.description

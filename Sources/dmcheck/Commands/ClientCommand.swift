@@ -61,7 +61,10 @@ struct ClientCommand: AsyncParsableCommand {
     struct Groups: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List groups of clients that agree with each other and not with others.",
-            discussion: "Such clients may belong to one person, or share a faulty checker.")
+            discussion: """
+                Such clients may belong to one person, or share a faulty checker. While two camps are at work, both are \
+                listed. Numbers do not say which is right: vouch for a volunteer that you know.
+                """)
 
         @OptionGroup var cluster: ClusterOptions
 
@@ -70,7 +73,7 @@ struct ClientCommand: AsyncParsableCommand {
             try await cluster.list(.clientGroups, table) { group in
                 let invites = group.invites.map { "\($0.invite) (\($0.clients))" }.joined(separator: ", ")
                 return [
-                    "\(group.clients.count)", "\(group.quarantined)",
+                    "\(group.clients.count)" + (group.majority ? " (majority)" : ""), "\(group.quarantined)",
                     "\(group.inside.agreed) of \(group.inside.compared)",
                     "\(group.outside.agreed) of \(group.outside.compared)", invites.isEmpty ? "-" : invites,
                     group.clients.joined(separator: " "),

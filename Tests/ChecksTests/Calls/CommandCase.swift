@@ -153,12 +153,13 @@ enum CommandCase: CallCase {
 enum EventCase: CallCase {
     case compared, trustChanged, measured, rootChanged
     case graph, datasetDropped, account
-    case revert
+    case revert, review
     case leaseDead, leaseEnded, resultsAccepted, faults
 
     init(_ value: OutboxEvent) {
         switch value {
         case .revert: self = .revert
+        case .review: self = .review
         case .graph: self = .graph
         case .datasetDropped: self = .datasetDropped
         case .account: self = .account
@@ -195,6 +196,7 @@ enum EventCase: CallCase {
                     client: client, counts: $0, conclusive: Sample.tally, agreeing: 1, judged: 2,
                     at: Timestamp(milliseconds: -1))
             }
+        case .review: RevertSample.reviews.map { .review($0) }
         case .revert: RevertSample.events.map { .revert($0) }
         case .faults:
             ClientFault.allCases.map { .faults(client: client, fault: $0, count: 2, lease: lease, at: moment) }

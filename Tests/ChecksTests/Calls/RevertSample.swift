@@ -11,6 +11,12 @@ enum RevertSample {
     static let record = RevertRecord(order: order, counts: counts, shards: 16, shardsDone: 3)
     static let events: [RevertEvent] = [.order(order), .progress(order, counts, isDone: true), .distrust(works[0])]
 
+    static let reviews: [ReviewEvent] = [
+        .wanted(order), .begin(order, .doubting), .finished(order, .withdrawing), .taken(Sample.tally),
+        .listed([UserReference(screenName: Sample.longName)], Sample.service, doubtedBy: id),
+        .listed([], Sample.service, doubtedBy: nil), .budgetReturned(Sample.service, 3),
+    ]
+
     static let queries: [AuditQuery] = [
         .revert(id), .reverts(Sample.client, Sample.pages[0]), .count(works[0], after: 7),
         .observations(works[1], Sample.pages[2]), .origin(Sample.longName, Sample.service, asOf: Sample.moment),

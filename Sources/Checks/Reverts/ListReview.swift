@@ -1,0 +1,107 @@
+import Coding
+import HashRing
+
+/// Finds out which discovered users only reverted lists name, in the stages of ``ReviewStage``.
+///
+/// Nothing stores which lists have brought a user, because that would cost a write for each relation. So a revert of
+/// lists, and its undo, reads all lists once. O(relations). Discovery pauses meanwhile.
+final class ListReview {
+    /// How far a shard is.
+    struct Progress: PackedRecord {
+        let stage: ReviewStage
+        /// The next owner to read; `nil` when nothing is left.
+        var owner: OwnerID? = OwnerID(rawValue: 0)
+        var chunk: Int64 = 0
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(stage: coder.next(\.stage), owner: coder.next(\.owner), chunk: coder.next(\.chunk))
+        }
+    }
+
+    private typealias Mail = [ServiceName: [ShardID: [UserReference]]]
+
+    private let context: ShardContext
+    private let channels: Channels
+    private let lists: ListSource
+    private let withdrawals: Withdrawals
+
+    init(context: ShardContext, channels: Channels, lists: ListSource, withdrawals: Withdrawals) {
+        self.context = context
+        self.channels = channels
+        self.lists = lists
+        self.withdrawals = withdrawals
+    }
+
+    private var graph: Graph { lists.graph }
+
+    /// Says which stage the shard works on, if any.
+    func begin(_ stage: ReviewStage?) { graph.ledger.isPaused = stage == .doubting || stage == .claiming }
+
+    /// Whether names are under way. A doubt must not overtake the discovery of its user, nor a claim the doubt.
+    var isWaiting: Bool { graph.ledger.isPaused && graph.ledger.flow.inFlight > 0 }
+
+    /// One bounded step. Returns whether the stage is finished in this shard.
+    func step(_ progress: inout Progress, of revert: RevertID) throws -> Bool {
+        guard progress.stage != .withdrawing else { return try withdrawals.step(of: revert) }
+        var mail: Mail = [:]
+        var rows: Int = 0
+        while rows < Limits.rowsPerEntry, let next = progress.owner {
+            guard let owner = try graph.lists.firstOwner(from: next) else {
+                progress.owner = nil
+                break
+            }
+            // An owner may have been deleted between two steps.
+            let job: GraphJob = GraphJob(
+                kind: .followList, subject: owner.id.rawValue, cursor: owner.id == next ? progress.chunk : 0)
+            let chunk: Int64? = try read(owner, job, in: progress.stage, into: &mail, &rows)
+            (progress.owner, progress.chunk) = (chunk == nil ? owner.id.next : owner.id, chunk ?? 0)
+        }
+        let doubter: RevertID? = progress.stage == .doubting ? revert : nil
+        for (service, parts) in mail.sorted(by: { $0.key < $1.key }) {
+            for (shard, users) in parts.sorted(by: { $0.key < $1.key }) {
+                channels.emit(.review(.listed(users, service, doubtedBy: doubter)), to: shard)
+                graph.ledger.flow.inFlight += users.count
+            }
+        }
+        return progress.owner == nil && mail.isEmpty
+    }
+
+    /// Sorts an owner's next entries by their shards. Returns the next chunk, or `nil` after the last.
+    private func read(
+        _ owner: ListOwner, _ job: GraphJob, in stage: ReviewStage, into mail: inout Mail, _ rows: inout Int
+    )
+        throws -> Int64?
+    {
+        rows += 1
+        guard owner.lists > 0, owner.depth != ListOwner.outsideCrawl,
+            try stage == .claiming || graph.lists.hasRevertedLease(owner.id),
+            let history = try ListHistory(owner, in: lists),
+            stage == .doubting || owner.depth < history.service.settings.maxDepth
+        else { return nil }
+        let numbers: [Int] = try (1...owner.lists).filter { number in
+            let state: StoredList.State? = try graph.lists.list(ListID(owner: owner.id, number: number))?.state
+            return try (state == .followed || state == .interrupted) && history.counts(number) == (stage == .claiming)
+        }
+        defer { rows += owner.lists * Limits.rowsPerListHistory }
+        guard !numbers.isEmpty else { return nil }
+        return try graph.visitChunks(of: job, &rows) { chunk in
+            for form in chunk.entries.lazy.flatMap(\.forms) where numbers.contains(where: form.lists.contains) {
+                guard let name = form.name ?? form.account.map({ ScreenName(id: $0) }) else { continue }
+                mail[history.service.name, default: [:]][context.shard(of: name), default: []].append(
+                    UserReference(screenName: name, accountID: form.account))
+            }
+        }
+    }
+
+    /// Takes the events that are not about the stages.
+    func take(_ event: ReviewEvent, from source: ShardID) throws {
+        switch event {
+        case .listed(let users, let service, let revert):
+            try withdrawals.take(users, of: service, doubtedBy: revert)
+            channels.emit(.review(.taken(users.count)), to: source)
+        case .taken(let count): graph.ledger.flow.inFlight = max(0, graph.ledger.flow.inFlight - count)
+        case .budgetReturned(let service, let count): try graph.ledger.refund(count, to: service)
+        case .wanted, .begin, .finished: break
+        }
+    }
+}
